@@ -10,12 +10,13 @@ use scenario::action::ClientAction;
 use world::STOP_LIMIT;
 
 use crate::broker_outcome::OldBroker;
-use crate::facts::supported;
+use crate::facts::{deciding_feature, supported};
+use crate::leftover::max_level;
 use crate::plan::{Exchange, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
-    /// The broker-only nodes. A combined node is upgraded with its controller.
+    /// The broker-only nodes that no step has stopped. A combined node is upgraded with its controller.
     pub(super) fn separate_brokers(&self) -> Vec<NodeId> {
         let given = self
             .cluster
@@ -25,7 +26,7 @@ impl PlanRunner<'_> {
         let all: BTreeSet<NodeId> = given
             .chain(self.run().registered_brokers().keys().copied())
             .collect();
-        all.into_iter().collect()
+        all.difference(&self.stopped).copied().collect()
     }
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
@@ -39,20 +40,29 @@ impl PlanRunner<'_> {
 
     /// Restarts a broker that has no node. Returns whether it could be stopped.
     pub(super) fn restart_registered(&mut self, id: NodeId, release: Option<Release>) -> bool {
+        if !self.stop_registered(id) {
+            return false;
+        }
+        self.cluster.act(ClientAction::StartBroker(id, release));
+        self.cluster.run_for(Time::ZERO);
+        true
+    }
+
+    /// Stops a broker that has no node. Returns whether it did stop.
+    pub(super) fn stop_registered(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));
         if !self.cluster.run_until(STOP_LIMIT, is_down) {
             return false;
         }
         self.brokers.note_outage(&self.cluster.run, &[id]);
-        self.cluster.act(ClientAction::StartBroker(id, release));
-        self.cluster.run_for(Time::ZERO);
         true
     }
 
     /// Before a feature is raised, rolls the brokers that do not support the level to the release of the active controller. Returns
     /// whether the plan can continue.
     pub(super) fn roll_old_brokers(&mut self, feature: &str, level: i16) -> bool {
+        let feature = deciding_feature(feature);
         let is_explicit = self
             .plan
             .steps
@@ -65,14 +75,7 @@ impl PlanRunner<'_> {
             return true;
         };
         let old = self.separate_brokers().into_iter().filter_map(|id| {
-            let known = active
-                .image()
-                .cluster()
-                .broker(id)?
-                .features
-                .iter()
-                .find(|known| known.name == feature);
-            let max_level = known.map_or(0, |known| known.max_supported_version);
+            let max_level = max_level(active.image().cluster().broker(id)?, feature);
             (max_level < level).then_some(OldBroker { max_level, id })
         });
         let (old, release): (Vec<OldBroker>, _) = (old.collect(), active.rules().release);

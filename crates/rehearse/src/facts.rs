@@ -5,12 +5,15 @@ use std::collections::BTreeMap;
 use node::Node;
 use raft::Role;
 use records::feature::{
-    KRAFT_VERSION, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions, VersionRange,
+    FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
+    VersionRange,
 };
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 
+use crate::plan::Step;
 use engine::run::{Run, version_name};
+use scenario::action::{Change, RELEASE_VERSION};
 use world::{Machine, World};
 
 /// Whether the leader that a node knows is running and still leads. A node remembers a dead leader until it votes for another one.
@@ -97,9 +100,39 @@ pub(super) fn supported(name: &str, rules: &Rules) -> Option<VersionRange> {
         .map(|(_, range)| range)
 }
 
+/// The feature whose levels a step names. A node that supports a release's metadata.version supports its other levels too.
+pub(crate) fn deciding_feature(feature: &str) -> &str {
+    if feature == RELEASE_VERSION {
+        METADATA_VERSION
+    } else {
+        feature
+    }
+}
+
+/// The feature levels that a step asks for.
+pub(crate) fn requested_levels(step: &Step) -> Vec<(&str, i16)> {
+    let Step::UpdateFeature {
+        feature,
+        level,
+        change,
+    } = step
+    else {
+        return Vec::new();
+    };
+    let mut levels = vec![(deciding_feature(feature), *level)];
+    if let Some(newest) = Line::ALL.last().filter(|_| feature == RELEASE_VERSION) {
+        for (name, level) in FeatureTable::of(*newest).default_levels(MetadataVersion(*level)) {
+            if *change != Change::Upgrade || level > 0 {
+                levels.push((name, level));
+            }
+        }
+    }
+    levels
+}
+
 /// Formats a level as Kafka's tools do: by name for metadata.version, and as a number for other features.
 pub fn level_name(feature: &str, level: i16) -> String {
-    if feature == METADATA_VERSION {
+    if deciding_feature(feature) == METADATA_VERSION {
         version_name(MetadataVersion(level))
     } else {
         level.to_string()

@@ -159,7 +159,7 @@ impl PhaseOutcome {
         !self.losses.is_empty() || !self.audit.missing.is_empty()
     }
 
-    /// The nodes that have exited, hang, know no leader or have a fenced broker at its end.
+    /// The nodes that have exited, hang, know no leader or have a fenced broker at its end, unless a step has stopped them.
     pub fn unhealthy(&self) -> impl Iterator<Item = NodeId> {
         let unhealthy = self.nodes.iter().filter(|(id, node)| {
             node.refusal.is_some()
@@ -167,7 +167,9 @@ impl PhaseOutcome {
                 || node.leader.is_none()
                 || self.audit.brokers.not_serving.contains_key(id)
         });
-        unhealthy.map(|(id, _)| *id)
+        unhealthy
+            .map(|(id, _)| *id)
+            .filter(|id| !self.audit.stopped.contains(id))
     }
 }
 

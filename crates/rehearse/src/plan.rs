@@ -1,4 +1,4 @@
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::Time;
@@ -78,6 +78,8 @@ pub enum Step {
     /// Creates a topic with this number of partitions and the default replication factor.
     CreateTopic(String, u32),
     /// Updates a feature level. In a plan without [`Step::RollBrokers`], the brokers that do not support the level are rolled first.
+    ///
+    /// The feature `release-version` with a level of metadata.version stands for `kafka-features --release-version`.
     UpdateFeature {
         feature: String,
         level: i16,
@@ -89,6 +91,14 @@ pub enum Step {
     Kill(NodeId),
     /// Stops the node cleanly, erases its directories, formats them with its current release, and starts it.
     Reformat(NodeId),
+    /// Stops a node or a registered broker cleanly. Restarts and rolls leave it out until [`Step::Start`] or [`Step::Reformat`].
+    Stop(NodeId),
+    /// Starts a stopped node, and formats it first if it has no files. See also [`Plan::joins_later`].
+    Start(NodeId, Release),
+    /// Removes the registration of a controller, which need not be a node of the plan.
+    UnregisterController(NodeId),
+    /// Removes the registration of a broker. One that is known only from the metadata is stopped first.
+    UnregisterBroker(NodeId),
 }
 
 /// A change to a stopped node.
@@ -173,6 +183,19 @@ pub enum RollOrder {
 }
 
 impl Plan {
+    /// The nodes that are left out of the first start: a [`Step::Start`] starts them, and no earlier step stops them.
+    pub fn joins_later(&self) -> Vec<NodeId> {
+        let (mut seen, mut joining) = (BTreeSet::new(), Vec::new());
+        for step in &self.steps {
+            match step {
+                Step::Start(id, _) if seen.insert(*id) => joining.push(*id),
+                Step::Stop(id) | Step::Kill(id) | Step::Reformat(id) => _ = seen.insert(*id),
+                _ => {}
+            }
+        }
+        joining
+    }
+
     /// The configurations of the first start, and those of later steps.
     pub(crate) fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
         let later = self.steps.iter().filter_map(|step| match step {

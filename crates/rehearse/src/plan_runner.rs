@@ -8,10 +8,10 @@ use determinism::Time;
 use node::NodeConfig;
 use quorum_controller::request::Execution;
 use records::NodeId;
-use releases::Release;
 
 use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
+use super::leftover::unused_brokers;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
@@ -24,10 +24,7 @@ use engine::observer::log_reader;
 use engine::run::{RollingRestart, Run, Setting};
 use scenario::Command;
 use scenario::Spanned;
-use scenario::action::{
-    ClientAction, DiskAction, DiskPoint, Format, FormatVoters, Formatted, NodeSelector, Nodes,
-    ProcessAction,
-};
+use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use search::cluster::{Cluster, Faults, Supervision};
 use world::{Machine, STOP_LIMIT, World};
@@ -54,6 +51,10 @@ pub(super) struct PlanRunner<'a> {
     pub(super) replication: Replication,
     /// Brokers that are registered in the metadata but are not started.
     pub(super) given_up: Vec<NodeId>,
+    /// The nodes that are down because the plan says so.
+    pub(super) stopped: BTreeSet<NodeId>,
+    /// Brokers that are simulated from their registrations, although they may be gone.
+    pub(super) unused_brokers: Vec<NodeId>,
     pub(super) audit: Option<StepAudit>,
 }
 
@@ -97,6 +98,8 @@ impl<'a> PlanRunner<'a> {
             brokers: BrokerWatch::default(),
             replication: Replication::default(),
             given_up: Vec::new(),
+            stopped: plan.joins_later().into_iter().collect(),
+            unused_brokers: Vec::new(),
             audit: None,
         };
         runner.plan_crash();
@@ -190,6 +193,9 @@ impl<'a> PlanRunner<'a> {
                 if !self.roll_old_brokers(feature, *level) => {}
             Step::Kill(id) => self.kill(*id),
             Step::Reformat(id) => self.reformat(*id),
+            Step::Stop(id) => self.keep_stopped(*id),
+            Step::Start(id, release) => self.start_stopped(*id, *release),
+            Step::UnregisterBroker(id) => self.unregister_broker(*id),
             _ => self.request(step),
         }
     }
@@ -213,6 +219,9 @@ impl<'a> PlanRunner<'a> {
             }),
             // A controller that has just lost its leader counts as behind for a moment.
             Step::AddVoter(id) => self.send_with_retries(&ClientAction::AddVoter(selector(*id))),
+            Step::UnregisterController(id) => {
+                self.send(ClientAction::UnregisterController(selector(*id)));
+            }
             Step::RemoveVoter(id) => self.send(ClientAction::RemoveVoter {
                 node: selector(*id),
                 directory: None,
@@ -229,11 +238,11 @@ impl<'a> PlanRunner<'a> {
         self.stop(&controllers);
     }
 
-    /// Starts the nodes among `ids` that are down.
+    /// Starts the nodes among `ids` that are down, except those that the plan keeps stopped.
     pub(super) fn start(&mut self, ids: &[NodeId], order: &StartOrder) {
         let now = self.run().now();
         let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
-        let down: Vec<NodeId> = down.collect();
+        let down: Vec<NodeId> = down.filter(|id| !self.stopped.contains(id)).collect();
         let (mut after, mut given) = (Time::ZERO, BTreeMap::new());
         match order {
             StartOrder::ByChance if down.len() > 1 => {
@@ -267,7 +276,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Stops nodes cleanly, and keeps them down.
-    fn stop(&mut self, ids: &[NodeId]) {
+    pub(super) fn stop(&mut self, ids: &[NodeId]) {
         self.note_outage(ids);
         for id in ids {
             self.cluster.director.hold(*id);
@@ -325,7 +334,7 @@ impl<'a> PlanRunner<'a> {
         let Ok(stopped_at) = roll.run::<_, Infallible>(
             self,
             |runner, id| Ok(runner.restart(id, exchange)),
-            |runner, id| Ok(runner.recovers(id)),
+            |runner, id| Ok(runner.stopped.contains(&id) || runner.recovers(id)),
         );
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
@@ -335,7 +344,9 @@ impl<'a> PlanRunner<'a> {
         if self.run().world().machine(id).is_none() {
             return self.restart_registered(id, exchange.releases.get(&id).copied());
         }
-        self.stop(&[id]);
+        if !self.stopped.contains(&id) {
+            self.stop(&[id]);
+        }
         self.exchange(id, exchange);
         self.start(&[id], &StartOrder::default());
         true
@@ -375,20 +386,6 @@ impl<'a> PlanRunner<'a> {
         let led = |run: &Run| !run.is_up(id) && run.active().is_some();
         self.run_until(self.plan.phase_limit, led);
         self.brokers.note_outage(&self.cluster.run, &[id]);
-        self.start(&[id], &StartOrder::default());
-    }
-
-    fn reformat(&mut self, id: NodeId) {
-        self.stop(&[id]);
-        self.replication.wipe(id);
-        let machine = self.cluster.machine(id);
-        let names_voters = !machine.config().server().quorum_voters.is_empty();
-        let voters = (!names_voters).then_some(FormatVoters::NoInitialControllers);
-        let release: Release = machine.rules().release;
-        self.cluster.act(DiskAction::Format(Format {
-            formatted: Some(Formatted::Again),
-            ..Format::plain([id], Some(release), voters)
-        }));
         self.start(&[id], &StartOrder::default());
     }
 
@@ -439,6 +436,7 @@ impl<'a> PlanRunner<'a> {
         });
         let others = brokers_to_start(self.run(), &known);
         if !others.is_empty() {
+            self.unused_brokers = unused_brokers(self.run(), &others);
             for id in others {
                 self.cluster.act(ClientAction::StartBroker(id, None));
             }

@@ -165,6 +165,8 @@ fn phase(
         brokers,
         no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
         old_brokers,
+        stopped: runner.stopped.clone(),
+        leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &mut outcome.losses)
     };

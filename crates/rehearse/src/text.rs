@@ -38,6 +38,10 @@ impl fmt::Display for Step {
             Step::CreateTopic(name, _) => write!(f, "create topic {name}"),
             Step::AddVoter(id) => write!(f, "add voter {id}"),
             Step::RemoveVoter(id) => write!(f, "remove voter {id}"),
+            Step::Stop(id) => write!(f, "stop node {id}"),
+            Step::Start(id, release) => write!(f, "start node {id} on {release}"),
+            Step::UnregisterController(id) => write!(f, "unregister controller {id}"),
+            Step::UnregisterBroker(id) => write!(f, "unregister broker {id}"),
             Step::Kill(id) => write!(f, "kill node {id}"),
             Step::Reformat(id) => write!(f, "reformat node {id}"),
         }

@@ -131,6 +131,10 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
             vec![tool("metadata-quorum", &args)]
         }
         Step::RollBrokers(_) | Step::CreateTopic(..) => unreachable!("these paths have no brokers"),
+        Step::Stop(_)
+        | Step::Start(..)
+        | Step::UnregisterController(_)
+        | Step::UnregisterBroker(_) => unreachable!("these paths keep their nodes"),
     }
 }
 

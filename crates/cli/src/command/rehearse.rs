@@ -13,21 +13,25 @@ mod page;
 pub(crate) mod path_file;
 mod plan;
 pub(super) mod runner;
+mod scenario_steps;
 mod steps;
 pub(super) mod summary;
 pub(super) mod text;
 pub(super) mod tool_outputs;
+mod typed_step;
 
 use config::ProcessRole;
 use records::NodeId;
+use rehearse::Step;
+use rehearse::diagnose::NodeFacts;
 use rehearse::verdict::{ProblemKind, Verdict};
 use scenario::moment;
 
 use self::args::ReportForm;
 use self::given::Given;
 use self::runner::{Runner, Runs};
-use self::steps::TypedStep;
 use self::summary::{COUNTS_NOTE, Summary};
+use self::typed_step::TypedStep;
 use super::outcomes;
 use files::given::{Subject, no_such_node};
 use files::json;
@@ -104,6 +108,7 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
+    check_absent_nodes(given, &nodes)?;
     let is_controller = |id: &NodeId| {
         given
             .subjects
@@ -150,6 +155,26 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
         check_new_file(file, "--report")?;
     }
     Ok(())
+}
+
+/// A step can remove a voter or stop a broker that is not given, but only one that the given files name.
+fn check_absent_nodes(given: &Given, nodes: &[NodeId]) -> Result<(), Diagnosis> {
+    let plan = &given.inputs.plans()[0];
+    let is_voter = |id| {
+        plan.nodes
+            .iter()
+            .any(|node| NodeFacts::of_planned(node).voter_ids().contains(id))
+    };
+    let unknown = plan.steps.iter().find_map(|step| match step {
+        Step::RemoveVoter(id) if !nodes.contains(id) && !is_voter(id) => Some(*id),
+        Step::Stop(id)
+            if !nodes.contains(id) && !given.inputs.inventory().brokers().contains(id) =>
+        {
+            Some(*id)
+        }
+        _ => None,
+    });
+    unknown.map_or(Ok(()), |id| Err(no_such_node(nodes, id)))
 }
 
 fn write(

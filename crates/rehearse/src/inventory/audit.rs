@@ -3,13 +3,17 @@
 use std::collections::BTreeSet;
 
 use node::{ExitReason, Node};
+use quorum_controller::request::ResourceKind;
 use raft_log::batch::Batch;
 use records::NodeId;
+use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::contents::Lookup;
 use super::history::History;
 use super::{Entity, Inventory, Source};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
+use crate::facts::requested_levels;
+use crate::leftover::LeftoverRegistration;
 use crate::loss::{Loss, LossCause, matters};
 use crate::messages::Messages;
 use crate::plan::{Plan, Step};
@@ -32,6 +36,11 @@ pub struct Audit {
     pub brokers: BrokerOutcome,
     /// What the leaders of partitions lack, unless an earlier phase lost it.
     pub messages: Messages,
+    /// The nodes that are down because the plan says so.
+    pub stopped: BTreeSet<NodeId>,
+    pub(crate) leftovers: Vec<LeftoverRegistration>,
+    /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
+    pub(crate) removed_configs: BTreeSet<Entity>,
 }
 
 /// The comparisons of one run.
@@ -44,6 +53,8 @@ pub(crate) struct Auditor<'a> {
     /// Nodes whose disks a step replaced.
     wiped: BTreeSet<NodeId>,
     has_compared_logs: bool,
+    /// Whether a step since the last comparison has asked for eligible leader replicas.
+    requests_elr: bool,
 }
 
 impl<'a> Auditor<'a> {
@@ -54,14 +65,19 @@ impl<'a> Auditor<'a> {
             settled: BTreeSet::new(),
             wiped: BTreeSet::new(),
             has_compared_logs: false,
+            requests_elr: false,
         }
     }
 
     pub(crate) fn record_step(&mut self, step: &Step) {
         match step {
-            Step::UpdateFeature { feature, .. } => {
-                self.settled.insert(Entity::Feature(feature.clone()));
+            Step::UpdateFeature { .. } => {
+                for (feature, level) in requested_levels(step) {
+                    self.settled.insert(Entity::Feature(feature.to_owned()));
+                    self.requests_elr |= feature == ELIGIBLE_LEADER_REPLICAS_VERSION && level > 0;
+                }
             }
+            Step::UnregisterBroker(id) => _ = self.settled.insert(Entity::Broker(*id)),
             Step::Reformat(id) => _ = self.wiped.insert(*id),
             _ => {}
         }
@@ -110,11 +126,22 @@ impl<'a> Auditor<'a> {
                 })
         });
         let missing = entities.chain(folders.map(super::Folder::entity));
+        let enables_elr = std::mem::take(&mut self.requests_elr)
+            && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
+        // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
+        let (removed_configs, missing) = missing
+            .filter(|entity| self.settled.insert(entity.clone()))
+            .filter(|entity| {
+                !(enables_elr
+                    && matches!(entity, Entity::Deletion(config) if min_isr_of(config) == Some("")))
+            })
+            .partition(|entity| {
+                enables_elr && min_isr_of(entity).is_some_and(|broker| !broker.is_empty())
+            });
         Audit {
             is_compared: run.active().is_some(),
-            missing: missing
-                .filter(|entity| self.settled.insert(entity.clone()))
-                .collect(),
+            missing,
+            removed_configs,
             ..Audit::default()
         }
     }
@@ -155,6 +182,20 @@ impl<'a> Auditor<'a> {
                 }
             }
         }
+    }
+}
+
+/// The broker whose `min.insync.replicas` this is. The name is empty for the default of the cluster.
+fn min_isr_of(entity: &Entity) -> Option<&str> {
+    match entity {
+        Entity::Config {
+            resource_type,
+            resource,
+            key,
+        } if *resource_type == ResourceKind::Broker as i8 && key == "min.insync.replicas" => {
+            Some(resource)
+        }
+        _ => None,
     }
 }
 

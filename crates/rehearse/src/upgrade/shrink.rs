@@ -58,13 +58,18 @@ impl Path {
             PhaseFault::LeadersCutOff => true,
         };
         self.legs.retain(|leg| match &leg.step {
-            Step::AddVoter(id) | Step::RemoveVoter(id) | Step::Kill(id) | Step::Reformat(id) => {
-                left.contains(id)
-            }
+            Step::AddVoter(id)
+            | Step::RemoveVoter(id)
+            | Step::Kill(id)
+            | Step::Reformat(id)
+            | Step::Stop(id)
+            | Step::Start(id, _)
+            | Step::UnregisterController(id) => left.contains(id),
             Step::Restart(..)
             | Step::Roll(..)
             | Step::UpdateFeature { .. }
             | Step::RollBrokers(_)
+            | Step::UnregisterBroker(_)
             | Step::CreateTopic(..) => true,
         });
         self.start.trouble = self.start.trouble.take().filter(is_left);

@@ -120,7 +120,13 @@ impl Standing {
                 self.lost.remove(id);
                 self.voter_change(possible)
             }
-            Step::Kill(_) | Step::RollBrokers(_) | Step::CreateTopic(..) => Ok(()),
+            Step::Stop(_)
+            | Step::Start(..)
+            | Step::UnregisterController(_)
+            | Step::UnregisterBroker(_)
+            | Step::Kill(_)
+            | Step::RollBrokers(_)
+            | Step::CreateTopic(..) => Ok(()),
             Step::Reformat(id) => self.reformat(*id),
         }
     }

@@ -88,7 +88,7 @@ pub(super) fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
         ("are", "they")
     };
     format!(
-        "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {they} {verb} upgraded",
+        "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {they} {verb} upgraded or unregistered",
         named(&ids),
         level_name(feature, group[0].max_level)
     )

@@ -6,6 +6,7 @@ use config::preflight::{RemovedProperty, removed_properties};
 use invariants::Violation;
 use node::NodeConfig;
 use records::NodeId;
+use records::feature::KRAFT_VERSION;
 use releases::Release;
 
 use super::brokers::{Unavailable, When};
@@ -13,6 +14,7 @@ use super::inputs::Inputs;
 use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
 use crate::diagnose::gathered;
+use crate::facts::deciding_feature;
 use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
 
 pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
@@ -106,6 +108,11 @@ fn starts<'a>(
             {
                 release = *new;
             }
+            if let Some(Step::Start(started, new)) = step
+                && *started == id
+            {
+                release = *new;
+            }
             (config, release)
         })
 }
@@ -136,7 +143,13 @@ pub(super) fn of_runs(plan: &Plan, results: &Timings) -> Vec<Problem> {
         problems.extend(loss(results, at));
         problems.extend(message_loss(results, at));
         for group in &results.endings {
-            for kind in of_phase(step, &group.example.phases[at]) {
+            let phases = &group.example.phases;
+            for kind in [
+                of_phase(step, &phases[at]),
+                lasting_effects(step, phases, at),
+            ]
+            .concat()
+            {
                 let (step, runs) = (Some(at), group.runs.len());
                 match problems
                     .iter_mut()
@@ -214,6 +227,32 @@ fn message_loss(results: &Timings, at: usize) -> Option<Problem> {
     })
 }
 
+/// What a step changes for good, and the registrations that block it or outlast the plan.
+fn lasting_effects(step: Option<&Step>, phases: &[PhaseOutcome], at: usize) -> Vec<ProblemKind> {
+    let (audit, mut kinds) = (&phases[at].audit, Vec::new());
+    let is_dynamic = |phase: &PhaseOutcome| Some(phase.facts.as_ref()?.level(KRAFT_VERSION) > 0);
+    if let Some(Step::UpdateFeature { feature, .. }) = step
+        && phases[..at].iter().rev().find_map(is_dynamic) == Some(false)
+        && phases[at..].iter().find_map(is_dynamic) == Some(true)
+    {
+        kinds.push(ProblemKind::DynamicQuorum {
+            is_requested: feature == KRAFT_VERSION,
+        });
+    }
+    if !audit.removed_configs.is_empty() {
+        kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
+    }
+    let has_blocked = |id: NodeId| {
+        let mut earlier = phases[..at].iter().flat_map(|phase| &phase.audit.leftovers);
+        earlier.any(|leftover| leftover.id == id && leftover.blocks.is_some())
+    };
+    let leftovers = audit.leftovers.iter().filter(|leftover| {
+        leftover.blocks.is_some() || at + 1 == phases.len() && !has_blocked(leftover.id)
+    });
+    kinds.extend(leftovers.cloned().map(ProblemKind::Leftover));
+    kinds
+}
+
 fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let down: Vec<NodeId> = phase
@@ -264,10 +303,13 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
         .last()
         .filter(|code| **code != engine::observer::ResponseCode::NONE);
     kinds.extend(refusal.map(|_| ProblemKind::Refused));
+    // The removal of a node that is neither given nor a dynamic voter cannot even be sent: it has no directory id.
+    let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
+    kinds.extend((is_unsent && phase.leader.is_some()).then_some(ProblemKind::Refused));
     match step {
         Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {
             kinds.push(ProblemKind::OldBrokers {
-                feature: feature.clone(),
+                feature: deciding_feature(feature).to_owned(),
                 brokers: audit.old_brokers.iter().copied().collect(),
             });
         }

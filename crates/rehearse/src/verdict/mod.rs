@@ -7,6 +7,7 @@ mod brokers;
 mod detection;
 mod inputs;
 mod problem;
+mod registrations;
 mod report;
 mod status;
 mod text;
@@ -27,6 +28,7 @@ pub use self::text::{LostRange, unit};
 pub(crate) use self::unchecked::LogCoverage;
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
+pub use crate::leftover::LeftoverRegistration;
 use crate::{MessageState, Messages, Plan, Timings};
 
 /// The overall result of the runs of one plan.
@@ -201,13 +203,40 @@ impl<'a> Verdict<'a> {
         let times = text::times(self.timings.count(), self.timings);
         let claim = kept(&self.messages, self.coverage);
         let well = format!("a controller is active at the end{times}, and {claim}");
-        self.with_assumptions(match self.worst() {
+        let mut parts = vec![match self.worst() {
             None => well,
             Some(one) if one.kind.status() == Status::Warning => {
                 format!("{well}; but {}", one.headline(self.timings))
             }
             Some(one) => one.headline(self.timings),
-        })
+        }];
+        // No other problem may hide an irreversible change that the user has not asked for.
+        let is_side_effect = |problem: &&Problem| {
+            problem.kind
+                == ProblemKind::DynamicQuorum {
+                    is_requested: false,
+                }
+        };
+        if self.worst().filter(is_side_effect).is_none() {
+            let change = self.problems.iter().find(is_side_effect);
+            parts.extend(change.map(|problem| problem.headline(self.timings)));
+        }
+        self.with_assumptions(parts.join("; "))
+    }
+
+    /// The distinct remedies of the problems, the most severe first.
+    pub fn remedies(&self) -> Vec<String> {
+        let mut remedies = Vec::new();
+        for remedy in self
+            .problems
+            .iter()
+            .filter_map(|problem| problem.kind.remedy())
+        {
+            if !remedies.contains(&remedy) {
+                remedies.push(remedy);
+            }
+        }
+        remedies
     }
 
     pub(crate) fn with_assumptions(&self, headline: String) -> String {

@@ -13,7 +13,13 @@ use super::inputs::EarlyExit;
 use super::status::{Requirement, Status};
 use super::text::{self, LostRange};
 use crate::diagnose::{Assumption, Cause, Finding};
+use crate::leftover::LeftoverRegistration;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, Timings, entity_list};
+
+const BECOMES_DYNAMIC: &str = "the static quorum becomes dynamic, and this cannot be undone: controller.quorum.voters no longer \
+    decides who votes, and a voter with a new disk must be removed and added again";
+const STAY_STATIC: &str = "--release-version also raises kraft.version (KAFKA-21426); to keep a static quorum, raise the other \
+    features by name, with kafka-features.sh upgrade --feature";
 
 /// Something that is wrong in the input, or in some of the runs.
 #[derive(Clone, Debug)]
@@ -80,6 +86,15 @@ pub enum ProblemKind {
     /// A step that stops all nodes, as the user requested.
     Downtime,
     NoRollback(Release),
+    /// A step makes a static quorum dynamic, which cannot be undone.
+    DynamicQuorum {
+        /// Whether the step names kraft.version. `--release-version` raises it as a side effect (KAFKA-21426).
+        is_requested: bool,
+    },
+    /// A registration blocks a step, or remains at the end.
+    Leftover(LeftoverRegistration),
+    /// Enabling eligible leader replicas removes these settings of single brokers.
+    RemovedConfigs(BTreeSet<Entity>),
 }
 
 impl From<ProblemKind> for Problem {
@@ -128,6 +143,16 @@ impl ProblemKind {
             ProblemKind::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
             ProblemKind::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
             ProblemKind::NotCompared => ("not-compared", Status::Unhealthy, 4),
+            ProblemKind::Leftover(leftover) => match leftover.blocks {
+                _ if leftover.is_voter_not_given() => ("voter-not-given", Status::Unhealthy, 4),
+                Some(_) => ("leftover-registration", Status::Unhealthy, 4),
+                None => ("leftover-registration", Status::Warning, 0),
+            },
+            ProblemKind::DynamicQuorum { is_requested: true } => {
+                ("dynamic-quorum", Status::Passed, 0)
+            }
+            ProblemKind::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
+            ProblemKind::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
             ProblemKind::Refused => ("refused", Status::Unhealthy, 5),
             ProblemKind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
             ProblemKind::Interrupted => ("interrupted", Status::Incomplete, 0),
@@ -171,6 +196,8 @@ impl ProblemKind {
             ProblemKind::OldBrokers { .. }
                 | ProblemKind::Outage(_)
                 | ProblemKind::Downtime
+                | ProblemKind::DynamicQuorum { .. }
+                | ProblemKind::RemovedConfigs(_)
                 | ProblemKind::BrokersDown(_)
                 | ProblemKind::BrokerWarnings(_)
                 | ProblemKind::Partitions(_)
@@ -227,7 +254,27 @@ impl ProblemKind {
             }
             ProblemKind::Partitions(one) => one.details(),
             ProblemKind::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
+            ProblemKind::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
+            ProblemKind::Leftover(leftover) => vec![leftover.explanation()],
+            ProblemKind::RemovedConfigs(configs) => vec![format!(
+                "with eligible leader replicas, Kafka removes {}",
+                entity_list(configs)
+            )],
             _ => Vec::new(),
+        }
+    }
+
+    /// What the operator can do about it, if that needs no recovery procedure.
+    pub fn remedy(&self) -> Option<String> {
+        match self {
+            ProblemKind::Leftover(leftover) => Some(leftover.remedy()),
+            ProblemKind::DynamicQuorum {
+                is_requested: false,
+            } => Some(STAY_STATIC.to_owned()),
+            ProblemKind::RemovedConfigs(_) => {
+                Some("set min.insync.replicas for the cluster or for topics first".to_owned())
+            }
+            _ => None,
         }
     }
 }
@@ -339,6 +386,11 @@ impl Problem {
             Kind::NotCompared => {
                 format!("the active controller has not loaded its metadata {when}{times}")
             }
+            Kind::Leftover(leftover) => leftover.headline(step),
+            Kind::DynamicQuorum { .. } => {
+                format!("step {step} makes the quorum dynamic, which cannot be undone")
+            }
+            Kind::RemovedConfigs(_) => format!("step {step} removes settings of brokers"),
             Kind::Refused => format!("the request is refused{times}"),
             Kind::Degraded(cause) => {
                 format!("the quorum is degraded {when}{times}: {}", cause.meaning())

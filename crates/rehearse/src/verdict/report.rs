@@ -51,6 +51,8 @@ struct ProblemReport {
     runs: Option<usize>,
     text: String,
     details: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    remedy: Option<String>,
 }
 
 #[derive(Clone, Debug, Serialize)]
@@ -85,10 +87,10 @@ impl Verdict<'_> {
     }
 
     pub(crate) fn report_under(&self, headline: String) -> VerdictReport {
-        let problems = self
-            .problems
-            .iter()
-            .filter(|one| one.kind.status() > Status::Passed);
+        let problems = self.problems.iter().filter(|one| {
+            one.kind.status() > Status::Passed
+                || matches!(one.kind, ProblemKind::DynamicQuorum { .. })
+        });
         let problems = problems.map(|one| ProblemReport {
             kind: one.kind.name(),
             status: one.kind.status(),
@@ -96,6 +98,7 @@ impl Verdict<'_> {
             runs: one.runs,
             text: one.headline(self.timings),
             details: one.kind.details(),
+            remedy: one.kind.remedy(),
         });
         let missing = self.problems.iter().filter_map(|one| match &one.kind {
             ProblemKind::Loss { missing, .. } => Some(missing),

@@ -43,6 +43,11 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     )];
     lines.extend(at_most(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     lines.extend(at_most(risks(diagnosis), MAX_RISKS, "problems"));
+    let remedies = verdict
+        .remedies()
+        .into_iter()
+        .map(|remedy| line(Tone::Strong, format!("what to do: {remedy}")));
+    lines.extend(at_most(remedies.collect(), MAX_CAVEATS, "remedies"));
     lines.extend(at_most(summary::notes(verdict), MAX_CAVEATS, "notes"));
     let unchecked = summary::not_checked(verdict);
     let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });

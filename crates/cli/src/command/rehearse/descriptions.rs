@@ -8,7 +8,15 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     let Some(step) = step else {
         let releases = plan.nodes.iter();
         let releases = releases.map(|node| (node.config.node_id(), node.release));
-        return format!("start on {}", on(&releases.collect()));
+        let later = plan.joins_later();
+        let without = later
+            .first()
+            .map(|_| format!(", without {}", nodes(&later)));
+        return format!(
+            "start on {}{}",
+            on(&releases.collect()),
+            without.unwrap_or_default()
+        );
     };
     step.to_string()
 }

@@ -9,7 +9,7 @@ use terminal::{CommandError, Console, Diagnosis};
 
 use super::args::CopiesArgs;
 use super::plan::plans;
-use super::steps::TypedStep;
+use super::typed_step::TypedStep;
 
 /// The input of a command, read once.
 pub(in crate::command) struct Given {
@@ -113,13 +113,9 @@ pub(super) fn rules_named(
         TypedStep::Then(releases) | TypedStep::Roll(releases) => releases.0.as_slice(),
         _ => &[],
     });
-    let of_brokers = steps.iter().filter_map(|step| match step {
-        TypedStep::RollBrokers(release) => Some(*release),
-        _ => None,
-    });
     let named = copies.on.iter().chain(later).map(|named| named.release);
     named
-        .chain(of_brokers)
+        .chain(steps.iter().filter_map(TypedStep::release))
         .map(|release| copies.quirks.rules_of(release))
         .collect()
 }

@@ -27,6 +27,12 @@ fn suite(summary: &Summary) -> TestSuite {
             .map(|what| ("not checked", what.as_str())),
     );
     let details = || summary.details.iter().map(|detail| detail.text.as_str());
+    suite.add_properties(
+        summary
+            .advice
+            .iter()
+            .map(|advice| ("what to do", advice.as_str())),
+    );
     suite.set_system_out(details().collect::<Vec<_>>().join("\n"));
     for (at, phase) in summary.phases.iter().enumerate() {
         let lines: Vec<&str> = phase.lines.iter().map(|line| line.text.as_str()).collect();

@@ -172,6 +172,9 @@ fn node(
         return writeln!(console.out, "  {name} hangs: {description}");
     }
     match &node.refusal {
+        None if phase.audit.stopped.contains(&subject.node()) => {
+            writeln!(console.out, "  {name} is stopped")
+        }
         Some(refusal) => {
             let refusal = console.paint(Tone::Bad, &visible(refusal));
             writeln!(console.out, "  {name} exited: {refusal}")

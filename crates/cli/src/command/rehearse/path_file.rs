@@ -1,4 +1,4 @@
-//! `--path FILE`: options of `rehearse` in a file, one per line, without the dashes.
+//! `--path FILE`: options of `rehearse` in a file, one per line, without the dashes. Steps can also be written as in a scenario.
 
 use std::ffi::{OsStr, OsString};
 use std::path::Path;
@@ -7,8 +7,11 @@ use campaign::Seeds;
 use clap::error::ErrorKind;
 use clap::{Arg, Args as _, Command};
 use scenario::nearest;
+use scenario::rule_file::{is_rule_file, release_words};
 
 use super::args::{CopiesArgs, RehearseArgs};
+use super::scenario_steps::{self, OTHER_VERBS, SHARED_VERBS};
+use super::steps::{SCENARIO_STEP, is_step};
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
 use terminal::Diagnosis;
@@ -85,7 +88,10 @@ fn long_names(command: &Command) -> Vec<&str> {
     let names = command
         .get_arguments()
         .filter_map(Arg::get_long_and_visible_aliases);
-    names.flatten().filter(|name| *name != "path").collect()
+    names
+        .flatten()
+        .filter(|name| !["path", SCENARIO_STEP].contains(name))
+        .collect()
 }
 
 fn options_in(
@@ -101,17 +107,18 @@ fn options_in(
     let of_nodes = CopiesArgs::augment_args(Command::new("diagnose"));
     let (known, of_nodes) = (long_names(&command), long_names(&of_nodes));
     let folder = file.parent().unwrap_or(Path::new(""));
-    let mut options = Vec::new();
+    let (mut options, mut has_steps) = (Vec::new(), false);
     for (at, line) in lines {
         let line = line.trim();
         if line.is_empty() || line.starts_with('#') {
             continue;
         }
-        let (name, value) = line.split_once(char::is_whitespace).unwrap_or((line, ""));
-        if !known.contains(&name) {
+        let (name, value) = name_and_value(line, has_steps);
+        has_steps |= is_step(name) || OTHER_VERBS.contains(&name);
+        if !known.contains(&name) && !OTHER_VERBS.contains(&name) {
             let place = format!("{shown}:{}", at + 1);
             let error = Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(place);
-            let near = nearest(name, known.iter().copied());
+            let near = nearest(name, known.iter().copied().chain(OTHER_VERBS));
             return Err(match near {
                 Some(near) => error.advice(format!("did you mean `{near}`?")),
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
@@ -121,19 +128,71 @@ fn options_in(
             unused.push(name.to_owned());
             continue;
         }
-        let words = [
-            vec![format!("--{name}").into()],
-            values(name, value.trim(), folder),
-        ]
-        .concat();
-        if let Some(why) = refusal(&command, &words) {
-            return Err(Diagnosis::new(why)
-                .at(format!("{shown}:{}", at + 1))
-                .advice(format!("`kraftsim help rehearse` describes --{name}")));
-        }
-        options.extend(words);
+        let words = arguments(&command, name, value, folder);
+        options.extend(words.map_err(|error| error.at(format!("{shown}:{}", at + 1)))?);
     }
     Ok(options)
+}
+
+/// Splits a line. A step can end in a comment, unless it names a file, whose name may contain `#`.
+fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
+    let (name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
+    if (is_step(name) || name == "on") && !NAMES_A_FILE.contains(&name) {
+        let comment = value
+            .match_indices('#')
+            .find(|(at, _)| value[..*at].ends_with(char::is_whitespace));
+        value = comment.map_or(value, |(at, _)| &value[..at]);
+    }
+    match value.split_whitespace().collect::<Vec<_>>()[..] {
+        ["all", "on", release] if name == "start" && !has_steps => ("on", release),
+        _ => (name, value.trim()),
+    }
+}
+
+/// The arguments for a line. One that is valid both as an option and in a scenario is the option.
+fn arguments(
+    command: &Command,
+    name: &str,
+    value: &str,
+    folder: &Path,
+) -> Result<Vec<OsString>, Diagnosis> {
+    let words = [
+        vec![format!("--{name}").into()],
+        values(name, value, folder),
+    ]
+    .concat();
+    let (first, rest) = value.split_once(char::is_whitespace).unwrap_or((value, ""));
+    let begins_with_ids = first.split(',').all(|id| id.parse::<i32>().is_ok());
+    // `--roll` takes its two values in any order, but its nodes must follow the release.
+    let is_scenario =
+        OTHER_VERBS.contains(&name) || name == "roll" && begins_with_ids && !rest.is_empty();
+    let refused = refusal(command, &words).filter(|_| !is_scenario);
+    if refused.is_none() && !is_scenario {
+        return Ok(words);
+    }
+    let is_release = first.contains('.') && name == "roll";
+    let resembles_option =
+        rest.is_empty() || first.contains('=') || is_release || !SHARED_VERBS.contains(&name);
+    match (scenario_line(format!("{name} {value}"), folder), refused) {
+        (Ok(line), _) => Ok(vec![format!("--{SCENARIO_STEP}={line}").into()]),
+        (Err(_), Some(why)) if resembles_option => {
+            Err(Diagnosis::new(why).advice(format!("`kraftsim help rehearse` describes --{name}")))
+        }
+        (Err(why), _) => {
+            Err(Diagnosis::new(why).advice("docs/upgrades.md lists the steps of a path"))
+        }
+    }
+}
+
+/// Checks a line in the spelling of scenarios, and replaces its rule-set files with their rules.
+fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
+    for word in release_words(&line).into_iter().rev() {
+        if is_rule_file(&word.value) {
+            let file = folder.join(&word.value).display().to_string();
+            line.replace_range(word.span, files::rule_files::release(&file)?.name());
+        }
+    }
+    scenario_steps::parse(&line).map(|_| line)
 }
 
 /// Why a single option is invalid. Missing and conflicting options are detected later, on the whole command line.
@@ -163,7 +222,7 @@ fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
 fn beside(releases: &str, folder: &Path) -> String {
     let each = releases.split(',').map(|one| {
         let (node, file) = one.split_at(one.find('=').map_or(0, |at| at + 1));
-        if scenario::rule_file::is_rule_file(file) {
+        if is_rule_file(file) {
             format!("{node}{}", folder.join(file).display())
         } else {
             one.to_owned()
@@ -176,7 +235,17 @@ fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     if value.is_empty() {
         return Vec::new();
     }
-    if ["on", "kafka", "then", "roll", "roll-brokers", "with"].contains(&name) {
+    if [
+        "on",
+        "kafka",
+        "then",
+        "roll",
+        "roll-brokers",
+        "start",
+        "with",
+    ]
+    .contains(&name)
+    {
         return value
             .split_whitespace()
             .map(|word| beside(word, folder).into())

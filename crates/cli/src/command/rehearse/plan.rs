@@ -1,5 +1,7 @@
 //! Converts the arguments to the plans that are rehearsed.
 
+mod groups;
+
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
@@ -7,13 +9,13 @@ use node::{Advertised, NodeConfig};
 use records::NodeId;
 use rehearse::{Beat, Exchange, Plan, PlannedNode, RollOrder, StartOrder, Step};
 use releases::{Release, Rules};
-use scenario::action::Change;
+use scenario::action::{Change, RELEASE_VERSION};
 use scenario::known_feature;
 use scenario::{Spanned, feature_level};
 
 use super::args::CopiesArgs;
 use super::arguments::assign;
-use super::steps::{TypedRollOrder, TypedStep};
+use super::typed_step::{TypedRollOrder, TypedStep};
 use files::given::no_such_node;
 use files::given::{Image, Subject};
 use terminal::Diagnosis;
@@ -45,6 +47,8 @@ pub(super) fn plans(
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.quirks()?;
     let mut steps = Steps {
+        first_start: &plan,
+        runs_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
         subjects,
@@ -64,9 +68,9 @@ pub(super) fn plans(
         steps.take(step)?;
     }
     steps.restart_for_configs();
-    plan.order = steps.first_order;
-    plan.steps = steps.done;
-    let Some(at) = steps.every_order else {
+    let every_order = steps.every_order;
+    (plan.order, plan.steps) = (steps.first_order, steps.done);
+    let Some(at) = every_order else {
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED {
@@ -130,6 +134,8 @@ fn planned(
 
 /// Converts the steps of the command line to the steps of a plan.
 struct Steps<'a> {
+    /// The plan without its steps.
+    first_start: &'a Plan,
     nodes: &'a [NodeId],
     controllers: &'a [NodeId],
     subjects: &'a mut [Subject],
@@ -137,6 +143,8 @@ struct Steps<'a> {
     rules: &'a [Rules],
     /// What each node runs after the steps so far.
     runs: BTreeMap<NodeId, Release>,
+    /// What each node ran before the last step, if that is a `--roll`, which an order may follow.
+    runs_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
     pending_configs: BTreeMap<NodeId, NodeConfig>,
     done: Vec<Step>,
@@ -147,6 +155,11 @@ struct Steps<'a> {
 
 impl Steps<'_> {
     fn take(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+        match step {
+            TypedStep::Roll(_) => self.runs_before_roll = Some(self.runs.clone()),
+            TypedStep::RollOrder(_) | TypedStep::Config(..) => {}
+            _ => self.runs_before_roll = None,
+        }
         if let TypedStep::RollBrokers(release) = step {
             self.roll_configured_brokers(*release);
         }
@@ -156,10 +169,18 @@ impl Steps<'_> {
                 | TypedStep::Roll(_)
                 | TypedStep::Config(..)
                 | TypedStep::StartOrder(_)
+                | TypedStep::Stop(_)
+                | TypedStep::Start(..)
+                | TypedStep::RollGroup(..)
+                | TypedStep::RestartGroup(..)
         );
         if !starts && !matches!(step, TypedStep::RollOrder(_) | TypedStep::Unsafe) {
             self.restart_for_configs();
         }
+        self.add(step)
+    }
+
+    fn add(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
         let next = match step {
             TypedStep::Then(releases) => Step::Restart(
                 self.exchange(&releases.0, self.nodes)?,
@@ -193,8 +214,15 @@ impl Steps<'_> {
             }
             TypedStep::Unsafe => return self.unsafe_downgrade(),
             TypedStep::AddVoter(id) => Step::AddVoter(self.known(*id)?),
-            TypedStep::RemoveVoter(id) => Step::RemoveVoter(self.known(*id)?),
-            TypedStep::Kill(id) => Step::Kill(self.known(*id)?),
+            TypedStep::RemoveVoter(id) => Step::RemoveVoter(*id),
+            TypedStep::UnregisterController(id) => Step::UnregisterController(*id),
+            TypedStep::UnregisterBroker(id) => Step::UnregisterBroker(*id),
+            TypedStep::Stop(group) => return self.stop(group),
+            TypedStep::Start(group, release) => return self.start(group, *release),
+            TypedStep::RollGroup(group, release) => return self.roll_group(group, *release),
+            TypedStep::RestartGroup(group, release) => return self.restart_group(group, *release),
+            TypedStep::Format(id, release) => return self.format(*id, *release),
+            TypedStep::Kill(id) => Step::Kill(self.running(self.known(*id)?)?),
             TypedStep::Reformat(id) => Step::Reformat(self.known(*id)?),
             TypedStep::StartOrder(entries) => return self.start_order(entries),
         };
@@ -224,6 +252,11 @@ impl Steps<'_> {
 
     /// A broker gets its new configuration together with its new release.
     fn roll_configured_brokers(&mut self, release: Release) {
+        let brokers = self
+            .nodes
+            .iter()
+            .filter(|id| !self.controllers.contains(id));
+        self.runs.extend(brokers.map(|id| (*id, release)));
         let pending_configs = std::mem::take(&mut self.pending_configs).into_iter();
         let configs: BTreeMap<_, _>;
         (self.pending_configs, configs) =
@@ -258,7 +291,9 @@ impl Steps<'_> {
 
     fn roll_order(&mut self, order: &TypedRollOrder) -> Result<(), Diagnosis> {
         let at = self.done.len().checked_sub(1);
-        let Some(Step::Roll(exchange, known)) = self.done.last_mut() else {
+        let (Some(Step::Roll(exchange, known)), Some(before)) =
+            (self.done.last_mut(), &self.runs_before_roll)
+        else {
             return Err(Diagnosis::new("this order of nodes must follow a release")
                 .expected("--roll RELEASE ORDER"));
         };
@@ -275,11 +310,10 @@ impl Steps<'_> {
             }
             TypedRollOrder::Every => self.every_order = at,
             TypedRollOrder::Given(ids) => {
-                let repeated = (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at]));
-                if let Some(at) = repeated {
-                    return Err(Diagnosis::new(format!("node {} is rolled twice", ids[at]))
-                        .expected("each node once"));
-                }
+                TypedRollOrder::check_distinct(ids)?;
+                // The nodes that the order leaves out keep their releases.
+                self.runs
+                    .extend(before.iter().filter(|(id, _)| !ids.contains(id)));
                 *known = RollOrder::Given(ids.clone());
                 for id in ids {
                     if !self.controllers.contains(&self.known(*id)?) && !named.contains(id) {
@@ -330,8 +364,11 @@ impl Steps<'_> {
 }
 
 fn feature_step(feature: &str, level: &str, change: Change) -> Result<Step, Diagnosis> {
-    let read = known_feature(feature, &(0..0))
-        .and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
+    let known = match feature {
+        RELEASE_VERSION => Ok(()),
+        _ => known_feature(feature, &(0..0)),
+    };
+    let read = known.and_then(|()| feature_level(feature, &Spanned::made(level.to_owned())));
     let level = read.map_err(|problem| {
         let error = Diagnosis::new(problem.message);
         match problem.suggestion {

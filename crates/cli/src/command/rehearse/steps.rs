@@ -4,41 +4,14 @@ use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use determinism::Time;
 use records::NodeId;
 use rehearse::Beat;
-use releases::Release;
+use scenario::action::RELEASE_VERSION;
 use scenario::duration;
 
-use super::arguments::Assignments;
+use super::scenario_steps;
+use super::typed_step::{Group, TypedRollOrder, TypedStep};
 
-/// One option of a path, or a word that belongs to the one before it.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TypedStep {
-    Then(Assignments),
-    Roll(Assignments),
-    /// Follows `--roll RELEASE`.
-    RollOrder(TypedRollOrder),
-    RollBrokers(Release),
-    /// `--then-config ID=FILE`
-    Config(NodeId, String),
-    /// Feature and level, as written.
-    Upgrade(String, String),
-    Downgrade(String, String),
-    /// `--unsafe`, after a downgrade.
-    Unsafe,
-    AddVoter(NodeId),
-    RemoveVoter(NodeId),
-    Kill(NodeId),
-    Reformat(NodeId),
-    /// Follows `--on` or `--then`.
-    StartOrder(Vec<Beat>),
-}
-
-/// In which order nodes are rolled.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum TypedRollOrder {
-    Given(Vec<NodeId>),
-    /// Each order is a run of its own.
-    Every,
-}
+/// The hidden option through which a path file passes a line in the spelling of scenarios.
+pub(super) const SCENARIO_STEP: &str = "scenario-step";
 
 /// The steps of a path, in the order in which they were typed.
 #[derive(Clone, Debug, Default)]
@@ -49,7 +22,7 @@ pub struct PathArgs {
 type StepParser = fn(&str) -> Result<TypedStep, String>;
 
 /// The name, value name, help text and parser of each option.
-const OPTIONS: [(&str, &str, &str, StepParser); 12] = [
+const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
     (
         "then",
         "[ID=]RELEASE,…",
@@ -74,6 +47,17 @@ const OPTIONS: [(&str, &str, &str, StepParser); 12] = [
         "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
          restarted for it",
         |text| assigned(text).map(|(id, file)| TypedStep::Config(id, file.to_owned())),
+    ),
+    (
+        "release-version",
+        "VERSION",
+        "Raise all features to the levels of a release, as kafka-features upgrade --release-version does",
+        |text| {
+            Ok(TypedStep::Upgrade(
+                RELEASE_VERSION.to_owned(),
+                text.to_owned(),
+            ))
+        },
     ),
     (
         "upgrade-feature",
@@ -106,6 +90,30 @@ const OPTIONS: [(&str, &str, &str, StepParser); 12] = [
         |text| node(text).map(TypedStep::RemoveVoter),
     ),
     (
+        "unregister-controller",
+        "ID",
+        "Remove the registration of a retired controller",
+        |text| node(text).map(TypedStep::UnregisterController),
+    ),
+    (
+        "unregister-broker",
+        "ID",
+        "Remove the registration of a retired broker",
+        |text| node(text).map(TypedStep::UnregisterBroker),
+    ),
+    (
+        "stop",
+        "ID",
+        "Stop a node cleanly, and keep it down until --start",
+        |text| node(text).map(|id| TypedStep::Stop(Group::Ids(vec![id]))),
+    ),
+    (
+        "start",
+        "ID[=RELEASE]",
+        "Start a stopped node, or a new one, which is down until then; a node without files is formatted first",
+        start,
+    ),
+    (
         "kill",
         "ID",
         "Kill a node's process, as by kill -9, and start it again once the others have an active controller",
@@ -125,8 +133,20 @@ const OPTIONS: [(&str, &str, &str, StepParser); 12] = [
     ),
 ];
 
+/// Whether the option with this name is a step.
+pub(super) fn is_step(name: &str) -> bool {
+    OPTIONS.iter().any(|(known, ..)| *known == name)
+}
+
 impl Args for PathArgs {
     fn augment_args(command: Command) -> Command {
+        let command = command.arg(
+            Arg::new(SCENARIO_STEP)
+                .long(SCENARIO_STEP)
+                .hide(true)
+                .action(ArgAction::Append)
+                .value_parser(scenario_steps::parse),
+        );
         OPTIONS
             .iter()
             .fold(command, |command, (name, value, help, read)| {
@@ -158,6 +178,18 @@ impl FromArgMatches for PathArgs {
             let places = matches.indices_of(name).into_iter().flatten();
             steps.extend(places.zip(values.cloned()));
         }
+        let lines = matches
+            .get_many::<Vec<TypedStep>>(SCENARIO_STEP)
+            .into_iter()
+            .flatten();
+        for (place, line) in matches
+            .indices_of(SCENARIO_STEP)
+            .into_iter()
+            .flatten()
+            .zip(lines)
+        {
+            steps.extend(line.iter().map(|step| (place, step.clone())));
+        }
         steps.sort_by_key(|(place, _)| *place);
         let steps = steps.into_iter().map(|(_, step)| step).collect();
         Ok(PathArgs { steps })
@@ -178,6 +210,15 @@ fn roll(text: &str) -> Result<TypedStep, String> {
         Ok(ids) => Ok(TypedStep::RollOrder(TypedRollOrder::Given(ids))),
         Err(_) => text.parse().map(TypedStep::Roll),
     }
+}
+
+/// `ID[=RELEASE]`
+fn start(text: &str) -> Result<TypedStep, String> {
+    let (id, release) = match text.split_once('=') {
+        Some((id, release)) => (id, Some(files::rule_files::release(release)?)),
+        None => (text, None),
+    };
+    Ok(TypedStep::Start(Group::Ids(vec![node(id)?]), release))
 }
 
 fn node(text: &str) -> Result<NodeId, String> {

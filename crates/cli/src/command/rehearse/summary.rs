@@ -442,6 +442,7 @@ fn advice(verdict: &Verdict) -> Vec<String> {
         None if verdict.problems.iter().any(is_unhealthy) => advice.push("`kraftsim diagnose` looks for a recovery procedure".to_owned()),
         None => {}
     }
+    advice.extend(verdict.remedies());
     let barred = verdict
         .problems
         .iter()

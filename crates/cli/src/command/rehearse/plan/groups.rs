@@ -1,0 +1,204 @@
+//! The steps that stop, start, restart or roll a group of nodes.
+
+use config::ProcessRole;
+use files::given::Subject;
+use records::NodeId;
+use rehearse::{Exchange, Inventory, RollOrder, StartOrder, Step};
+use releases::Release;
+use terminal::Diagnosis;
+
+use super::Steps;
+use crate::command::rehearse::typed_step::{Group, TypedRollOrder, TypedStep};
+
+impl Steps<'_> {
+    /// The given nodes of a group.
+    fn members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
+        match group {
+            Group::All => Ok(self.nodes.to_vec()),
+            Group::Controllers => Ok(self.controllers.to_vec()),
+            Group::Brokers => {
+                let brokers = self
+                    .subjects
+                    .iter()
+                    .filter(|subject| subject.server().has_role(ProcessRole::Broker));
+                Ok(brokers.map(Subject::node).collect())
+            }
+            Group::Ids(ids) => ids.iter().map(|id| self.known(*id)).collect(),
+        }
+    }
+
+    fn some_members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
+        let members = Some(self.members(group)?).filter(|ids| !ids.is_empty());
+        members.ok_or_else(|| {
+            Diagnosis::new("this step names the brokers, and none is given")
+                .advice("give them with -c, or write: roll brokers to RELEASE")
+        })
+    }
+
+    fn exchange_of(&mut self, ids: &[NodeId], release: Option<Release>) -> Exchange {
+        let mut exchange = Exchange::default();
+        for id in ids {
+            exchange
+                .releases
+                .extend(release.map(|release| (*id, release)));
+            exchange
+                .configs
+                .extend(self.pending_configs.remove_entry(id));
+        }
+        self.runs.extend(&exchange.releases);
+        exchange
+    }
+
+    fn roll_in_order(
+        &mut self,
+        ids: Vec<NodeId>,
+        release: Option<Release>,
+    ) -> Result<(), Diagnosis> {
+        if ids.is_empty() {
+            return Ok(());
+        }
+        TypedRollOrder::check_distinct(&ids)?;
+        let exchange = self.exchange_of(&ids, release);
+        self.done.push(Step::Roll(exchange, RollOrder::Given(ids)));
+        Ok(())
+    }
+
+    /// As in a scenario, the controllers come before the brokers.
+    pub(super) fn roll_group(
+        &mut self,
+        group: &Group,
+        release: Option<Release>,
+    ) -> Result<(), Diagnosis> {
+        let (members, steps_before) = (self.members(group)?, self.done.len());
+        let (controllers, brokers): (Vec<NodeId>, Vec<NodeId>) =
+            members.iter().partition(|id| self.controllers.contains(id));
+        match group {
+            Group::Ids(_) => return self.roll_in_order(members, release),
+            Group::Brokers => self.roll_in_order(controllers, release)?,
+            Group::All | Group::Controllers => {
+                let exchange = self.exchange_of(&controllers, release);
+                self.done.push(Step::Roll(exchange, RollOrder::LeaderLast));
+            }
+        }
+        let has_others = || {
+            Inventory::of(self.first_start)
+                .brokers()
+                .iter()
+                .any(|id| !self.nodes.contains(id))
+        };
+        match release {
+            Some(release)
+                if *group != Group::Controllers && (!brokers.is_empty() || has_others()) =>
+            {
+                self.take(&TypedStep::RollBrokers(release))
+            }
+            _ if self.done.len() == steps_before => {
+                self.roll_in_order(self.some_members(group)?, release)
+            }
+            _ => self.roll_in_order(brokers, release),
+        }
+    }
+
+    pub(super) fn restart_group(
+        &mut self,
+        group: &Group,
+        release: Option<Release>,
+    ) -> Result<(), Diagnosis> {
+        let ids = self.some_members(group)?;
+        if self.nodes.iter().all(|id| ids.contains(id)) {
+            let exchange = self.exchange_of(&ids, release);
+            self.done
+                .push(Step::Restart(exchange, StartOrder::default()));
+            return Ok(());
+        }
+        match ids.as_slice() {
+            [id] if self.is_stopped(*id) => self.start(group, release),
+            [_] => self.roll_in_order(ids, release),
+            _ => self.stop(group).and_then(|()| self.start(group, release)),
+        }
+    }
+
+    /// The ids are checked later, because they can be of brokers that only the metadata name.
+    pub(super) fn stop(&mut self, group: &Group) -> Result<(), Diagnosis> {
+        let ids = match group {
+            Group::Ids(ids) => ids.clone(),
+            _ => self.some_members(group)?,
+        };
+        for id in ids {
+            self.done.push(Step::Stop(self.running(id)?));
+        }
+        Ok(())
+    }
+
+    pub(super) fn start(
+        &mut self,
+        group: &Group,
+        release: Option<Release>,
+    ) -> Result<(), Diagnosis> {
+        let ids = self.some_members(group)?;
+        let stops = self
+            .done
+            .iter()
+            .rev()
+            .take_while(|step| matches!(step, Step::Stop(id) if ids.contains(id)));
+        if stops.count() == self.nodes.len() {
+            // One step, so that the planned downtime does not count as a missing controller.
+            self.done.truncate(self.done.len() - self.nodes.len());
+            return self.restart_group(group, release);
+        }
+        for id in ids {
+            let release = release.unwrap_or(self.runs[&id]);
+            match self.last_step_of(id) {
+                Some(Step::Stop(_)) => {}
+                None if matches!(group, Group::Ids(_)) => {}
+                // A scenario starts a node after `kill` or `format`. Here those steps have done that.
+                last @ Some(_) if last == self.done.last() && release == self.runs[&id] => continue,
+                _ => {
+                    return Err(Diagnosis::new(format!(
+                        "node {id} runs already, so it cannot be started"
+                    ))
+                    .advice("`kill` and `reformat` start their node again; `stop` keeps it down"));
+                }
+            }
+            if self.pending_configs.contains_key(&id) {
+                // A roll configures a stopped node without starting it.
+                self.roll_in_order(vec![id], None)?;
+            }
+            self.runs.insert(id, release);
+            self.done.push(Step::Start(id, release));
+        }
+        Ok(())
+    }
+
+    /// The start of a node without files formats it.
+    pub(super) fn format(&mut self, id: NodeId, release: Option<Release>) -> Result<(), Diagnosis> {
+        let mut nodes = self.first_start.nodes.iter();
+        let has_files = nodes
+            .any(|node| node.config.node_id() == id && node.disk.files_in("").next().is_some());
+        if has_files && self.done.last() != Some(&Step::Reformat(id)) {
+            return Err(Diagnosis::new(format!("node {id} is formatted already"))
+                .advice(format!("to replace its disk, write: format {id} again")));
+        }
+        self.start(&Group::Ids(vec![id]), release)
+    }
+
+    /// Refuses a node that a step has stopped.
+    pub(super) fn running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+        if self.is_stopped(id) {
+            return Err(Diagnosis::new(format!("node {id} is stopped already"))
+                .advice(format!("start it first: --start {id}")));
+        }
+        Ok(id)
+    }
+
+    fn is_stopped(&self, id: NodeId) -> bool {
+        self.last_step_of(id) == Some(&Step::Stop(id))
+    }
+
+    /// The last step that stopped or started only this node.
+    fn last_step_of(&self, node: NodeId) -> Option<&Step> {
+        self.done.iter().rfind(|step| {
+            matches!(step, Step::Stop(id) | Step::Start(id, _) | Step::Kill(id) | Step::Reformat(id) if *id == node)
+        })
+    }
+}

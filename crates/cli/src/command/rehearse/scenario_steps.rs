@@ -1,0 +1,156 @@
+//! Translates a command of a scenario to the steps of a path.
+
+use protocol::controller::Execution;
+use records::NodeId;
+use scenario::action::{
+    Change, ClientAction, DiskAction, Format, FormatVoters, Formatted, MetadataRequest,
+    NodeSelector, Nodes, ProcessAction,
+};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Spanned, parse_command};
+
+use super::typed_step::{Group, TypedStep};
+
+/// The verbs of scenarios that are steps, and have no option of the same name.
+pub(super) const OTHER_VERBS: [&str; 5] = ["restart", "upgrade", "crash", "format", "wipe"];
+
+/// The verbs of scenarios that are options too.
+pub(super) const SHARED_VERBS: [&str; 10] = [
+    "roll",
+    "stop",
+    "start",
+    "kill",
+    "upgrade-feature",
+    "downgrade-feature",
+    "add-voter",
+    "remove-voter",
+    "unregister-controller",
+    "unregister-broker",
+];
+
+const ONLY_IN_SCENARIOS: &str =
+    "only a scenario takes this form of the command; `rehearse --write` saves a run as one";
+
+/// Parses one line.
+pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
+    let command = parse_command(line).map_err(|problem| match problem.suggestion {
+        Some(advice) => format!("{}; {advice}", problem.message),
+        None => problem.message,
+    })?;
+    let steps = match command {
+        Command::Timing(Timing::Roll(nodes, release)) => {
+            Ok(vec![TypedStep::RollGroup(group(&nodes)?, release)])
+        }
+        Command::Timing(Timing::Restart(nodes, release)) => {
+            Ok(vec![TypedStep::RestartGroup(group(&nodes)?, release)])
+        }
+        Command::Timing(Timing::Upgrade(nodes, release)) => {
+            Ok(vec![TypedStep::RestartGroup(group(&nodes)?, Some(release))])
+        }
+        Command::Action(Action::Process(action)) => of_process(&action),
+        Command::Action(Action::Disk(action)) => of_disk(&action).map(|step| vec![step]),
+        Command::Action(Action::Client(request)) => of_request(request),
+        _ => Err(ONLY_IN_SCENARIOS.to_owned()),
+    }?;
+    match steps
+        .iter()
+        .filter_map(TypedStep::release)
+        .find(|release| release.runner().is_some())
+    {
+        Some(_) => {
+            Err("a rehearsal cannot run real nodes; name the release without +jars".to_owned())
+        }
+        None => Ok(steps),
+    }
+}
+
+fn of_process(action: &ProcessAction) -> Result<Vec<TypedStep>, String> {
+    Ok(match action {
+        ProcessAction::Crash(nodes) => vec![TypedStep::Kill(single(nodes)?)],
+        ProcessAction::Stop(nodes, None) => vec![TypedStep::Stop(group(nodes)?)],
+        ProcessAction::Start(nodes, release) => vec![TypedStep::Start(group(nodes)?, *release)],
+        _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
+    })
+}
+
+fn of_disk(action: &DiskAction) -> Result<TypedStep, String> {
+    let format = match action {
+        DiskAction::Wipe(nodes) => return single(nodes).map(TypedStep::Reformat),
+        DiskAction::Format(format) => format,
+        _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
+    };
+    let id = single(&format.nodes)?;
+    let voters = format
+        .voters
+        .filter(|voters| *voters == FormatVoters::NoInitialControllers);
+    let plain = Format {
+        nodes: format.nodes.clone(),
+        formatted: format.formatted,
+        ..Format::plain([], format.release, voters)
+    };
+    match (*format == plain, format.formatted, format.release) {
+        (true, Some(Formatted::Again), None) => Ok(TypedStep::Reformat(id)),
+        (true, None, release) => Ok(TypedStep::Format(id, release)),
+        _ => Err(ONLY_IN_SCENARIOS.to_owned()),
+    }
+}
+
+fn of_request(request: ClientAction) -> Result<Vec<TypedStep>, String> {
+    Ok(match request {
+        ClientAction::AddVoter(node) => vec![TypedStep::AddVoter(id(&node)?)],
+        ClientAction::RemoveVoter {
+            node,
+            directory: None,
+        } => vec![TypedStep::RemoveVoter(id(&node)?)],
+        ClientAction::UnregisterController(node) => {
+            vec![TypedStep::UnregisterController(id(&node)?)]
+        }
+        ClientAction::Metadata(MetadataRequest::UnregisterBroker(id)) => {
+            vec![TypedStep::UnregisterBroker(id)]
+        }
+        ClientAction::UpdateFeature {
+            feature,
+            level,
+            change,
+            execution: Execution::Apply,
+        } => match change {
+            Change::Upgrade => vec![TypedStep::Upgrade(feature.value, level.value)],
+            Change::Downgrade => vec![TypedStep::Downgrade(feature.value, level.value)],
+            Change::UnsafeDowngrade => vec![
+                TypedStep::Downgrade(feature.value, level.value),
+                TypedStep::Unsafe,
+            ],
+        },
+        _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
+    })
+}
+
+fn group(nodes: &Nodes) -> Result<Group, String> {
+    match nodes.0.as_slice() {
+        [node] if node.value == NodeSelector::All => Ok(Group::All),
+        [node] if node.value == NodeSelector::Controllers => Ok(Group::Controllers),
+        [node] if node.value == NodeSelector::Brokers => Ok(Group::Brokers),
+        listed => listed
+            .iter()
+            .map(id)
+            .collect::<Result<_, _>>()
+            .map(Group::Ids),
+    }
+}
+
+/// One step for each node would hide what happens when they fail together.
+fn single(nodes: &Nodes) -> Result<NodeId, String> {
+    match nodes.0.as_slice() {
+        [node] => id(node),
+        _ => Err("this step takes one node, which runs again before the next step".to_owned()),
+    }
+}
+
+fn id(node: &Spanned<NodeSelector>) -> Result<NodeId, String> {
+    match node.value {
+        NodeSelector::Number(id) => Ok(id),
+        _ => Err(format!(
+            "`{node}` is not a node id; a path takes the same nodes in every seed"
+        )),
+    }
+}

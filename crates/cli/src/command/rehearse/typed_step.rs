@@ -1,0 +1,83 @@
+//! A step as an option or a line of a path file states it.
+
+use records::NodeId;
+use rehearse::Beat;
+use releases::Release;
+use terminal::Diagnosis;
+
+use super::arguments::Assignments;
+
+/// One option of a path, or a word that belongs to the one before it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TypedStep {
+    Then(Assignments),
+    Roll(Assignments),
+    /// Follows `--roll RELEASE`.
+    RollOrder(TypedRollOrder),
+    RollBrokers(Release),
+    /// `--then-config ID=FILE`
+    Config(NodeId, String),
+    /// Feature and level, as written.
+    Upgrade(String, String),
+    Downgrade(String, String),
+    /// `--unsafe`, after a downgrade.
+    Unsafe,
+    AddVoter(NodeId),
+    RemoveVoter(NodeId),
+    Kill(NodeId),
+    Reformat(NodeId),
+    /// Follows `--on` or `--then`.
+    StartOrder(Vec<Beat>),
+    Stop(Group),
+    Start(Group, Option<Release>),
+    UnregisterController(NodeId),
+    UnregisterBroker(NodeId),
+    /// `roll` of a scenario.
+    RollGroup(Group, Option<Release>),
+    /// `restart` or `upgrade` of a scenario.
+    RestartGroup(Group, Option<Release>),
+    /// `format` of a scenario, for a node without files.
+    Format(NodeId, Option<Release>),
+}
+
+impl TypedStep {
+    /// The release of a step that names one for all its nodes.
+    pub(super) fn release(&self) -> Option<Release> {
+        match self {
+            TypedStep::RollBrokers(release) => Some(*release),
+            TypedStep::Start(_, release)
+            | TypedStep::RollGroup(_, release)
+            | TypedStep::RestartGroup(_, release)
+            | TypedStep::Format(_, release) => *release,
+            _ => None,
+        }
+    }
+}
+
+/// In which order nodes are rolled.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TypedRollOrder {
+    Given(Vec<NodeId>),
+    /// Each order is a run of its own.
+    Every,
+}
+
+impl TypedRollOrder {
+    /// Refuses an order that has a node twice.
+    pub(super) fn check_distinct(ids: &[NodeId]) -> Result<(), Diagnosis> {
+        match (1..ids.len()).find(|at| ids[..*at].contains(&ids[*at])) {
+            Some(at) => Err(Diagnosis::new(format!("node {} is rolled twice", ids[at]))
+                .expected("each node once")),
+            None => Ok(()),
+        }
+    }
+}
+
+/// The nodes that a step names.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Group {
+    All,
+    Controllers,
+    Brokers,
+    Ids(Vec<NodeId>),
+}

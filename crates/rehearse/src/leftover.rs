@@ -1,0 +1,145 @@
+//! Finds registrations without a process. Kafka finalizes a feature level only if every registration supports it, whether or not its
+//! node still exists (KAFKA-20295).
+
+use engine::run::Run;
+use node::Node;
+use records::NodeId;
+use records::feature::{Capability, METADATA_VERSION};
+use records::metadata::RegisterBrokerRecord;
+
+use crate::facts::{requested_levels, supported};
+use crate::plan::Step;
+use crate::plan_runner::PlanRunner;
+
+/// The registration of a controller or broker that may be gone.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LeftoverRegistration {
+    pub id: NodeId,
+    pub(crate) owner: Owner,
+    /// Whether a step has stopped the node. Otherwise it is not given in this role.
+    pub(crate) is_stopped: bool,
+    /// The feature that the step cannot raise because of it, and the highest level that it supports.
+    pub(crate) blocks: Option<(String, i16)>,
+}
+
+/// Whose registration it is, which decides the remedy.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Owner {
+    Voter,
+    /// A controller outside the voter set.
+    Controller {
+        can_unregister: bool,
+        is_quorum_static: bool,
+    },
+    Broker,
+}
+
+impl LeftoverRegistration {
+    /// Whether it is a voter that is only missing from the input, and presumably runs.
+    pub(crate) fn is_voter_not_given(&self) -> bool {
+        self.owner == Owner::Voter && !self.is_stopped
+    }
+}
+
+impl PlanRunner<'_> {
+    /// The leftover registrations after a step. Empty without an active controller.
+    pub(super) fn leftovers(&self, step: Option<&Step>) -> Vec<LeftoverRegistration> {
+        let Some(active) = self.run().active_node() else {
+            return Vec::new();
+        };
+        let mut requested = step.map(requested_levels).unwrap_or_default();
+        // A level that the active controller lacks is refused whatever the registrations say.
+        let is_possible = requested.iter().all(|(feature, level)| {
+            supported(feature, active.rules()).is_some_and(|range| range.contains(*level))
+        });
+        if !is_possible || self.run().is_granted() {
+            requested.clear();
+        }
+        let leftover = |id, owner, max_level: &dyn Fn(&str) -> i16| LeftoverRegistration {
+            id,
+            owner,
+            is_stopped: self.stopped.contains(&id),
+            blocks: requested
+                .iter()
+                .find(|(feature, level)| max_level(feature) < *level)
+                .map(|(feature, _)| ((*feature).to_owned(), max_level(feature))),
+        };
+        let (cluster, mut found) = (active.image().cluster(), Vec::new());
+        for controller in cluster.controllers() {
+            let id = NodeId(controller.controller_id);
+            if self.stopped.contains(&id) || !self.is_controller(id) {
+                found.push(leftover(id, controller_owner(active, id), &|name| {
+                    let mut features = controller.features.iter();
+                    let feature = features.find(|feature| feature.name == name);
+                    feature.map_or(0, |feature| feature.max_supported_version)
+                }));
+            }
+        }
+        for broker in cluster.brokers() {
+            let id = NodeId(broker.broker_id);
+            let machine = self.run().world().machine(id);
+            let lost_role =
+                machine.is_some_and(|machine| !machine.has_role(config::ProcessRole::Broker));
+            if lost_role || self.stopped.contains(&id) || self.unused_brokers.contains(&id) {
+                found.push(leftover(id, Owner::Broker, &|name| max_level(broker, name)));
+            }
+        }
+        found.retain(|leftover| leftover.blocks.is_some() || !leftover.is_voter_not_given());
+        found
+    }
+}
+
+fn controller_owner(active: &Node, id: NodeId) -> Owner {
+    if active.replica().voters().voter(id).is_some() {
+        return Owner::Voter;
+    }
+    let (table, version) = (
+        active.rules().features,
+        active.image().features().metadata_version(),
+    );
+    Owner::Controller {
+        can_unregister: version
+            .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),
+        is_quorum_static: active.replica().log_kraft_version() == 0,
+    }
+}
+
+/// The highest level of a feature that a broker has registered, or 0.
+pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
+    let feature = broker.features.iter().find(|feature| feature.name == name);
+    feature.map_or(0, |feature| feature.max_supported_version)
+}
+
+/// The brokers among `not_given` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
+/// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
+pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
+    let Some(image) = run.active_node().map(Node::image) else {
+        return Vec::new();
+    };
+    let registrations = || {
+        not_given
+            .iter()
+            .filter_map(|id| image.cluster().broker(*id))
+    };
+    let level = |broker| max_level(broker, METADATA_VERSION);
+    let newest = registrations().map(level).max().unwrap_or(0);
+    let is_in_use = !image.topics().is_empty()
+        || image
+            .cluster()
+            .brokers()
+            .any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
+    let has_replica = |id: i32| {
+        let mut topics = image.topics().iter();
+        topics.any(|topic| {
+            topic
+                .partitions()
+                .any(|partition| partition.replicas.contains(&id))
+        })
+    };
+    registrations()
+        .filter(|broker| broker.fenced)
+        .filter(|broker| level(broker) < newest || is_in_use && !has_replica(broker.broker_id))
+        .map(|broker| NodeId(broker.broker_id))
+        .collect()
+}

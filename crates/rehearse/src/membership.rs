@@ -1,0 +1,61 @@
+//! The steps that add, replace and retire nodes.
+
+use records::NodeId;
+use releases::Release;
+use scenario::action::{
+    ClientAction, DiskAction, Format, FormatVoters, Formatted, MetadataRequest,
+};
+
+use crate::plan::StartOrder;
+use crate::plan_runner::PlanRunner;
+
+impl PlanRunner<'_> {
+    /// Stops a node, or a broker that only the metadata name. Later restarts and rolls leave it out.
+    pub(super) fn keep_stopped(&mut self, id: NodeId) {
+        if self.run().world().machine(id).is_some() {
+            self.stop(&[id]);
+        } else if self.run().brokers().any(|broker| broker.id() == id) {
+            self.stop_registered(id);
+        }
+        self.stopped.insert(id);
+    }
+
+    /// Starts a stopped node. One without any file is formatted first.
+    pub(super) fn start_stopped(&mut self, id: NodeId, release: Release) {
+        let disk = self.cluster.machine(id).disk();
+        if disk.files_in("").next().is_none() {
+            self.format(id, release);
+        }
+        self.stopped.remove(&id);
+        self.cluster.director.next_runs(id, release);
+        self.start(&[id], &StartOrder::default());
+    }
+
+    pub(super) fn reformat(&mut self, id: NodeId) {
+        self.stop(&[id]);
+        self.replication.wipe(id);
+        self.format(id, self.cluster.machine(id).rules().release);
+        self.stopped.remove(&id);
+        self.start(&[id], &StartOrder::default());
+    }
+
+    fn format(&mut self, id: NodeId, release: Release) {
+        let server = self.cluster.machine(id).config().server();
+        let names_voters = !server.quorum_voters.is_empty();
+        let voters = (!names_voters).then_some(FormatVoters::NoInitialControllers);
+        self.cluster.act(DiskAction::Format(Format {
+            formatted: Some(Formatted::Again),
+            ..Format::plain([id], Some(release), voters)
+        }));
+    }
+
+    pub(super) fn unregister_broker(&mut self, id: NodeId) {
+        // Such a broker runs only because the rehearsal has started it from its registration.
+        if self.run().world().machine(id).is_none() {
+            self.keep_stopped(id);
+        }
+        self.send(ClientAction::Metadata(MetadataRequest::UnregisterBroker(
+            id,
+        )));
+    }
+}

@@ -1,0 +1,85 @@
+//! Describes leftover registrations and their remedies.
+
+use crate::leftover::{LeftoverRegistration, Owner};
+use crate::level_name;
+
+impl LeftoverRegistration {
+    fn name(&self) -> String {
+        match self.owner {
+            Owner::Voter => format!("voter {}", self.id),
+            Owner::Controller { .. } => format!("controller {}", self.id),
+            Owner::Broker => format!("broker {}", self.id),
+        }
+    }
+
+    pub(super) fn headline(&self, step: usize) -> String {
+        let name = self.name();
+        match (self.owner, &self.blocks) {
+            _ if self.is_voter_not_given() => {
+                format!("step {step} cannot be rehearsed without {name}")
+            }
+            (Owner::Voter, None) => format!("{name} stays stopped"),
+            (Owner::Voter, Some(_)) => {
+                format!("the request is refused: the stopped {name} blocks step {step}")
+            }
+            (_, Some(_)) => format!(
+                "the request is refused: the leftover registration of {name} blocks step {step}"
+            ),
+            (_, None) => format!("a leftover registration of {name} can block upgrades"),
+        }
+    }
+
+    pub(super) fn explanation(&self) -> String {
+        let state = match (self.owner, self.is_stopped) {
+            (Owner::Controller { .. }, true) => "is stopped and not a voter",
+            (Owner::Controller { .. }, false) => "is neither a voter nor a given controller",
+            (_, true) => "is stopped",
+            (Owner::Voter, false) => "is not given, so no step has upgraded it",
+            (Owner::Broker, false) => "is not a given broker, and seems to be out of use",
+        };
+        let effect = match &self.blocks {
+            Some((feature, level)) => format!("it is still registered with {feature} up to {}", level_name(feature, *level)),
+            None => "while it is registered, Kafka refuses every feature level that its last release lacks".to_owned(),
+        };
+        format!("{} {state}; {effect}", self.name())
+    }
+
+    pub(super) fn remedy(&self) -> String {
+        let (id, name) = (self.id, self.name());
+        let unregister =
+            format!("unregister it (kafka-cluster.sh unregister-controller --id {id})");
+        let removal = match self.owner {
+            Owner::Voter if self.is_stopped => {
+                return format!(
+                    "start {name} on the release of the others; to retire it, also remove it from the voters"
+                );
+            }
+            Owner::Voter => return format!("give {name} with -c, and rehearse again"),
+            Owner::Broker => format!(
+                "reassign any replicas, and unregister it (kafka-cluster.sh unregister --id {id})"
+            ),
+            Owner::Controller {
+                can_unregister: true,
+                ..
+            } => unregister,
+            Owner::Controller {
+                is_quorum_static, ..
+            } => {
+                // An observer that knows no voters cannot find the leader's address, and so never registers.
+                let setup = if is_quorum_static {
+                    "with the voters and itself in its own controller.quorum.voters"
+                } else {
+                    "formatted with --no-initial-controllers"
+                };
+                format!(
+                    "(1) start a controller with node.id={id} on the new release, {setup}; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
+                )
+            }
+        };
+        if self.is_stopped {
+            format!("to retire {name}: {removal}")
+        } else {
+            format!("if {name} still exists, give it with -c; if it is gone: {removal}")
+        }
+    }
+}
