@@ -10,6 +10,7 @@ mod crash;
 pub mod diagnose;
 mod edits;
 mod facts;
+mod feature_update;
 mod inventory;
 mod leftover;
 mod log_differences;

@@ -191,6 +191,7 @@ impl<'a> PlanRunner<'a> {
             Step::RollBrokers(release) => self.roll_brokers(&self.separate_brokers(), *release),
             Step::UpdateFeature { feature, level, .. }
                 if !self.roll_old_brokers(feature, *level) => {}
+            Step::UpdateFeature { .. } => self.update_features(step),
             Step::Kill(id) => self.kill(*id),
             Step::Reformat(id) => self.reformat(*id),
             Step::Stop(id) => self.keep_stopped(*id),

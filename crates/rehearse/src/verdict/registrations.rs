@@ -65,14 +65,14 @@ impl LeftoverRegistration {
             Owner::Controller {
                 is_quorum_static, ..
             } => {
-                // An observer that knows no voters cannot find the leader's address, and so never registers.
-                let setup = if is_quorum_static {
-                    "with the voters and itself in its own controller.quorum.voters"
+                // An observer of a static quorum knows no voters, and so never registers.
+                let first = if is_quorum_static {
+                    "raise kraft.version to 1, which needs 4.1 and cannot be undone; then "
                 } else {
-                    "formatted with --no-initial-controllers"
+                    ""
                 };
                 format!(
-                    "(1) start a controller with node.id={id} on the new release, {setup}; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
+                    "{first}(1) start a controller with node.id={id} on the new release, formatted with --no-initial-controllers; (2) raise the level; (3) stop that controller; (4) from metadata.version 4.4-IV2 on, {unregister}"
                 )
             }
         };

@@ -1,0 +1,53 @@
+//! The step that updates feature levels.
+
+use determinism::Time;
+use engine::observer::{EventData, JournalEvent};
+
+use crate::plan::Step;
+use crate::plan_runner::PlanRunner;
+
+/// Bounds the cost of a configuration with a huge fetch timeout.
+const MAX_WAIT: Time = Time::from_secs(300);
+
+impl PlanRunner<'_> {
+    /// Sends the request, after a wait if it would come too early.
+    ///
+    /// A cluster can look quiet before every voter has reported its supported levels to a new leader. No operator is that fast, so
+    /// such a refusal would be a false alarm. Copies of the cluster show whether the wait makes a difference; other runs keep their timing.
+    pub(super) fn update_features(&mut self, step: &Step) {
+        if self.plan.attempts == 1
+            && let Some(early) = self.clone().refusal_of(step)
+        {
+            let mut later = self.clone();
+            later.await_voters();
+            if later.refusal_of(step) != Some(early) {
+                self.await_voters();
+            }
+        }
+        self.request(step);
+    }
+
+    /// A voter can need one fetch timeout to find the leader, and reports to it after another one.
+    fn await_voters(&mut self) {
+        let machines = self.run().world().machines();
+        let timeouts = machines.map(|machine| machine.config().server().quorum.fetch_timeout_ms);
+        let longest_ms = u64::from(timeouts.max().unwrap_or(0).unsigned_abs());
+        self.run_until(Time::from_millis(3 * longest_ms).min(MAX_WAIT), |_| false);
+        self.settle();
+    }
+
+    /// Why the controller rejects the levels. `None` if it accepts them, or if the request fails in another way.
+    fn refusal_of(mut self, step: &Step) -> Option<String> {
+        let before = self.run().observer().journal().len();
+        self.request(step);
+        let mut entries = self.run().observer().journal()[before..].iter();
+        entries.find_map(|entry| match (&entry.what, &entry.data) {
+            (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
+                if code.name == "INVALID_UPDATE_VERSION" =>
+            {
+                Some(outcome.clone())
+            }
+            _ => None,
+        })
+    }
+}
