@@ -10,3 +10,4 @@ mod forms;
 mod loss;
 mod mistakes;
 mod site;
+mod steps;

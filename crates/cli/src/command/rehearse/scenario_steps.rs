@@ -55,7 +55,7 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
     match steps
         .iter()
         .filter_map(TypedStep::release)
-        .find(|release| release.runner().is_some())
+        .find(|release| release.is_jars())
     {
         Some(_) => {
             Err("a rehearsal cannot run real nodes; name the release without +jars".to_owned())
