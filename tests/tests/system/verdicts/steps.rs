@@ -93,7 +93,12 @@ fn release_version_makes_a_static_quorum_dynamic_from_4_1_on() {
         );
         assert_eq!(last_quorum(&report)["metadata_version"], level);
     }
-    assert_problems(&site, "on 4.1.2; release-version 4.4", &["refused"]);
+    // Kafka raises kraft.version before it finds the level that it lacks (docs/findings/refused-upgrade.md).
+    assert_problems(
+        &site,
+        "on 4.1.2; release-version 4.4",
+        &["refused", DYNAMIC],
+    );
     assert_problems(&three("4.1.2", "initial-controllers"), TO_4_4, &[]);
     let requested = assert_problems(
         &site,
