@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use image::parts::configs::BROKER;
-use protocol::controller::ControllerRequest;
+use protocol::controller::{ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
@@ -56,6 +56,10 @@ pub(super) struct Responses {
     needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
     before_elr: Option<BrokerConfigs>,
+    /// The owners and keys of the broker configs that each open request changes.
+    open_configs: BTreeMap<u32, Vec<(String, String)>>,
+    /// Those that were changed while the last update of features was open. Raft can put both requests into one batch.
+    concurrent_configs: BTreeSet<(String, String)>,
 }
 
 #[derive(Clone, Debug)]
@@ -153,13 +157,19 @@ impl Responses {
                 ControllerRequest::RegisterBroker(broker) => {
                     self.replaced_brokers.insert(number, broker.broker_id);
                 }
+                ControllerRequest::AlterConfigs(request) => {
+                    let of_brokers = request.resources.iter().filter(|(resource, _)| resource.kind == ResourceKind::Broker);
+                    let keys = of_brokers.flat_map(|(resource, changes)| changes.iter().map(|change| (resource.name.clone(), change.name.clone())));
+                    self.concurrent_configs.extend(keys.clone());
+                    self.open_configs.insert(number, keys.collect());
+                }
                 ControllerRequest::WriteRecords(records) => {
                     self.given
                         .extend(records.iter().map(|given| given.record.clone()));
                 }
                 _ => {}
             },
-            Inspection::Received { number, .. } => _ = self.replaced_brokers.remove(&number),
+            Inspection::Received { number, .. } => { self.replaced_brokers.remove(&number); self.open_configs.remove(&number); }
             _ => {}
         }
     }
@@ -177,6 +187,7 @@ impl Responses {
                 is_dry_run: false,
                 ..
             } => {
+                self.concurrent_configs = self.open_configs.values().flatten().cloned().collect();
                 self.static_min_isr.insert(server.min_insync_replicas);
                 let each = levels.into_iter();
                 self.requested
@@ -374,7 +385,7 @@ impl Responses {
         expected.entry(of_cluster).or_insert(written);
         let mut places = expected.keys().chain(found.keys());
         match places
-            .find(|at| expected.get(*at) != found.get(*at))
+            .find(|at| expected.get(*at) != found.get(*at) && !self.concurrent_configs.contains(*at))
             .cloned()
         {
             Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),
