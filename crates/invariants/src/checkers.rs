@@ -278,7 +278,7 @@ impl Invariants {
         notify(seen);
         let mut is_pretended = false;
         for batch in &self.logs.committed()[known..] {
-            is_pretended |= only_pretends_an_upgrade(batch);
+            is_pretended |= only_pretends_an_upgrade(batch, &self.logs.committed()[..known]);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }

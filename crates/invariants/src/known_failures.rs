@@ -53,6 +53,8 @@ pub enum Circumstance {
     MixedReleases,
     /// A stopped controller that is no voter is still registered, and does not support an awaited feature level.
     RetiredController,
+    /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
+    ClearedElr,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -141,7 +143,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .exits(&[Exit::LevelTooNew, Exit::NoMetadataVersion]).needs(&[OlderThanTool]),
     finding("kraft-version-only-pretends", "Before 4.1, an upgrade of kraft.version writes a feature record that raft ignores, and that 3.9 and 4.x read \
                    differently.")
-        .symptoms(&[&[ImageDiffers]]).needs(&[KRaftVersionTooEarly, MixedReleases]),
+        .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew]).needs(&[KRaftVersionTooEarly, MixedReleases]),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
         .outside_version_1(&[&[DynamicVoters]]),
@@ -150,6 +152,9 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController]),
+    finding("cleared-elr", "If min.insync.replicas is set while a partition is offline, as during the restart of its only replica, \
+                   the partition stays without a leader.")
+        .symptoms(&[&[NoProgress]]).needs(&[ClearedElr]),
     finding(FORMATTED_IN_OUTAGE, "The disk of a voter was erased while the other voters could not replace its content."),
     bugs(&["ABORTED-RECORDS", "KAFKA-14104", "KAFKA-14275"]).symptoms(&[DIVERGED]).exits(&[Exit::Replay]),
     bugs(&["KAFKA-14618"]).symptoms(&[DIVERGED, &[SnapshotEpoch]]).exits(&[Exit::Replay]),
@@ -161,7 +166,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-13966", "KAFKA-20839"]).symptoms(&[UNVERSIONED]).exits(&[Exit::NoMetadataVersion]),
     // A controller whose memory differs from its log never counts as caught up.
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
-    bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers]]),
+    bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
     bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),
@@ -285,13 +290,13 @@ pub(crate) fn is_outside_version_1(reason: ExitReason, held: &BTreeSet<Circumsta
 }
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.
-pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch) -> bool {
+pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[CommittedBatch]) -> bool {
     let sets_kraft_version = |record: &VersionedRecord| match &record.record {
         MetadataRecord::FeatureLevel(level) => level.name == KRAFT_VERSION,
         _ => false,
     };
-    let records = batch.metadata();
-    records.iter().any(sets_kraft_version) && !records.iter().any(sets_metadata_version)
+    let sets_version = |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
+    batch.metadata().iter().any(sets_kraft_version) && (!sets_version(batch) || earlier.iter().any(sets_version))
 }
 
 #[cfg(test)]

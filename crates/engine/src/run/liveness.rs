@@ -8,6 +8,7 @@ use crate::observer::EventData;
 use invariants::Breach;
 use invariants::known_failures::Circumstance;
 use records::NodeId;
+use records::metadata::MetadataRecord;
 use scenario::condition::{Clause, Condition, Fact, Sense};
 use scenario::{Problem, duration};
 use world::Machine;
@@ -143,17 +144,30 @@ impl Run {
     fn broken(&mut self, id: Option<&str>, condition: &Condition, what: String) -> String {
         if let Some(id) = id {
             let (now, breach) = (self.now(), self.stall(condition, what.clone()));
-            if condition
-                .clauses
-                .iter()
-                .any(|clause| self.is_blocked_by_retired_controller(&clause.fact))
-            {
-                self.observer
-                    .circumstance_holds(now, Circumstance::RetiredController);
+            for clause in &condition.clauses {
+                if self.is_blocked_by_retired_controller(&clause.fact) {
+                    self.observer.circumstance_holds(now, Circumstance::RetiredController);
+                }
+                if matches!(clause.fact, Fact::Partitions(..)) && self.has_cleared_elr() {
+                    self.observer.circumstance_holds(now, Circumstance::ClearedElr);
+                }
             }
             self.observer_mut().report_breach(now, id, breach);
         }
         what
+    }
+
+    fn has_cleared_elr(&self) -> bool {
+        let Some(active) = self.active_process() else {
+            return false;
+        };
+        let partitions = active.image().topics().iter().flat_map(|topic| topic.partitions().collect::<Vec<_>>());
+        let incomplete: Vec<_> = partitions.filter(|partition| partition.isr.len() < partition.replicas.len()).collect();
+        let committed = self.observer.invariants().logs().committed();
+        let mut records = committed.iter().flat_map(invariants::CommittedBatch::metadata);
+        !incomplete.is_empty()
+            && incomplete.iter().all(|partition| partition.isr.is_empty() && partition.eligible_leader_replicas.as_ref().is_none_or(Vec::is_empty))
+            && records.any(|entry| matches!(entry.record, MetadataRecord::ClearElr(_)))
     }
 
     /// Whether the fact needs a feature level that the registration of a stopped controller, which is no voter, does not support.

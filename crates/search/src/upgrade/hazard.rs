@@ -16,6 +16,16 @@ pub struct Hazard {
 }
 
 const RESTART: &str = "Start the process again.";
+const ONE_BY_ONE: &str = "Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version.";
+
+/// The hazards that an upgrade reaches in another way than their own description says.
+#[rustfmt::skip]
+const PRECONDITIONS: &[(&str, &str)] = &[
+    ("kraft-version-only-pretends", "`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without \
+        using it. 3.9 then reads other metadata than 4.x, and an older release does not start."),
+    ("MISSING-EPOCHS", "A node restarts after retention has moved the start of its log, and forgets the epochs of its oldest records. \
+        Logs can diverge only if a controller was killed during that deletion."),
+];
 
 /// `docs/findings` and `tests/workarounds` have the evidence.
 #[rustfmt::skip]
@@ -28,10 +38,11 @@ const WORKAROUNDS: &[(&str, &str)] = &[
     ("leader-with-an-empty-disk", "Start the process again after the others have elected a leader."),
     ("vote-left-by-4.x", "Start the process again after the others have elected a leader."),
     ("voter-of-a-lost-directory", "Wait a minute between the start of a reformatted controller and the upgrade of kraft.version."),
-    ("kraft-version-only-pretends", "On 4.0, upgrade the features of a static quorum one by one, and leave out kraft.version."),
+    ("kraft-version-only-pretends", ONE_BY_ONE),
     ("retired-controller-blocks-upgrade", "Run an observer with the retired id on the new release during the update. From 4.4-IV2 on, unregister it."),
+    ("cleared-elr", "Do not set min.insync.replicas during a roll. An affected partition needs an unclean election."),
     ("KAFKA-18281", "Skip 3.9.0, or leave the host of the listener empty."),
-    ("KAFKA-18979", "On 4.0, upgrade the features of a static quorum one by one, and leave out kraft.version."),
+    ("KAFKA-18979", ONE_BY_ONE),
     ("KAFKA-19192", "Skip 4.0.0, or move bootstrap.checkpoint away."),
     ("KAFKA-19354", "List every controller in controller.quorum.bootstrap.servers."),
     ("KAFKA-20247", "Restart the controller that is not registered."),
@@ -39,7 +50,7 @@ const WORKAROUNDS: &[(&str, &str)] = &[
     ("ELR-NOT-IN-SNAPSHOT", "Disable ELR only while every partition has a leader."),
     ("LATE-REGISTRATION", "Restart the broker."),
     ("LEADER-WITHOUT-ADDRESS", "Start the new controller again, or reformat it."),
-    ("MISSING-EPOCHS", "After a failover, compare the logs with `kraftsim inspect --diff`, and replace the disk of a controller that differs."),
+    ("MISSING-EPOCHS", "Stop controllers cleanly. After a kill, compare their logs with `kraftsim inspect --diff`."),
     ("OWN-VOTE-OF-NO-VOTER", "Move quorum-state of that controller away."),
     ("RECORD-AFTER-CHECKPOINT", "Restart a controller that lost the leadership soon after its own start."),
     ("REFUSED-UPGRADE", "Run the update with --dry-run first."),
@@ -56,14 +67,7 @@ impl Hazard {
         let finding = findings().find(|(known, _)| known.eq_ignore_ascii_case(name));
         let (name, precondition) =
             finding.or_else(|| Quirk::named(name).ok().map(|bug| (bug.id, bug.summary)))?;
-        let workaround = WORKAROUNDS
-            .iter()
-            .find(|(known, _)| *known == name)
-            .map(|(_, text)| *text);
-        Some(Hazard {
-            name,
-            precondition,
-            workaround,
-        })
+        let find = |table: &[(&str, &'static str)]| table.iter().find(|(known, _)| *known == name).map(|(_, text)| *text);
+        Some(Hazard { name, precondition: find(PRECONDITIONS).unwrap_or(precondition), workaround: find(WORKAROUNDS) })
     }
 }
