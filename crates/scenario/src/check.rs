@@ -425,7 +425,6 @@ impl Checker {
     fn client(&self, command: &ClientAction) -> Checked {
         match command {
             ClientAction::AddVoter(node)
-            | ClientAction::RemoveVoter { node, .. }
             | ClientAction::DescribeFeatures(node) => self.node(node),
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // An unknown name is only a warning: a scenario can test the response to it.
