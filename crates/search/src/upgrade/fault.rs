@@ -3,6 +3,7 @@
 use std::fmt;
 
 use determinism::{Rng, Time};
+use engine::observer::EventData;
 use engine::run::Run;
 use records::NodeId;
 use scenario::action::{DiskPoint, NetworkAction, Nodes, ProcessAction};
@@ -57,7 +58,7 @@ impl InjectedFault {
             );
             let of_running = entries
                 .iter()
-                .filter(|entry| !matches!(entry.data, engine::observer::EventData::Exit(_)));
+                .filter(|entry| !matches!(entry.data, EventData::Exit(_)));
             targets.extend(of_running.filter_map(|entry| {
                 let lead = if kind == Fault::Pause {
                     Time::ZERO
@@ -70,6 +71,12 @@ impl InjectedFault {
                     .clamp(before.now(), after.now());
                 Some((entry.node?, Moment::Period { start, length }))
             }));
+            // A candidate that is cut off before it sends its requests splits the vote, which is rare with pre-vote.
+            let candidate = entries.iter().rfind(|entry| entry.data == EventData::Role(raft::Role::Candidate) && entry.at > before.now());
+            if let Some(entry) = candidate.filter(|_| kind == Fault::Partition && rng.chance(1, 3)) {
+                let start = entry.at.since(Time::from_micros(1));
+                targets = Vec::from_iter(entry.node.map(|node| (node, Moment::Period { start, length })));
+            }
         }
         InjectedFault {
             kind,

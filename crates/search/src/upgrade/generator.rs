@@ -82,7 +82,7 @@ impl Generator {
         }
     }
 
-    /// The kinds of faults, of which every fourth step gets one. The default is all, and an empty list means none.
+    /// The kinds of faults, of which about every fourth step gets one. The default is all, and an empty list means none.
     pub fn faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
         Generator {
             faults: faults.into_iter().collect(),
@@ -154,7 +154,8 @@ impl Generator {
                 path.setup.voters == 1 && !matches!(path.setup.brokers, Brokers::Separate(_));
             faults.retain(|fault| *fault != Fault::Partition || !is_single_node);
             for planned in &mut path.steps {
-                planned.fault = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
+                let drawn = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
+planned.fault = planned.fault.filter(|fault| faults.contains(fault)).or(drawn);
             }
             if path.steps().iter().any(|step| step.release() == Some(to)) {
                 return Ok(path);
@@ -221,6 +222,13 @@ impl Draft<'_> {
             self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
         }
         self.maintain(1, 4);
+        // An upgrade meets a partition, and the operator hurries back by restarting everything.
+        if self.rng.chance(1, 10) && self.switch(to) {
+            let last = self.path.steps.len() - 1;
+            self.path.steps[last].fault = Some(Fault::Partition);
+            self.add(Step::Restart(from));
+            return;
+        }
         if let Some(release) = stopover {
             self.switch(release);
             if self.rng.chance(1, 2) {
