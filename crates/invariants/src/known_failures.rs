@@ -102,6 +102,8 @@ const WRONG_VOTERS: &[Symptom] = &[
     SnapshotWithoutVoters,
     NoMajority,
     VoterChangePending,
+    // The same control records carry kraft.version.
+    FeatureChangePending,
 ];
 
 /// The name of a finding without symptoms. It explains the failure of an upgrade path that fails only with such a format step.
@@ -296,7 +298,8 @@ pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[Commit
         _ => false,
     };
     let sets_version = |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
-    batch.metadata().iter().any(sets_kraft_version) && (!sets_version(batch) || earlier.iter().any(sets_version))
+    batch.metadata().iter().any(sets_kraft_version)
+        && (!sets_version(batch) || earlier.iter().any(sets_version))
 }
 
 #[cfg(test)]

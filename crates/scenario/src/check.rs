@@ -424,8 +424,7 @@ impl Checker {
 
     fn client(&self, command: &ClientAction) -> Checked {
         match command {
-            ClientAction::AddVoter(node)
-            | ClientAction::DescribeFeatures(node) => self.node(node),
+            ClientAction::AddVoter(node) | ClientAction::DescribeFeatures(node) => self.node(node),
             ClientAction::UpdateFeature { feature, level, .. } => {
                 // An unknown name is only a warning: a scenario can test the response to it.
                 feature_level(&feature.value, level).map(|_| ())

@@ -146,10 +146,12 @@ impl Run {
             let (now, breach) = (self.now(), self.stall(condition, what.clone()));
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
-                    self.observer.circumstance_holds(now, Circumstance::RetiredController);
+                    self.observer
+                        .circumstance_holds(now, Circumstance::RetiredController);
                 }
                 if matches!(clause.fact, Fact::Partitions(..)) && self.has_cleared_elr() {
-                    self.observer.circumstance_holds(now, Circumstance::ClearedElr);
+                    self.observer
+                        .circumstance_holds(now, Circumstance::ClearedElr);
                 }
             }
             self.observer_mut().report_breach(now, id, breach);
@@ -161,12 +163,26 @@ impl Run {
         let Some(active) = self.active_process() else {
             return false;
         };
-        let partitions = active.image().topics().iter().flat_map(|topic| topic.partitions().collect::<Vec<_>>());
-        let incomplete: Vec<_> = partitions.filter(|partition| partition.isr.len() < partition.replicas.len()).collect();
+        let partitions = active
+            .image()
+            .topics()
+            .iter()
+            .flat_map(|topic| topic.partitions().collect::<Vec<_>>());
+        let incomplete: Vec<_> = partitions
+            .filter(|partition| partition.isr.len() < partition.replicas.len())
+            .collect();
         let committed = self.observer.invariants().logs().committed();
-        let mut records = committed.iter().flat_map(invariants::CommittedBatch::metadata);
+        let mut records = committed
+            .iter()
+            .flat_map(invariants::CommittedBatch::metadata);
         !incomplete.is_empty()
-            && incomplete.iter().all(|partition| partition.isr.is_empty() && partition.eligible_leader_replicas.as_ref().is_none_or(Vec::is_empty))
+            && incomplete.iter().all(|partition| {
+                partition.isr.is_empty()
+                    && partition
+                        .eligible_leader_replicas
+                        .as_ref()
+                        .is_none_or(Vec::is_empty)
+            })
             && records.any(|entry| matches!(entry.record, MetadataRecord::ClearElr(_)))
     }
 

@@ -314,6 +314,12 @@ impl State {
             .features
             .supports(version, Capability::InControlledShutdown);
         let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
+            // Releases differ in whether they check the size before the configs.
+            Err(Stop::Refused(Errors::INVALID_CONFIG))
+                if topic.partitions >= MAX_NEW_PARTITIONS =>
+            {
+                &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
+            }
             // The topic needs a record too.
             _ if topic.partitions >= MAX_NEW_PARTITIONS => &[
                 Errors::POLICY_VIOLATION,

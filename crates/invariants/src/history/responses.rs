@@ -158,8 +158,15 @@ impl Responses {
                     self.replaced_brokers.insert(number, broker.broker_id);
                 }
                 ControllerRequest::AlterConfigs(request) => {
-                    let of_brokers = request.resources.iter().filter(|(resource, _)| resource.kind == ResourceKind::Broker);
-                    let keys = of_brokers.flat_map(|(resource, changes)| changes.iter().map(|change| (resource.name.clone(), change.name.clone())));
+                    let of_brokers = request
+                        .resources
+                        .iter()
+                        .filter(|(resource, _)| resource.kind == ResourceKind::Broker);
+                    let keys = of_brokers.flat_map(|(resource, changes)| {
+                        changes
+                            .iter()
+                            .map(|change| (resource.name.clone(), change.name.clone()))
+                    });
                     self.concurrent_configs.extend(keys.clone());
                     self.open_configs.insert(number, keys.collect());
                 }
@@ -169,7 +176,10 @@ impl Responses {
                 }
                 _ => {}
             },
-            Inspection::Received { number, .. } => { self.replaced_brokers.remove(&number); self.open_configs.remove(&number); }
+            Inspection::Received { number, .. } => {
+                self.replaced_brokers.remove(&number);
+                self.open_configs.remove(&number);
+            }
             _ => {}
         }
     }
@@ -385,7 +395,9 @@ impl Responses {
         expected.entry(of_cluster).or_insert(written);
         let mut places = expected.keys().chain(found.keys());
         match places
-            .find(|at| expected.get(*at) != found.get(*at) && !self.concurrent_configs.contains(*at))
+            .find(|at| {
+                expected.get(*at) != found.get(*at) && !self.concurrent_configs.contains(*at)
+            })
             .cloned()
         {
             Some((owner, key)) => Err(Breach::ElrConfig { owner, key }),

@@ -72,10 +72,17 @@ impl InjectedFault {
                 Some((entry.node?, Moment::Period { start, length }))
             }));
             // A candidate that is cut off before it sends its requests splits the vote, which is rare with pre-vote.
-            let candidate = entries.iter().rfind(|entry| entry.data == EventData::Role(raft::Role::Candidate) && entry.at > before.now());
-            if let Some(entry) = candidate.filter(|_| kind == Fault::Partition && rng.chance(1, 3)) {
+            let candidate = entries.iter().rfind(|entry| {
+                entry.data == EventData::Role(raft::Role::Candidate) && entry.at > before.now()
+            });
+            if let Some(entry) = candidate.filter(|_| kind == Fault::Partition && rng.chance(1, 3))
+            {
                 let start = entry.at.since(Time::from_micros(1));
-                targets = Vec::from_iter(entry.node.map(|node| (node, Moment::Period { start, length })));
+                targets = Vec::from_iter(
+                    entry
+                        .node
+                        .map(|node| (node, Moment::Period { start, length })),
+                );
             }
         }
         InjectedFault {

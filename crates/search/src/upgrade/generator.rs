@@ -155,7 +155,10 @@ impl Generator {
             faults.retain(|fault| *fault != Fault::Partition || !is_single_node);
             for planned in &mut path.steps {
                 let drawn = rng.pick(&faults).copied().filter(|_| rng.chance(1, 4));
-planned.fault = planned.fault.filter(|fault| faults.contains(fault)).or(drawn);
+                planned.fault = planned
+                    .fault
+                    .filter(|fault| faults.contains(fault))
+                    .or(drawn);
             }
             if path.steps().iter().any(|step| step.release() == Some(to)) {
                 return Ok(path);

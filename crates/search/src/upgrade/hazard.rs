@@ -23,6 +23,8 @@ const ONE_BY_ONE: &str = "Until every controller runs 4.1 or later, upgrade feat
 const PRECONDITIONS: &[(&str, &str)] = &[
     ("kraft-version-only-pretends", "`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without \
         using it. 3.9 then reads other metadata than 4.x, and an older release does not start."),
+    ("KAFKA-18979", "`upgrade --release-version` reaches a controller before 4.1, for example before the roll is complete. Nodes on 3.9 then \
+        report a kraft.version that does not come from raft."),
     ("MISSING-EPOCHS", "A node restarts after retention has moved the start of its log, and forgets the epochs of its oldest records. \
         Logs can diverge only if a controller was killed during that deletion."),
 ];
@@ -67,7 +69,16 @@ impl Hazard {
         let finding = findings().find(|(known, _)| known.eq_ignore_ascii_case(name));
         let (name, precondition) =
             finding.or_else(|| Quirk::named(name).ok().map(|bug| (bug.id, bug.summary)))?;
-        let find = |table: &[(&str, &'static str)]| table.iter().find(|(known, _)| *known == name).map(|(_, text)| *text);
-        Some(Hazard { name, precondition: find(PRECONDITIONS).unwrap_or(precondition), workaround: find(WORKAROUNDS) })
+        let find = |table: &[(&str, &'static str)]| {
+            table
+                .iter()
+                .find(|(known, _)| *known == name)
+                .map(|(_, text)| *text)
+        };
+        Some(Hazard {
+            name,
+            precondition: find(PRECONDITIONS).unwrap_or(precondition),
+            workaround: find(WORKAROUNDS),
+        })
     }
 }

@@ -151,8 +151,13 @@ impl Operator<'_> {
             }
         });
         self.wait(membership, QUORUM_WORKS)?;
-        let described = self.rng.pick(&Vec::from_iter(voters)).map(|id| selector(**id));
-        self.cluster.perform(ClientAction::DescribeFeatures(described.expect("a quorum has a voter")));
+        let described = self
+            .rng
+            .pick(&Vec::from_iter(voters))
+            .map(|id| selector(**id));
+        self.cluster.perform(ClientAction::DescribeFeatures(
+            described.expect("a quorum has a voter"),
+        ));
         self.wait([Fact::Answered], NODES_CATCH_UP)?;
         self.cluster.audit();
         Some(())
