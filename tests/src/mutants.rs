@@ -11,13 +11,15 @@ use crate::bug_search::{Bug, Hit, Searches, is_tested_by_mutants, seeds_until_fo
 /// The file with the results of the searches.
 pub const RESULTS: &str = "tests/mutant-seeds.jsonl";
 
-/// Only upgrade paths enable ELR in a running cluster, so no profile of scenarios reaches this mutant.
-pub const ONLY_IN_UPGRADES: Mutant = Mutant::UpgradeWithoutMinIsr;
+/// Whether a mutant needs a change of the release or of a feature level, so that upgrade paths test it.
+pub fn needs_upgrade(mutant: Mutant) -> bool {
+    mutant == Mutant::UpgradeWithoutMinIsr || mutant.damage() == Damage::Upgrades
+}
 
 /// The mutants that [`RESULTS`] has a run for.
 pub fn searched() -> Vec<Mutant> {
     let all = Mutant::ALL.iter().copied();
-    all.filter(|mutant| *mutant != ONLY_IN_UPGRADES).collect()
+    all.filter(|mutant| !needs_upgrade(*mutant)).collect()
 }
 
 /// The mutant in the release in which it is searched.
@@ -92,8 +94,7 @@ pub fn page(searches: &Searches) -> String {
     let (all, known) = (Mutant::ALL.len(), searches.len());
     write!(
         page,
-        "\nThere are {all} mutants. {known} were searched, and {found} of them were found. Only `--profile upgrade` reaches {}.\n",
-        ONLY_IN_UPGRADES.name()
+        "\nThere are {all} mutants. {known} were searched, and {found} of them were found. The others need an [upgrade path](../upgrade-properties.md).\n"
     )
     .expect("text takes any writing");
     for damage in Damage::ALL {
@@ -124,6 +125,7 @@ fn row(mutant: Mutant, searches: &Searches) -> String {
     let search = searches.get(name);
     let seeds = seeds_until_found(search);
     let result = match search.and_then(|search| Some((search, search.median.as_ref()?))) {
+        None if needs_upgrade(mutant) => "| | | | an upgrade".to_owned(),
         None => format!("| {seeds} | | |"),
         Some((search, hit)) => {
             let (invariants, tenths) = (hit.invariants.join(", "), hit.millis.div_ceil(100));

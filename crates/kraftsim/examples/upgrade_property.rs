@@ -1,22 +1,44 @@
-//! A property of one upgrade: whoever leads, and wherever a controller dies, the cluster ends as it was asked to.
+//! One upgrade under several seeds, with an invariant of one's own.
 //!
 //! `cargo run --release --example upgrade_property`
 
-use kraftsim::upgrade::{CRASH_POINTS, Path, PathError, run};
-use kraftsim::{NodeId, Release};
+use kraftsim::property::{Checker, Error, Fault, UpgradePath};
+use kraftsim::{Invariant, Logs, Observation, Observed, Release};
 
-pub fn main() -> Result<(), PathError> {
-    // The first point is the creation of a segment, which a roll does not need.
-    for (seed, point) in (2..).zip(CRASH_POINTS.into_iter().skip(1)) {
-        let path = Path::builder(Release::V3_9_2)
+#[derive(Clone, Debug)]
+struct MaxEpoch(i32);
+
+impl Invariant for MaxEpoch {
+    fn id(&self) -> &'static str {
+        "ROLL-1"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "An upgrade needs few elections."
+    }
+
+    fn source(&self) -> &'static str {
+        "our runbook"
+    }
+
+    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+        match seen.what {
+            Observed::Leads(epoch) if epoch > self.0 => Err(format!("it leads epoch {epoch}")),
+            _ => Ok(()),
+        }
+    }
+}
+
+pub fn main() -> Result<(), Error> {
+    let checker = Checker::strict().with_invariant(MaxEpoch(10));
+    for seed in 1..=10 {
+        let path = UpgradePath::builder(Release::V3_9_2)
+            .seed(seed)
             .roll(Release::V4_4_0)
-            .with_crash(NodeId(2), point)
-            .upgrade_metadata_version("4.4-IV2")
+            .with_fault(Fault::Crash)
+            .finalize()
             .build()?;
-        let outcome = run(&path, seed);
-        assert!(outcome.is_as_asked(), "{outcome}");
-        assert!(outcome.unfired_faults().is_empty(), "{outcome}");
-        println!("{}: {}", outcome.ending.name(), outcome.path);
+        println!("{}", checker.check_and_shrink(&path)?);
     }
     Ok(())
 }

@@ -63,6 +63,7 @@ mod strict;
 mod tool_tables;
 mod unsupported_configs;
 mod upgrade_paths;
+mod upgrade_properties;
 mod upgrades;
 mod verdicts;
 mod watched_rehearsals;

@@ -256,10 +256,10 @@ fn every_example_prints_what_stands_there() {
 fn the_rust_examples_are_code_that_runs() {
     cluster_example::main().unwrap();
     let read = |name: &str| fs::read_to_string(repository::root().join(name)).unwrap();
-    let page = read("docs/library.md");
+    let page = read("docs/library.md") + &read("docs/upgrade-properties.md");
     let sources = [
         "tests/tests/system/scenario_pages/cluster_example.rs",
-        "crates/kraftsim/tests/it/an_upgrade_ends_as_asked.rs",
+        "crates/kraftsim/tests/it/first_property.rs",
         "crates/kraftsim/examples/upgrade_property.rs",
     ];
     assert_eq!(page.matches("```rust\n").count(), sources.len());

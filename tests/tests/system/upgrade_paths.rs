@@ -17,16 +17,6 @@ fn page(name: &str) -> String {
     fs::read_to_string(root().join("docs").join(name)).unwrap()
 }
 
-#[test]
-fn the_property_of_the_page_is_the_one_that_runs() {
-    let file = "crates/kraftsim/tests/it/an_upgrade_ends_as_asked.rs";
-    let property = fs::read_to_string(root().join(file)).unwrap();
-    assert!(
-        page("library.md").contains(&format!("```rust\n{property}```\n")),
-        "{file}"
-    );
-}
-
 /// The cells of a row of the table, without its name.
 fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let start = format!("| {name} |");

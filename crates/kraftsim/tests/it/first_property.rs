@@ -1,12 +1,9 @@
-use kraftsim::upgrade::{paths, run, write_scenario};
-use proptest::prelude::*;
+use kraftsim::Release::{V3_9_2, V4_4_0};
+use kraftsim::property::{Checker, Generator, upgrade_paths};
 
-proptest! {
-    #![proptest_config(ProptestConfig::with_cases(40))]
+proptest::proptest! {
     #[test]
-    fn an_upgrade_ends_as_asked(path in paths(), seed: u64) {
-        let outcome = run(&path, seed);
-        let is_known = outcome.is_as_asked() || !outcome.causes().is_empty();
-        prop_assert!(is_known, "{}", write_scenario(&outcome, "target/upgrade.scenario"));
+    fn upgrades_fail_in_no_new_way(path in upgrade_paths(Generator::new([V3_9_2], [V4_4_0]))) {
+        Checker::accepting_known_hazards().check(&path)?;
     }
 }

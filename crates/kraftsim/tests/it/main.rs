@@ -1,12 +1,12 @@
 //! The integration tests. They are one program, because each further one costs a link.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-mod an_upgrade_ends_as_asked;
 mod broker_upgrades;
 mod campaigns;
 mod compat;
 mod edges;
 mod examples;
+mod first_property;
 mod incidents;
 mod inputs;
 mod live_nodes;

@@ -1,0 +1,207 @@
+//! What generated paths reach and find.
+
+use std::collections::BTreeSet;
+
+use kraftsim::Release::{self, *};
+use kraftsim::property::{Checker, Error, Generator, History, Outcome, Step, UpgradePath, Verdict};
+use kraftsim_tests::mutants::needs_upgrade;
+use kraftsim_tests::tier;
+use releases::Mutant;
+
+/// A path takes about 40 ms in a debug build, so these fit into 30 CPU-seconds.
+const PATHS: u64 = 600;
+
+/// The known problems that a supported upgrade or rollback triggers, each with two releases and the first seed that shows it.
+const HAZARDS: &[(&str, Release, Release, u64)] = &[
+    ("ELR-NOT-IN-SNAPSHOT", V3_9_2, V4_4_0, 42),
+    ("KAFKA-18281", V3_8_1, V3_9_0, 2),
+    ("KAFKA-18979", V3_9_2, V4_4_0, 19),
+    ("KAFKA-19192", V3_9_2, V4_0_0, 11),
+    ("LEADER-WITHOUT-ADDRESS", V3_9_2, V4_4_0, 255),
+    ("MISSING-EPOCHS", V3_9_2, V4_4_0, 100),
+    ("RECORD-AFTER-CHECKPOINT", V3_9_2, V4_4_0, 206),
+    ("REFUSED-UPGRADE", V4_1_2, V4_4_0, 3),
+    ("VOTERS-AFTER-TRUNCATION", V3_9_2, V4_4_0, 60),
+    ("cleared-elr", V4_1_2, V4_4_0, 190),
+    ("first-level-too-old", V3_9_2, V4_4_0, 11),
+    ("kraft-version-only-pretends", V3_9_2, V4_4_0, 348),
+    ("lowered-level-in-the-log", V3_9_2, V4_4_0, 96),
+    ("retired-controller-blocks-upgrade", V3_9_2, V4_4_0, 101),
+    ("sole-voter-killed-while-voting", V3_9_2, V4_0_0, 478),
+    ("vote-left-by-4.x", V3_9_2, V4_0_0, 211),
+    ("voter-of-a-lost-directory", V4_1_2, V4_4_0, 37),
+];
+
+fn between_any() -> Generator {
+    Generator::new(Generator::all_releases(), Generator::all_releases())
+}
+
+fn shrunk(checker: &Checker, path: &UpgradePath) -> Verdict {
+    // The long tier shrinks as the program does.
+    checker.shrink(
+        checker.verdict(path).unwrap(),
+        tier::sample_or_whole(60_000, 15_000_000),
+        &|| false,
+    )
+}
+
+#[test]
+fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
+    let released = Checker::accepting_known_hazards();
+    for mutant in Mutant::ALL.iter().filter(|mutant| needs_upgrade(**mutant)) {
+        let checker = released.clone().with_bug(mutant.name());
+        let mut paths = (1..=PATHS).map(|seed| between_any().generate(seed).unwrap());
+        let path = paths
+            .find(|path| checker.check(path).is_err())
+            .expect(mutant.name());
+        let verdict = shrunk(&checker, &path);
+        assert!(
+            verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
+            "{mutant:?}: {verdict}"
+        );
+        released.check(&verdict.path).unwrap();
+        assert!(
+            !kraftsim::judge(&verdict.scenario().to_string())
+                .unwrap()
+                .passed(),
+            "{verdict}"
+        );
+    }
+}
+
+#[test]
+fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
+    for (name, from, to, seed) in HAZARDS {
+        assert!(*seed <= PATHS);
+        let path = Generator::new([*from], [*to]).generate(*seed).unwrap();
+        let hazards = Checker::accepting_known_hazards()
+            .check(&path)
+            .unwrap()
+            .hazards();
+        let others = hazards
+            .iter()
+            .map(|hazard| hazard.name)
+            .filter(|other| other != name);
+        let verdict = shrunk(&others.fold(Checker::strict(), Checker::accept), &path);
+        assert!(
+            verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
+            "{name}: {verdict}"
+        );
+        assert!(
+            verdict
+                .hazards()
+                .iter()
+                .any(|hazard| hazard.name == *name && hazard.workaround.is_some()),
+            "{name}: {verdict}"
+        );
+        if releases::Quirk::named(name).is_ok() {
+            let injected = Checker::accepting_known_hazards()
+                .with_bug(name)
+                .check(&verdict.path);
+            assert!(matches!(injected, Err(Error::Failed(_))), "{name}");
+        }
+    }
+}
+
+#[test]
+fn paths_have_every_release_and_move_every_feature() {
+    let paths: Vec<_> = (1..=1_000)
+        .map(|seed| between_any().generate(seed).unwrap())
+        .collect();
+    assert_eq!(
+        paths
+            .iter()
+            .flat_map(UpgradePath::releases)
+            .collect::<BTreeSet<_>>()
+            .len(),
+        18
+    );
+    let steps: Vec<Step> = paths.iter().flat_map(UpgradePath::steps).collect();
+    let features = V4_4_0
+        .rules()
+        .features
+        .features
+        .iter()
+        .map(|feature| feature.name);
+    for feature in features
+        .chain(["metadata.version", "release-version"])
+        .filter(|name| !name.starts_with("test."))
+    {
+        assert!(
+            steps
+                .iter()
+                .any(|step| matches!(step, Step::Upgrade(level) if level.feature == feature)),
+            "{feature}"
+        );
+        let is_lowered = steps
+            .iter()
+            .any(|step| matches!(step, Step::Downgrade(level) if level.feature == feature));
+        assert_eq!(is_lowered, feature != "kraft.version", "{feature}");
+    }
+}
+
+/// The scenario is an independent witness: it is judged by `run`, and its journal shows what the nodes really did.
+#[test]
+fn a_path_does_what_it_says_and_its_scenario_agrees() {
+    let mut faults = Vec::new();
+    for seed in 1..=tier::sample_or_whole(60, 1_000) {
+        let path = between_any().generate(seed).unwrap();
+        let verdict = Checker::accepting_known_hazards().check(&path).unwrap();
+        faults.extend(
+            verdict
+                .steps
+                .iter()
+                .filter_map(|report| Some(report.fault?.has_fired)),
+        );
+        let played = kraftsim::play(&verdict.scenario().to_string()).unwrap();
+        assert_eq!(
+            (played.hash, played.judgement.passed()),
+            (verdict.hash, verdict.outcome() == Outcome::Passed),
+            "{path:?}"
+        );
+        if verdict.outcome() == Outcome::Passed {
+            assert_eq!(verdict.steps.len(), path.steps().len() + 1);
+            let last = path.steps().into_iter().rev().find_map(Step::release);
+            let releases = played.journal.iter().filter_map(|entry| match entry.data {
+                kraftsim::EventData::Start(release) => Some((entry.node, Some(release))),
+                _ => None,
+            });
+            let is_retired = |node: Option<_>| {
+                path.steps()
+                    .contains(&Step::RetireController(node.unwrap()))
+            };
+            let releases: std::collections::BTreeMap<_, _> = releases.collect();
+            assert!(
+                releases
+                    .iter()
+                    .all(|(node, release)| *release == last || is_retired(*node)),
+                "{path:?}"
+            );
+        }
+    }
+    assert!(
+        faults.len() > 50 && faults.iter().filter(|fired| **fired).count() * 10 >= faults.len() * 9
+    );
+}
+
+#[test]
+fn a_cluster_has_the_past_that_it_claims() {
+    const ENTITIES: &str = "topic orders and no topic obsolete and scram-user alice and no scram-user bob and acl allow User:alice read topic orders";
+    for release in [V3_7_2, V4_4_0] {
+        for history in [History::None, History::Metadata, History::DeletedLogStart] {
+            let path = UpgradePath::builder(release)
+                .history(history)
+                .without_clients()
+                .build()
+                .unwrap();
+            let scenario = Checker::strict().check(&path).unwrap().scenario();
+            let holds =
+                |condition| kraftsim::verify(&format!("{scenario}expect {condition}\n")).is_ok();
+            assert_eq!(holds(ENTITIES), history >= History::Metadata);
+            assert_eq!(
+                holds("file 2:__cluster_metadata-0/00000000000000000000.log"),
+                history < History::DeletedLogStart
+            );
+        }
+    }
+}

@@ -1,0 +1,167 @@
+//! The builder, the checker and the strategy.
+
+use kraftsim::Release::{V3_7_2, V3_9_2, V4_0_2, V4_4_0};
+use kraftsim::property::{
+    Brokers, Checker, Error, Fault, Generator, Step, Unsupported, UpgradePath, upgrade_paths,
+};
+use kraftsim::upgrade::{Path, Scope};
+use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, QuorumKind};
+use proptest::test_runner::{TestError, TestRunner};
+
+const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
+
+#[derive(Clone, Debug)]
+struct OneLeader(u32);
+
+impl Invariant for OneLeader {
+    fn id(&self) -> &'static str {
+        "OWN-1"
+    }
+
+    fn sentence(&self) -> &'static str {
+        "There is one election."
+    }
+
+    fn source(&self) -> &'static str {
+        "this test"
+    }
+
+    fn observe(&mut self, _: &Logs, seen: &Observation<'_>) -> Result<(), String> {
+        self.0 += u32::from(matches!(seen.what, Observed::Leads(_)));
+        if self.0 > 1 {
+            Err("there are two".to_owned())
+        } else {
+            Ok(())
+        }
+    }
+}
+
+#[test]
+fn the_strategy_shrinks_an_injected_bug() {
+    let checker = Checker::accepting_known_hazards().with_bug(MUTANT);
+    let result = TestRunner::deterministic()
+        .run(&upgrade_paths(Generator::new([V3_9_2], [V4_4_0])), |path| {
+            Ok(checker.check(&path).map(drop)?)
+        });
+    let Err(TestError::Fail(_, path)) = result else {
+        panic!("{result:?}");
+    };
+    assert!(
+        path.steps().len() <= 3 && path.setup().voters == 1,
+        "{path}"
+    );
+}
+
+#[test]
+fn a_built_path_shrinks_for_an_invariant_of_the_caller() {
+    let path = UpgradePath::builder(V3_9_2)
+        .brokers(Brokers::Combined)
+        .roll(V4_4_0)
+        .with_fault(Fault::Pause)
+        .finalize()
+        .build()
+        .unwrap();
+    Checker::strict().check(&path).unwrap();
+    let Err(Error::Failed(verdict)) = Checker::accepting_known_hazards()
+        .with_invariant(OneLeader(0))
+        .check_and_shrink(&path)
+    else {
+        panic!("{path}");
+    };
+    assert_eq!(
+        (verdict.path.steps().len(), verdict.path.setup().brokers),
+        (1, Brokers::None)
+    );
+    assert_eq!(verdict.decisive_violation().unwrap().violation.id, "OWN-1");
+}
+
+#[test]
+fn an_unsupported_step_is_an_error() {
+    let old = || UpgradePath::builder(V3_9_2);
+    let dynamic = old().quorum(QuorumKind::Dynamic);
+    for (builder, number, expected) in [
+        (
+            old()
+                .roll(V4_4_0)
+                .finalize()
+                .downgrade("metadata.version", "3.9"),
+            3,
+            Unsupported::LossyDowngrade,
+        ),
+        (
+            old().roll(V4_0_2).upgrade("kraft.version", "1"),
+            2,
+            Unsupported::ReleaseTooOld(V4_0_2),
+        ),
+        (
+            old().step(Step::AddController),
+            1,
+            Unsupported::StaticQuorum,
+        ),
+        (
+            dynamic.step(Step::RetireController(NodeId(4))),
+            1,
+            Unsupported::Indispensable(NodeId(4)),
+        ),
+        (
+            old()
+                .roll(V4_4_0)
+                .step(Step::ReplaceController(NodeId(1)))
+                .roll(V3_9_2),
+            3,
+            Unsupported::NewerFormat,
+        ),
+    ] {
+        let result = builder.build();
+        assert!(
+            matches!(result, Err(Error::UnsupportedStep { step, reason }) if (step, reason) == (number, expected)),
+            "{result:?}"
+        );
+    }
+    let dynamic = Generator::new([V3_7_2], [V4_4_0]).quorum(QuorumKind::Dynamic);
+    assert!(matches!(
+        dynamic.generate(1),
+        Err(Error::UnsupportedCluster(_))
+    ));
+    assert!(matches!(
+        Generator::new([V4_4_0], [V3_9_2]).generate(1),
+        Err(Error::NoUpgrade)
+    ));
+    let strict = Checker::strict;
+    for checker in [
+        strict().with_bug("MUTANT-X"),
+        strict().accept("x"),
+        strict().with_bug(MUTANT).without_bug(MUTANT),
+    ] {
+        assert!(matches!(
+            checker.check(&old().build().unwrap()),
+            Err(Error::InvalidArgument(_))
+        ));
+    }
+}
+
+#[test]
+fn a_path_of_the_profile_fails_for_an_injected_bug() {
+    let released = Checker::accepting_known_hazards();
+    for bug in [MUTANT, "KAFKA-20839"] {
+        let checker = released.clone().with_bug(bug);
+        let seed = (1..=200)
+            .find(|seed| {
+                Path::drawn(*seed, Scope::Supported)
+                    .verify(*seed, &checker)
+                    .is_err()
+            })
+            .expect(bug);
+        Path::drawn(seed, Scope::Supported)
+            .verify(seed, &released)
+            .unwrap();
+    }
+}
+
+#[test]
+fn a_config_request_may_share_the_batch_that_enables_elr() {
+    let text = "version 3\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun 2s\nalter-config cluster set log.retention.ms 1000\n\
+                upgrade-feature eligible.leader.replicas.version 1\nrun 1s\n";
+    kraftsim::verify(text).unwrap();
+    assert!(kraftsim::verify(&text.replace("format", &format!("with {MUTANT}\nformat"))).is_err());
+}

@@ -1,0 +1,5 @@
+//! The paths of `explore --from … --to …` and of `kraftsim::property`.
+
+mod detection;
+mod library;
+mod program;

@@ -1,0 +1,179 @@
+//! `explore --from … --to …`.
+
+use kraftsim::Release::{V3_9_2, V4_4_0};
+use kraftsim::property::{Checker, Generator, Outcome};
+use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::tier;
+use serde_json::{Value, json};
+
+const MUTANT: &str = "MUTANT-UPGRADE-WITHOUT-MIN-ISR";
+
+fn command(line: &str) -> Answer {
+    ask(&shlex::split(line).unwrap())
+}
+
+fn document(line: &str) -> (u8, Value) {
+    let answer = command(&format!("{line} --json"));
+    (
+        answer.code,
+        serde_json::from_str(&answer.out).unwrap_or_else(|_| panic!("{answer:?}")),
+    )
+}
+
+#[test]
+fn the_program_and_the_library_agree_on_every_path() {
+    let usual = Checker::accepting_known_hazards;
+    for (options, checker) in [
+        (String::new(), usual()),
+        (format!("--with {MUTANT}"), usual().with_bug(MUTANT)),
+        (
+            "--with KAFKA-19192".to_owned(),
+            usual().with_bug("KAFKA-19192"),
+        ),
+    ] {
+        let mut failed = 0;
+        // The document lists a limited number of failures.
+        for first in (1..=tier::sample_or_whole(20, 1_000)).step_by(20) {
+            let (mut failures, mut passed) = (Vec::new(), 0);
+            for seed in first..first + 20 {
+                match checker.check(&Generator::new([V3_9_2], [V4_4_0]).generate(seed).unwrap()) {
+                    Ok(verdict) => passed += u64::from(verdict.outcome() == Outcome::Passed),
+                    Err(error) => failures.push(json!([seed, format!("{error}\n")])),
+                }
+            }
+            let (status, result) = document(&format!(
+                "explore --from 3.9.2 --to 4.4.0 --seeds {first}..{} --no-failures {options}",
+                first + 20
+            ));
+            let mut listed: Vec<_> = result["failures"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .map(|failure| json!([failure["seed"], failure["outcome"]]))
+                .collect();
+            listed.sort_by_key(|failure| failure[0].as_u64());
+            assert_eq!(
+                (status, &listed, &result["passed_count"]),
+                (u8::from(!failures.is_empty()), &failures, &json!(passed))
+            );
+            failed += failures.len();
+        }
+        assert_eq!(failed > 0, !options.is_empty(), "{options}");
+    }
+}
+
+#[test]
+fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
+    for (options, last) in [
+        ("--from 3.9.2 --to 4.4.0", json!("roll")),
+        ("--from 4.3.0 --to 4.3.1", json!("finalization")),
+        (
+            "--from 3.7.2 --to 4.0.2 --with MUTANT-QUORUM-STATE-TOO-NEW",
+            Value::Null,
+        ),
+    ] {
+        let (_, result) = document(&format!(
+            "explore {options} --seeds 1..41 --voters 1 --no-failures"
+        ));
+        assert_eq!(
+            result["last_reversible_step"], last,
+            "{options}: {}",
+            result["rollbacks"]
+        );
+    }
+}
+
+#[test]
+fn a_failed_path_is_shrunk_printed_once_and_written() {
+    for runs in [
+        "--from 3.9.2 --to 4.4.0 --seeds 1..6",
+        "--profile upgrade --seeds 3",
+    ] {
+        let folder = tempfile::tempdir().unwrap();
+        let line = format!(
+            "explore {runs} --with {MUTANT} --effort 400000 --failures '{}'",
+            folder.path().display()
+        );
+        assert_eq!(command(&line).out.matches(" quorum of 1").count(), 1);
+        let (status, result) = document(&line);
+        let failure = &result["distinct"][0];
+        assert!(
+            status == 1
+                && failure["existed"] == true
+                && failure["steps"].as_array().unwrap().len() <= 3,
+            "{failure}"
+        );
+        let run = format!(
+            "run '{}/shrunk.scenario'",
+            failure["folder"].as_str().unwrap()
+        );
+        assert_eq!(
+            [
+                command(&run).code,
+                command(&format!("{run} --without {MUTANT}")).code
+            ],
+            [1, 0]
+        );
+    }
+}
+
+#[test]
+fn shards_and_the_page_have_the_same_table() {
+    let folder = tempfile::tempdir().unwrap();
+    let (runs, folder) = (
+        "explore --from 3.8.1,3.9.2 --to kip-1170 --seeds 1..9",
+        folder.path().display(),
+    );
+    for shard in [1, 2] {
+        assert_eq!(
+            command(&format!(
+                "{runs} --shard {shard}/2 --out '{folder}/{shard}'"
+            ))
+            .code,
+            0
+        );
+    }
+    let whole = command(&format!(
+        "{runs} --no-failures --report '{folder}/page.html'"
+    ))
+    .out;
+    assert_eq!(
+        command(&format!("merge --no-failures '{folder}/1' '{folder}/2'")).out,
+        whole
+    );
+    let page = std::fs::read_to_string(format!("{folder}/page.html")).unwrap();
+    assert!(
+        whole.lines().take(8).all(|line| page.contains(line)),
+        "{whole}"
+    );
+}
+
+#[test]
+fn the_profile_counts_its_unfired_faults() {
+    let unfired = (1..11).map(|seed| {
+        let path = kraftsim::Path::drawn(seed, kraftsim::upgrade::Scope::Supported);
+        kraftsim::upgrade::run(&path, seed).unfired_faults().len()
+    });
+    assert_eq!(
+        document("explore --profile upgrade --seeds 1..11 --no-failures").1["faults"]["unfired"],
+        unfired.sum::<usize>()
+    );
+}
+
+#[test]
+fn impossible_options_are_refused() {
+    for options in [
+        "--from 4.4.0 --to 3.9.2",
+        "--from 3.7.2 --quorum dynamic",
+        "--from 3.6.0",
+        "--to 4.4.0,",
+        "--to any --profile all",
+        "--to any --kafka 4.4.0",
+    ] {
+        let answer = command(&format!("explore {options}"));
+        assert!(
+            answer.code == 2 && answer.out.is_empty(),
+            "{options}: {answer:?}"
+        );
+    }
+}
