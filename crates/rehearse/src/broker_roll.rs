@@ -10,8 +10,8 @@ use scenario::action::ClientAction;
 use world::STOP_LIMIT;
 
 use crate::broker_outcome::OldBroker;
+use crate::facts::max_level;
 use crate::facts::{deciding_feature, supported};
-use crate::leftover::max_level;
 use crate::plan::{Exchange, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 

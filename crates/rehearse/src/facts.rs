@@ -8,6 +8,7 @@ use records::feature::{
     FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
     VersionRange,
 };
+use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 
@@ -167,4 +168,43 @@ fn voters(node: &Node) -> Vec<NodeId> {
     let mut ids: Vec<NodeId> = voters.iter().map(|voter| voter.voter_key.id).collect();
     ids.sort_unstable();
     ids
+}
+
+/// The highest level of a feature that a broker has registered, or 0.
+pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
+    let feature = broker.features.iter().find(|feature| feature.name == name);
+    feature.map_or(0, |feature| feature.max_supported_version)
+}
+
+/// The brokers among `not_given` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
+/// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
+pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
+    let Some(image) = run.active_node().map(Node::image) else {
+        return Vec::new();
+    };
+    let registrations = || {
+        not_given
+            .iter()
+            .filter_map(|id| image.cluster().broker(*id))
+    };
+    let level = |broker| max_level(broker, METADATA_VERSION);
+    let newest = registrations().map(level).max().unwrap_or(0);
+    let is_in_use = !image.topics().is_empty()
+        || image
+            .cluster()
+            .brokers()
+            .any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
+    let has_replica = |id: i32| {
+        let mut topics = image.topics().iter();
+        topics.any(|topic| {
+            topic
+                .partitions()
+                .any(|partition| partition.replicas.contains(&id))
+        })
+    };
+    registrations()
+        .filter(|broker| broker.fenced)
+        .filter(|broker| level(broker) < newest || is_in_use && !has_replica(broker.broker_id))
+        .map(|broker| NodeId(broker.broker_id))
+        .collect()
 }

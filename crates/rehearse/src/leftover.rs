@@ -5,9 +5,8 @@ use engine::run::Run;
 use node::Node;
 use records::NodeId;
 use records::feature::{Capability, METADATA_VERSION};
-use records::metadata::RegisterBrokerRecord;
 
-use crate::facts::{requested_levels, supported};
+use crate::facts::{max_level, requested_levels, supported, unused_brokers};
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
@@ -103,43 +102,4 @@ fn controller_owner(active: &Node, id: NodeId) -> Owner {
             .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),
         is_quorum_static: active.replica().log_kraft_version() == 0,
     }
-}
-
-/// The highest level of a feature that a broker has registered, or 0.
-pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
-    let feature = broker.features.iter().find(|feature| feature.name == name);
-    feature.map_or(0, |feature| feature.max_supported_version)
-}
-
-/// The brokers among `not_given` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
-/// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
-pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
-    let Some(image) = run.active_node().map(Node::image) else {
-        return Vec::new();
-    };
-    let registrations = || {
-        not_given
-            .iter()
-            .filter_map(|id| image.cluster().broker(*id))
-    };
-    let level = |broker| max_level(broker, METADATA_VERSION);
-    let newest = registrations().map(level).max().unwrap_or(0);
-    let is_in_use = !image.topics().is_empty()
-        || image
-            .cluster()
-            .brokers()
-            .any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
-    let has_replica = |id: i32| {
-        let mut topics = image.topics().iter();
-        topics.any(|topic| {
-            topic
-                .partitions()
-                .any(|partition| partition.replicas.contains(&id))
-        })
-    };
-    registrations()
-        .filter(|broker| broker.fenced)
-        .filter(|broker| level(broker) < newest || is_in_use && !has_replica(broker.broker_id))
-        .map(|broker| NodeId(broker.broker_id))
-        .collect()
 }

@@ -11,7 +11,7 @@ use records::NodeId;
 
 use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
-use super::leftover::unused_brokers;
+use super::facts::unused_brokers;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{

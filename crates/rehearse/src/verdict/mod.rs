@@ -217,7 +217,7 @@ impl<'a> Verdict<'a> {
                     is_requested: false,
                 }
         };
-        if self.worst().filter(is_side_effect).is_none() {
+        if !self.worst().as_ref().is_some_and(is_side_effect) {
             let change = self.problems.iter().find(is_side_effect);
             parts.extend(change.map(|problem| problem.headline(self.timings)));
         }

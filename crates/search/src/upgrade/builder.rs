@@ -95,7 +95,7 @@ impl UpgradePathBuilder {
     /// Formats the nodes at an older metadata.version, such as `3.6-IV2`.
     pub fn formatted_at(self, metadata_version: &str) -> Self {
         self.with_level(METADATA_VERSION, metadata_version, |path, parsed| {
-            path.setup.metadata_version = parsed.level
+            path.setup.metadata_version = parsed.level;
         })
     }
 
@@ -113,14 +113,14 @@ impl UpgradePathBuilder {
     /// Adds an upgrade of a feature. The arguments are those of [`FeatureLevel::parse`].
     pub fn upgrade(self, feature: &str, level: &str) -> Self {
         self.with_level(feature, level, |path, parsed| {
-            path.push(Step::Upgrade(parsed))
+            path.push(Step::Upgrade(parsed));
         })
     }
 
     /// Adds a downgrade of a feature.
     pub fn downgrade(self, feature: &str, level: &str) -> Self {
         self.with_level(feature, level, |path, parsed| {
-            path.push(Step::Downgrade(parsed))
+            path.push(Step::Downgrade(parsed));
         })
     }
 

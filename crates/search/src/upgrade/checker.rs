@@ -4,7 +4,9 @@ use std::sync::Arc;
 
 use engine::judge::{Accepted, Policy, Status};
 use engine::run::Quirks;
-use invariants::OwnInvariant;
+use invariants::known_failures::KnownFailure;
+use invariants::{OwnInvariant, Symptom};
+use node::ExitReason;
 use releases::Rules;
 
 use super::error::Error;
@@ -142,6 +144,17 @@ impl Checker {
         releases: impl IntoIterator<Item = releases::Release>,
     ) -> Result<(), Error> {
         let bugs = self.bugs()?;
+        let refuses_configuration = |row: &KnownFailure| {
+            row.matches(Symptom::ProcessExits, Some(ExitReason::Configuration))
+        };
+        if let Some(id) = bugs.with.iter().find(|id| {
+            id.starts_with("config.") || KnownFailure::named(id).is_some_and(refuses_configuration)
+        }) {
+            let what = format!(
+                "{id} in every release makes the configurations invalid; upgrade to a release or a rule set that has it"
+            );
+            return Err(Error::InvalidArgument(what));
+        }
         for release in releases {
             let rules = bugs
                 .rules(release)

@@ -105,7 +105,7 @@ impl<'a> Execution<'a> {
             .path
             .releases()
             .into_iter()
-            .flat_map(|release| release.changes())
+            .flat_map(releases::Release::changes)
             .map(|change| change.id());
         self.bugs
             .with

@@ -249,7 +249,7 @@ impl Expected {
             }
             Step::Downgrade(update) => next.update(update, false)?,
             Step::RefusedUpdate(update) => {
-                require(self.refuses(update), Unsupported::NotApplicable)?
+                require(self.refuses(update), Unsupported::NotApplicable)?;
             }
             Step::UseBootstrapServers => {
                 require(

@@ -104,7 +104,7 @@ impl InjectedFault {
         let nodes = Nodes::one(node);
         match moment {
             Moment::DiskOperation(nth) => {
-                cluster.perform(ProcessAction::CrashAt(nodes, DiskPoint { what: None, nth }))
+                cluster.perform(ProcessAction::CrashAt(nodes, DiskPoint { what: None, nth }));
             }
             Moment::Period { start, length } if self.kind == Fault::Pause => {
                 cluster
@@ -127,7 +127,7 @@ impl InjectedFault {
                 cluster.run_for((start + length).since(cluster.run.now()));
             }
             Some((node, _)) if !cluster.run.in_vain().is_empty() => {
-                cluster.perform(ProcessAction::Disarm(Nodes::one(node)))
+                cluster.perform(ProcessAction::Disarm(Nodes::one(node)));
             }
             _ => {}
         }

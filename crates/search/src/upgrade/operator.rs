@@ -266,11 +266,11 @@ impl Operator<'_> {
         let is_controller = |id: &NodeId| self.goal.voters.contains(id);
         match order {
             RollOrder::LeaderLast => {
-                nodes.sort_by_key(|id| (!is_controller(id), Some(*id) == leader))
+                nodes.sort_by_key(|id| (!is_controller(id), Some(*id) == leader));
             }
             RollOrder::LeaderFirst => nodes.sort_by_key(|id| Some(*id) != leader),
             RollOrder::BrokersFirst => {
-                nodes.sort_by_key(|id| (is_controller(id), Some(*id) == leader))
+                nodes.sort_by_key(|id| (is_controller(id), Some(*id) == leader));
             }
             RollOrder::Random => self.rng.shuffle(&mut nodes),
         }

@@ -186,7 +186,7 @@ impl fmt::Display for UpgradePath {
         for (number, planned) in self.steps.iter().enumerate() {
             match planned.fault {
                 Some(fault) => {
-                    write!(f, "\n  {number}. {}, with a {}", planned.step, fault.name())?
+                    write!(f, "\n  {number}. {}, with a {}", planned.step, fault.name())?;
                 }
                 None if number > 0 => write!(f, "\n  {number}. {}", planned.step)?,
                 None => {}

@@ -45,7 +45,7 @@ impl UpgradePath {
         add(&|path| {
             path.steps
                 .iter_mut()
-                .for_each(|planned| planned.fault = None)
+                .for_each(|planned| planned.fault = None);
         });
         (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
         for number in 1..count {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kraftsim::Release::{self, *};
-use kraftsim::property::{Checker, Error, Generator, History, Outcome, Step, UpgradePath, Verdict};
+use kraftsim::property::{Checker, Generator, History, Outcome, Step, UpgradePath, Verdict};
 use kraftsim_tests::mutants::needs_upgrade;
 use kraftsim_tests::tier;
 use releases::Mutant;
@@ -53,7 +53,7 @@ fn every_upgrade_mutant_fails_and_shrinks_to_five_steps() {
         let mut paths = (1..=PATHS).map(|seed| between_any().generate(seed).unwrap());
         let path = paths
             .find(|path| checker.check(path).is_err())
-            .expect(mutant.name());
+            .unwrap_or_else(|| panic!("{mutant:?}"));
         let verdict = shrunk(&checker, &path);
         assert!(
             verdict.outcome() == Outcome::Failed && verdict.path.steps().len() <= 5,
@@ -98,7 +98,7 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
             let injected = Checker::accepting_known_hazards()
                 .with_bug(name)
                 .check(&verdict.path);
-            assert!(matches!(injected, Err(Error::Failed(_))), "{name}");
+            assert!(injected.is_err(), "{name}");
         }
     }
 }
@@ -204,4 +204,22 @@ fn a_cluster_has_the_past_that_it_claims() {
             );
         }
     }
+}
+
+#[test]
+fn every_known_bug_runs_or_is_refused() {
+    let path = UpgradePath::builder(V4_4_0)
+        .voters(1)
+        .finalize()
+        .step(Step::UseBootstrapServers)
+        .step(Step::AddController)
+        .build()
+        .unwrap();
+    let is_refused = |id: &&str| Checker::strict().with_bug(id).verdict(&path).is_err();
+    let refused: Vec<_> = releases::QUIRKS
+        .iter()
+        .map(|bug| bug.id)
+        .filter(is_refused)
+        .collect();
+    assert_eq!(refused, ["KAFKA-18281", "KAFKA-16842"]);
 }

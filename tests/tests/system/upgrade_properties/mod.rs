@@ -1,4 +1,5 @@
 //! The paths of `explore --from … --to …` and of `kraftsim::property`.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod detection;
 mod library;

@@ -91,7 +91,7 @@ fn a_failed_path_is_shrunk_printed_once_and_written() {
     ] {
         let folder = tempfile::tempdir().unwrap();
         let line = format!(
-            "explore {runs} --with {MUTANT} --effort 400000 --failures '{}'",
+            "explore {runs} --with {MUTANT} --effort 2000000 --failures '{}'",
             folder.path().display()
         );
         assert_eq!(command(&line).out.matches(" quorum of 1").count(), 1);

@@ -162,8 +162,15 @@ impl FailedPath {
 
     /// A heading, the path, and the commands that repeat it.
     pub(super) fn lines(&self, args: &ExploreArgs) -> Vec<String> {
+        let name = self
+            .known_bugs
+            .first()
+            .or(self.symptom.as_ref().and(Some(&self.id)));
+        let explain = name
+            .map(|name| format!(" (kraftsim explain {name})"))
+            .unwrap_or_default();
         let mut lines = vec![format!(
-            "{}, {}: {}",
+            "{}, {}: {}{explain}",
             self.id,
             counted(self.seeds, "seed"),
             args.describe_causes(&self.known_bugs)
