@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import json
 import os
 import subprocess
 import sys
@@ -13,6 +14,8 @@ from pathlib import Path
 from unittest import mock
 
 from kafka_oracle import cell, cli, drive, home, patience
+from kafka_oracle.explored.command import differences
+from kafka_oracle.explored.path import UpgradePath
 from kafka_oracle.mixed import faults
 from kafka_oracle.mixed.quorum import OURS, REAL
 from kafka_oracle.reproduce.finding import SetupError
@@ -189,6 +192,27 @@ class DirectoriesOfJars(unittest.TestCase):
         self.assertIn(str(shared), javac.call_args.args[0])
         self.assertEqual([target.parent for target in targets], [home.cache(release)] * 2)
         self.assertEqual(sorted((self.root / "build").rglob("*")), before)
+
+
+class ExploredPaths(unittest.TestCase):
+    def test_each_change_of_a_recording_is_a_difference(self) -> None:
+        file = home.HERE.parent / "tests/fixtures/explored-paths/1002-3.9.2-to-4.4.0.scenario"
+        path, recording = UpgradePath(file), json.loads(file.with_suffix(".json").read_text())
+        steps = recording["steps"]
+        model = {step["line"]: {1: set(step["facts"])} for step in steps}
+        changes = [
+            lambda: None,
+            lambda: recording["responses"][0]["codes"].append("INVALID_REQUEST"),
+            lambda: recording["exits"].update({"1": "IllegalStateException"}),
+            lambda: path.exits.update({"2": "IllegalStateException"}),
+            lambda: steps[0]["facts"].append("voter 2"),
+            steps[1]["facts"].pop,
+            steps[1]["running"].pop,
+            steps.pop,
+        ]
+        for count, change in enumerate(changes):
+            change()
+            self.assertEqual(len(list(differences(path, recording, model.get))), count)
 
 
 if __name__ == "__main__":

@@ -49,8 +49,8 @@ def timeout_ms() -> bytes:
     return struct.pack(">i", int(patiently(20_000)))
 
 
-def request(address: Address, api: int, version: int, body: bytes) -> Reader:
-    is_flexible = api in FLEXIBLE
+def request(address: Address, api: int, version: int, body: bytes, *, is_flexible: bool = False) -> Reader:
+    is_flexible = is_flexible or api in FLEXIBLE
     frame = struct.pack(">hhi", api, version, 1) + string("kafka-oracle") + NO_TAGS * is_flexible + body
     # A server that is still starting accepts a connection and does not read it, which must not hold up the polling.
     seconds = patiently(2 if api == DESCRIBE_QUORUM else 30)

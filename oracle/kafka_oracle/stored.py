@@ -14,7 +14,7 @@ METADATA_FOLDER = "__cluster_metadata-0"
 NO_LEADER = -1
 # The API keys of the metadata records.
 REGISTER_BROKER, UNREGISTER_BROKER, TOPIC, PARTITION, PARTITION_CHANGE, FENCE, UNFENCE = 0, 1, 2, 3, 5, 7, 8
-SCRAM_USER, BROKER_CHANGE, ACL = 11, 17, 18
+REMOVE_TOPIC, SCRAM_USER, BROKER_CHANGE, ACL = 9, 11, 17, 18
 
 T = TypeVar("T")
 
@@ -71,15 +71,19 @@ def offsets(one: bytes) -> range:
     return range(first, first + struct.unpack_from(">i", one, 23)[0] + 1)
 
 
-def values(one: bytes) -> Iterator[bytes]:
+def keys_and_values(one: bytes) -> Iterator[tuple[bytes, bytes]]:
     records = Reader(one[57:])
-    for _ in range(0 if batch.is_control(one) else records.integer()):
+    for _ in range(records.integer()):
         record = Reader(records.take(records.varint()))
         record.take(1)
         record.varint()
         record.varint()
-        record.take(max(0, record.varint()))
-        yield record.take(record.varint())
+        yield record.take(max(0, record.varint())), record.take(record.varint())
+
+
+def values(one: bytes) -> Iterator[bytes]:
+    if not batch.is_control(one):
+        yield from (value for _, value in keys_and_values(one))
 
 
 def file_batches(paths: Iterable[Path]) -> list[bytes]:
@@ -114,7 +118,7 @@ class Partition:
 
 @dataclass
 class Image:
-    """The metadata that is counted or waited for. The recorded clusters never delete a topic, an ACL or a user."""
+    """The metadata that is counted or waited for. A deletion removes only the partitions of a topic."""
 
     topics: dict[str, str] = field(default_factory=dict)
     """Names by topic id."""
@@ -136,6 +140,9 @@ class Image:
                 if kind == TOPIC:
                     name = record.string()
                     self.topics[record.uuid()] = name
+                elif kind == REMOVE_TOPIC:
+                    topic = self.topics.get(record.uuid())
+                    self.partitions = {name: kept for name, kept in self.partitions.items() if name.rpartition("-")[0] != topic}
                 elif kind == SCRAM_USER:
                     self.users.add(record.string())
                 elif kind == ACL:

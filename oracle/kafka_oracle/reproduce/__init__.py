@@ -1,5 +1,6 @@
 """`kafka-oracle reproduce`: runs the findings of docs/findings on real Kafka, each with a control run.
 
 In reading order: `finding` (an experiment and its verdict), `schedule` and `scheduled` (experiments with Kafka's classes),
-`cluster`, `startup`, `faults`, `eligible_leaders` and `late_registration` (experiments with real servers), `command` (the command line).
+`cluster`, `startup`, `faults`, `eligible_leaders`, `late_registration` and `scram_users` (experiments with real servers),
+`command` (the command line).
 """

@@ -1,4 +1,4 @@
-"""Encodes requests with the message definitions in the jar of a release."""
+"""Encodes requests, and decodes responses and records, with the message definitions in the jar of a release."""
 
 import json
 import re
@@ -8,6 +8,7 @@ from collections.abc import Iterator
 from typing import Any
 
 from .. import home
+from ..stored import Reader
 
 Json = dict[str, Any]
 NUMBERS = {"bool": "?", "int8": "b", "int16": "h", "uint16": "H", "int32": "i", "int64": "q", "float64": "d"}
@@ -43,8 +44,9 @@ class Schema:
     """A value is a dict with Kafka's field names, in which missing fields have their defaults. A UUID is a number."""
 
     def __init__(self, release: str, name: str) -> None:
-        with zipfile.ZipFile(home.libs(release) / f"kafka-clients-{release}.jar") as jar:
-            self.root: Json = json.loads(re.sub(r"(?m)^\s*//.*", "", jar.read(f"common/message/{name}.json").decode()))
+        library, folder = ("metadata", "metadata") if name.endswith("Record") else ("clients", "message")
+        with zipfile.ZipFile(home.libs(release) / f"kafka-{library}-{release}.jar") as jar:
+            self.root: Json = json.loads(re.sub(r"(?m)^\s*//.*", "", jar.read(f"common/{folder}/{name}.json").decode()))
         self.api_key: int = self.root["apiKey"]
         self.versions, self.flexible = versions(self.root["validVersions"]), versions(self.root["flexibleVersions"])
 
@@ -82,3 +84,25 @@ class Schema:
         if kind.startswith("[]"):
             return length + b"".join(self.value(field, kind[2:], one, version) for one in value or [])
         return length + (value or b"")
+
+    def read(self, data: Reader, parent: Json, version: int) -> Json:
+        """Skips tagged fields."""
+        plain = (field for field in self.fields(parent, version) if "tag" not in field)
+        value = {field["name"]: self.read_value(data, field, field["type"], version) for field in plain}
+        if data.is_flexible:
+            data.tags()
+        return value
+
+    def read_value(self, data: Reader, field: Json, kind: str, version: int) -> Any:
+        if kind in NUMBERS:
+            return struct.unpack(">" + NUMBERS[kind], data.take(struct.calcsize(NUMBERS[kind])))[0]
+        if kind == "uuid":
+            return int.from_bytes(data.take(16))
+        if kind == "string":
+            length = data.unsigned_varint() - 1 if data.is_flexible else data.integer(2)
+            return None if length < 0 else data.take(length).decode()
+        if kind == "bytes":
+            return data.take(data.length(4))
+        if kind.startswith("[]"):
+            return data.array(lambda: self.read_value(data, field, kind[2:], version))
+        return self.read(data, field, version)

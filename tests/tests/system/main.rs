@@ -15,6 +15,7 @@ mod edges;
 mod every_record;
 mod exhaust;
 mod explore;
+mod explored_paths;
 mod field_cases;
 mod first_use;
 mod format_accepted;

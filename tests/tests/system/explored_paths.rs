@@ -1,0 +1,161 @@
+//! Paths of `explore --from --to` agree with what `kafka-oracle explored-paths` recorded on real servers.
+
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs;
+use std::path::Path;
+
+use kraftsim_tests::cli::ask;
+use kraftsim_tests::repository::root;
+use serde::Deserialize;
+use serde_json::Value;
+
+const FIXTURES: &str = "tests/fixtures/explored-paths";
+
+#[derive(Deserialize)]
+struct Recording {
+    responses: Vec<Response>,
+    steps: Vec<Step>,
+    stuck: Option<String>,
+    exits: BTreeMap<String, String>,
+}
+
+#[derive(Deserialize)]
+struct Response {
+    line: usize,
+    request: String,
+    /// One for each attempt.
+    codes: Vec<String>,
+}
+
+#[derive(Deserialize)]
+struct Step {
+    line: usize,
+    running: Vec<i32>,
+    facts: BTreeSet<String>,
+}
+
+fn read(scenario: &Path) -> (String, Recording) {
+    let json = fs::read_to_string(scenario.with_extension("json")).unwrap();
+    (
+        fs::read_to_string(scenario).unwrap(),
+        serde_json::from_str(&json).unwrap(),
+    )
+}
+
+/// After each step, expects its facts, and none that only other steps have. Scenarios have no condition for quotas.
+fn with_expectations(scenario: &str, steps: &[Step]) -> String {
+    let mut facts: BTreeSet<&String> = steps.iter().flat_map(|step| &step.facts).collect();
+    facts.retain(|fact| !fact.starts_with("quota "));
+    let mut lines = Vec::new();
+    for (index, line) in scenario.lines().enumerate() {
+        lines.push(line.to_owned());
+        let Some(step) = steps.iter().find(|step| step.line == index + 1) else {
+            continue;
+        };
+        lines.extend(
+            step.running
+                .iter()
+                .map(|node| format!("expect running {node}")),
+        );
+        for fact in &facts {
+            let negation = if step.facts.contains(*fact) {
+                ""
+            } else {
+                "no "
+            };
+            if fact.starts_with("voter ") {
+                lines.push(format!("expect {negation}{fact}"));
+            } else {
+                lines.extend(
+                    step.running
+                        .iter()
+                        .map(|node| format!("expect {negation}{fact} on {node}")),
+                );
+            }
+        }
+    }
+    lines.join("\n") + "\n"
+}
+
+/// The error code in the transcript, which has `*` for a value that may be secret.
+fn simulated_code<'a>(scenario: &'a str, response: &Response) -> Option<&'a str> {
+    scenario.lines().skip(response.line).find_map(|line| {
+        let (request, result) = line.split_once('`')?.1.split_once("`: ")?;
+        let mut words = request.split(' ').zip(response.request.split(' '));
+        let is_same = words.all(|(shown, sent)| shown == sent || shown == "*");
+        result.split(':').next().filter(|_| is_same)
+    })
+}
+
+fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
+    let work = tempfile::tempdir().unwrap();
+    let file = work.path().join("path.scenario");
+    fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
+    let answer = ask(&["run", file.to_str().unwrap(), "--json"]);
+    assert!(answer.code < 2, "{answer:?}");
+    let document: Value = serde_json::from_str(&answer.out).unwrap();
+    let run = &document["scenarios"][0];
+    let mut found = Vec::new();
+    // Without mismatches, the stored transcript is that of this run.
+    for list in [
+        &run["failures"],
+        &run["mismatches"],
+        &run["outcome"]["exited"],
+    ] {
+        found.extend(list.as_array().unwrap().iter().map(Value::to_string));
+    }
+    for violation in run["violations"].as_array().unwrap() {
+        // Real servers also keep a first segment that begins before their first leader epoch.
+        if violation["symptom"] != "epochs-incomplete" {
+            found.push(violation.to_string());
+        }
+    }
+    for response in &recording.responses {
+        let code = simulated_code(scenario, response);
+        if code != response.codes.last().map(String::as_str) {
+            found.push(format!(
+                "line {}: {code:?}, not {:?}",
+                response.line, response.codes
+            ));
+        }
+    }
+    found
+}
+
+#[test]
+fn paths_agree_with_real_servers() {
+    let mut count = 0;
+    for entry in fs::read_dir(root().join(FIXTURES)).unwrap() {
+        let file = entry.unwrap().path();
+        if file
+            .extension()
+            .is_some_and(|extension| extension == "scenario")
+        {
+            let (scenario, recording) = read(&file);
+            let found = differences(&scenario, &recording);
+            assert!(found.is_empty(), "{}: {found:#?}", file.display());
+            let audits = scenario.lines().filter(|line| *line == "audit").count();
+            assert_eq!(recording.steps.len(), audits, "{}", file.display());
+            assert!(recording.stuck.is_none() && recording.exits.is_empty());
+            count += 1;
+        }
+    }
+    assert!(count >= 10);
+}
+
+#[test]
+fn another_response_feature_or_voter_is_a_difference() {
+    let (scenario, mut recording) =
+        read(&root().join(FIXTURES).join("1002-3.9.2-to-4.4.0.scenario"));
+    recording.responses[0]
+        .codes
+        .push("INVALID_REQUEST".to_owned());
+    recording.steps[0]
+        .facts
+        .insert("feature kraft.version=1".to_owned());
+    recording.steps[1].facts.remove("voter 1");
+    let found = differences(&scenario, &recording);
+    assert_eq!(found.len(), 3, "{found:#?}");
+}
