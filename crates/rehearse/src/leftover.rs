@@ -1,12 +1,11 @@
 //! Finds registrations without a process. Kafka finalizes a feature level only if every registration supports it, whether or not its
 //! node still exists (KAFKA-20295).
 
-use engine::run::Run;
 use node::Node;
 use records::NodeId;
-use records::feature::{Capability, METADATA_VERSION};
+use records::feature::Capability;
 
-use crate::facts::{max_level, requested_levels, supported, unused_brokers};
+use crate::facts::{max_level, requested_levels, supported};
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
