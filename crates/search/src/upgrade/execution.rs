@@ -177,8 +177,14 @@ impl Subject for Execution<'_> {
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        Some(self.injected())
-            .filter(|ids| !ids.is_empty())
-            .and_then(|ids| self.rerun(&ids, None))
+        let injected = Some(self.injected()).filter(|ids| !ids.is_empty())?;
+        let (mut released, own) = (self.rerun(&injected, None)?, self.evidence());
+        // An injected bug can end a process for the same reason as a finding, but at another place.
+        released.failures.retain(|(failure, _)| {
+            own.failures
+                .iter()
+                .any(|(other, _)| other == failure && other.place == failure.place)
+        });
+        Some(released)
     }
 }

@@ -223,3 +223,27 @@ fn every_known_bug_runs_or_is_refused() {
         .collect();
     assert_eq!(refused, ["KAFKA-18281", "KAFKA-16842"]);
 }
+
+#[test]
+fn a_rule_set_fails_every_path_that_a_release_with_its_defect_fails() {
+    let (checker, mut hits) = (Checker::accepting_known_hazards(), 0);
+    let changed: Release = "4.0.1+legacy_file_level=CheckedAtStart".parse().unwrap();
+    for seed in 1..=tier::sample_or_whole(40, PATHS) {
+        let check = |to| {
+            checker.check(
+                &Generator::new([V3_9_2], [to])
+                    .voters([1])
+                    .generate(seed)
+                    .unwrap(),
+            )
+        };
+        let is_hit = check(V4_0_0)
+            .unwrap()
+            .hazards()
+            .iter()
+            .any(|hazard| hazard.name == "KAFKA-19192");
+        assert_eq!(check(changed).is_err(), is_hit, "seed {seed}");
+        hits += u32::from(is_hit);
+    }
+    assert!(hits > 0);
+}
