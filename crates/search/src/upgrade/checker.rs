@@ -182,6 +182,9 @@ impl Checker {
                 self.reject(format!("{id} is named twice; either inject it or fix it"));
             }
             Ok(id) => return Some(id),
+            Err(_) if Hazard::named(name).is_some() => self.reject(format!(
+                "{name} is a finding, which cannot be injected or fixed"
+            )),
             Err(error) => self.reject(
                 error
                     .hint()

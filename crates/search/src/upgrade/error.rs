@@ -2,7 +2,7 @@ use std::fmt;
 
 use engine::judge::Judgement;
 
-use super::expected::Unsupported;
+use super::unsupported::Unsupported;
 use super::verdict::Verdict;
 
 /// The only error type of upgrade properties. `Debug` prints the message, so that `?` and `unwrap` in a test are readable.

@@ -14,87 +14,10 @@ use releases::storage::BootstrapFile;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use super::path::{Brokers, Setup, UpgradePath};
+use super::stage::Stage;
 use super::step::{FeatureLevel, RollOrder, Step};
+use super::unsupported::{MAX_BROKERS, MAX_CONTROLLERS, Unsupported};
 use crate::cluster::supports;
-
-/// The ids of controllers stay below those of the brokers.
-const MAX_CONTROLLERS: usize = 10;
-const MAX_BROKERS: usize = 30;
-
-/// Why a cluster or a step is not one that Kafka's documentation supports.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
-#[non_exhaustive]
-pub enum Unsupported {
-    /// The cluster is empty or too large.
-    #[error(
-        "a cluster has 1 to {MAX_CONTROLLERS} controllers, and 1 to {MAX_BROKERS} separate brokers if it has any"
-    )]
-    Size,
-    /// The release does not support a level that is finalized or requested.
-    #[error("{0} does not support {feature} {level}", feature = .1.feature, level = .1.level_name())]
-    Level(Release, FeatureLevel),
-    /// A level depends on this one, which is not finalized.
-    #[error("it needs {feature} {level} or higher", feature = .0.feature, level = .0.level_name())]
-    Dependency(FeatureLevel),
-    /// The tool or the server of this release cannot do it.
-    #[error("{0} cannot do this; roll to a newer release first")]
-    ReleaseTooOld(Release),
-    /// A directory was formatted by a release, or at a level, that an older server cannot read.
-    #[error("a directory was formatted for a newer release")]
-    NewerFormat,
-    /// An upgrade lowers a level, or a downgrade raises one.
-    #[error("an upgrade cannot lower a level, and a downgrade cannot raise one")]
-    WrongDirection,
-    /// The levels in between change the metadata records, or the feature is `kraft.version`.
-    #[error("Kafka refuses this downgrade, because it could lose metadata")]
-    LossyDowngrade,
-    /// The nodes run different releases.
-    #[error("complete the roll first, or roll back")]
-    RollIncomplete,
-    /// Voters can change only in a dynamic quorum.
-    #[error("it needs kraft.version 1 and a configuration with bootstrap servers")]
-    StaticQuorum,
-    /// Only a separate controller among at least three voters can be retired or replaced.
-    #[error("node {0} must be one of at least three voters, and no broker")]
-    Indispensable(NodeId),
-    /// The step contradicts itself here, such as a partial roll of all nodes, or a refused update that is valid.
-    #[error("it does not apply to the cluster in this state")]
-    NotApplicable,
-}
-
-/// How far an upgrade has come.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-#[non_exhaustive]
-pub enum Stage {
-    /// Some nodes run the new release.
-    PartialRoll,
-    /// All nodes run it.
-    Roll,
-    /// Single features were upgraded on it.
-    FeatureUpgrade,
-    /// The last step of the guide was taken: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
-    Finalization,
-}
-
-impl Stage {
-    /// Every stage, in the order of an upgrade.
-    pub const ALL: &[Stage] = &[
-        Stage::PartialRoll,
-        Stage::Roll,
-        Stage::FeatureUpgrade,
-        Stage::Finalization,
-    ];
-
-    /// The name in JSON.
-    pub fn name(self) -> &'static str {
-        match self {
-            Stage::PartialRoll => "partial-roll",
-            Stage::Roll => "roll",
-            Stage::FeatureUpgrade => "feature-upgrade",
-            Stage::Finalization => "finalization",
-        }
-    }
-}
 
 /// The state of a cluster in which every step so far had its documented effect.
 #[derive(Clone, Debug)]
@@ -218,7 +141,7 @@ impl Expected {
         )?;
         let mut next = self.clone();
         match step {
-            Step::Start => return Err(Unsupported::NotApplicable),
+            Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
             Step::Roll(release, _) | Step::Restart(release) => {
                 self.can_run(release)?;
                 (next.release, next.partial) = (release, None);
@@ -231,25 +154,28 @@ impl Expected {
                 self.can_run(release)?;
                 require(
                     release != self.release && (1..self.nodes().len()).contains(&nodes),
-                    Unsupported::NotApplicable,
+                    Unsupported::NotApplicable(
+                        "a partial roll needs another release, and some but not all of the nodes",
+                    ),
                 )?;
                 (next.partial, next.stage) =
                     (Some(release), self.stage.max(Some(Stage::PartialRoll)));
             }
             Step::Upgrade(update) => {
                 next.update(update, true)?;
-                let is_final = update == finalization(self.release);
-                next.stage = self.stage.map(|stage| {
-                    stage.max(if is_final {
-                        Stage::Finalization
-                    } else {
-                        Stage::FeatureUpgrade
-                    })
-                });
+                next.stage = self.stage.map(|stage| stage.max(self.stage_of(update)));
             }
-            Step::Downgrade(update) => next.update(update, false)?,
+            Step::Downgrade(update) => {
+                next.update(update, false)?;
+                if self.has_newer_levels() && !next.has_newer_levels() {
+                    next.stage = Some(Stage::FeatureDowngrade);
+                }
+            }
             Step::RefusedUpdate(update) => {
-                require(self.refuses(update), Unsupported::NotApplicable)?;
+                require(
+                    self.refuses(update),
+                    Unsupported::NotApplicable("Kafka need not refuse this update here"),
+                )?;
             }
             Step::UseBootstrapServers => {
                 require(
@@ -258,7 +184,7 @@ impl Expected {
                 )?;
                 require(
                     !self.has_bootstrap_servers && !self.setup.has_wildcard_listener,
-                    Unsupported::NotApplicable,
+                    Unsupported::NotApplicable("the nodes have no static voters to replace"),
                 )?;
                 next.has_bootstrap_servers = true;
             }
@@ -284,6 +210,21 @@ impl Expected {
             }
         }
         Ok(next)
+    }
+
+    pub(super) fn stage_of(&self, upgrade: FeatureLevel) -> Stage {
+        if upgrade == finalization(self.release) {
+            Stage::Finalization
+        } else {
+            Stage::FeatureUpgrade
+        }
+    }
+
+    /// Whether a finalized level is too new for the first release.
+    pub(super) fn has_newer_levels(&self) -> bool {
+        self.levels
+            .iter()
+            .any(|(feature, level)| !supports(self.setup.release, feature, *level))
     }
 
     /// The downgrades after which the first release can run again; `None` if Kafka supports no rollback.
@@ -372,6 +313,15 @@ impl Expected {
             });
             wanted.insert(0, (METADATA_VERSION, update.level));
         }
+        // After a roll, the guide's last step is taken even if a patch release has no new levels.
+        let is_needed = is_upgrade && self.stage.is_some()
+            || wanted
+                .iter()
+                .any(|(feature, level)| self.level(feature) != *level);
+        require(
+            is_needed,
+            Unsupported::NotApplicable("these levels are finalized already"),
+        )?;
         for (feature, level) in wanted {
             check_level(self.release, feature, level)?;
             require(

@@ -10,10 +10,10 @@ use scenario::action::RELEASE_VERSION;
 use scenario::{Command, Scenario};
 
 use super::execution::Execution;
-use super::expected::Stage;
 use super::fault::InjectedFault;
 use super::hazard::Hazard;
 use super::path::UpgradePath;
+use super::stage::Stage;
 use super::step::Step;
 
 /// The result of a path or of one step, from the best to the worst.
@@ -51,7 +51,7 @@ pub struct StepReport {
     pub fault: Option<InjectedFault>,
     /// If it returns to the first release: how far the upgrade had come.
     pub rolls_back: Option<Stage>,
-    /// If it upgrades features, and Kafka supports no return to the first release afterwards: the stage that it reaches.
+    /// If it is an upgrade after which a level is too new for the first release: the stage that it reaches.
     pub prevents_rollback: Option<Stage>,
     /// Whether it is an `upgrade --release-version` that makes a static quorum dynamic for good (KAFKA-21426).
     pub makes_quorum_dynamic: bool,
@@ -99,13 +99,12 @@ impl Verdict {
         } = &execution;
         let steps = taken.iter().enumerate().map(|(number, (_, fault))| {
             let (step, before, after) = (path.steps[number].step, &states[number.saturating_sub(1)], &states[number]);
-            let is_upgrade = matches!(step, Step::Upgrade(_));
             StepReport {
                 step,
                 outcome: worst(&judgement, |at| taken.iter().position(|(end, _)| at <= *end) == Some(number)),
                 fault: *fault,
                 rolls_back: before.stage.filter(|_| after.stage.is_none()),
-                prevents_rollback: after.stage.filter(|_| is_upgrade && after.downgrades_for_rollback().is_none()),
+prevents_rollback: match step { Step::Upgrade(update) if after.has_newer_levels() => Some(before.stage_of(update)), _ => None },
                 makes_quorum_dynamic: matches!(step, Step::Upgrade(update) if update.feature == RELEASE_VERSION)
                     && before.level(KRAFT_VERSION) < after.level(KRAFT_VERSION),
             }

@@ -66,6 +66,8 @@ fn the_program_and_the_library_agree_on_every_path() {
 fn the_last_reversible_step_comes_from_rollbacks_that_ran() {
     for (options, last) in [
         ("--from 3.9.2 --to 4.4.0", json!("roll")),
+        ("--from 4.0.2 --to 4.1.2", json!("roll")),
+        ("--from 4.4.0 --to kip-1170", json!("finalization")),
         ("--from 4.3.0 --to 4.3.1", json!("finalization")),
         (
             "--from 3.7.2 --to 4.0.2 --with MUTANT-QUORUM-STATE-TOO-NEW",

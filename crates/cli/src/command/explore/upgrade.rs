@@ -112,6 +112,7 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
         failures.iter().map(|failure| failure.lines(args)).collect();
     if args.upgrade.lists().is_some() {
         let table = UpgradeTable::of(summary);
+        sections.push(args.upgrade.unused(args.quorum));
         sections.push(table.hazard_lines());
         sections.extend((summary.ran() > 1).then(|| table.rollback_lines()));
     }

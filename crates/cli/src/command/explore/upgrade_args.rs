@@ -4,6 +4,7 @@ use std::fmt;
 
 use clap::Args;
 use releases::Release;
+use scenario::action::QuorumKind;
 use search::upgrade::Generator;
 
 use crate::jars_args::PREFIX;
@@ -30,6 +31,31 @@ pub(super) struct UpgradeArgs {
 }
 
 impl UpgradeArgs {
+    /// A line for each release that is named, and that has no partner in the other list.
+    pub(super) fn unused(&self, quorum: Option<QuorumKind>) -> Vec<String> {
+        let Some((from, to)) = self.lists() else {
+            return Vec::new();
+        };
+        let generator = quorum.into_iter().fold(
+            Generator::new(from.0.clone(), to.0.clone()),
+            Generator::quorum,
+        );
+        let (sources, targets): (Vec<_>, Vec<_>) =
+            generator.pairs().unwrap_or_default().into_iter().unzip();
+        let lists = [("from", from.0, sources), ("to", to.0, targets)].into_iter();
+        let lines = lists
+            .filter(|(_, named, _)| *named != Generator::all_releases())
+            .flat_map(|(option, named, used)| {
+                let unused = named
+                    .into_iter()
+                    .filter(move |release| !used.contains(release));
+                unused.map(move |release| {
+                    format!("not tested: these options allow no upgrade {option} {release}")
+                })
+            });
+        lines.collect()
+    }
+
     /// Both lists with their defaults; `None` if neither option is given.
     pub(super) fn lists(&self) -> Option<(ReleaseList, ReleaseList)> {
         self.from.as_ref().or(self.to.as_ref())?;

@@ -78,12 +78,22 @@ impl RollbackRow {
         }
     }
 
+    /// The result for one feature says nothing about another, and a downgrade is no plain rollback.
+    fn is_of_guide(&self) -> bool {
+        !matches!(self.stage, Stage::FeatureUpgrade | Stage::FeatureDowngrade)
+    }
+
+    fn total(&self) -> u64 {
+        self.passed + self.known_hazard + self.failed + self.unsupported
+    }
+
     fn label(&self) -> &'static str {
         match self.stage {
             Stage::PartialRoll => "a part of the roll",
             Stage::Roll => "the roll",
             Stage::FeatureUpgrade => "upgrading single features",
-            _ => "finalizing the release version",
+            Stage::Finalization => "finalizing the release version",
+            _ => "downgrading features again",
         }
     }
 }
@@ -121,11 +131,11 @@ impl UpgradeTable {
             .iter()
             .map(|stage| RollbackRow::of(summary, *stage))
             .collect();
-        let reversible = rollbacks
+        let tried = rollbacks
             .iter()
-            .take_while(|row| row.failed + row.unsupported == 0);
-        // Single features are no step of the guide, and the result for one says nothing about another.
-        let shown = reversible.filter(|row| row.passed > 0 && row.stage != Stage::FeatureUpgrade);
+            .filter(|row| row.is_of_guide() && row.total() > 0);
+        let shown = tried
+            .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathEnd::AsAsked);
         UpgradeTable {
             passed_count,
@@ -185,9 +195,16 @@ impl UpgradeTable {
             None => "unknown, because no path shows one".to_owned(),
         };
         lines.push(format!("last step that can be rolled back: {last}"));
+        let untried = self
+            .rollbacks
+            .iter()
+            .filter(|row| row.is_of_guide() && row.total() == 0);
+        lines.extend(
+            untried.map(|row| format!("  no path has tried a rollback after {}", row.label())),
+        );
         if self.made_dynamic > 0 {
             let paths = counted(self.made_dynamic, "path");
-            lines.push(format!("`upgrade --release-version` made a static quorum dynamic in {paths}, which cannot be undone (KAFKA-21426)"));
+            lines.push(format!("`upgrade --release-version` made a static quorum dynamic in {paths}; no rollback makes it static again (KAFKA-21426)"));
         }
         lines
     }

@@ -1,0 +1,49 @@
+use records::NodeId;
+use releases::Release;
+
+use super::step::FeatureLevel;
+
+/// The ids of controllers stay below those of the brokers.
+pub(super) const MAX_CONTROLLERS: usize = 10;
+pub(super) const MAX_BROKERS: usize = 30;
+
+/// Why a cluster or a step is not one that Kafka's documentation supports.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[non_exhaustive]
+pub enum Unsupported {
+    /// The cluster is empty or too large.
+    #[error(
+        "a cluster has 1 to {MAX_CONTROLLERS} controllers, and 1 to {MAX_BROKERS} separate brokers if it has any"
+    )]
+    Size,
+    /// The release does not support a level that is finalized or requested.
+    #[error("{0} does not support {feature} {level}", feature = .1.feature, level = .1.level_name())]
+    Level(Release, FeatureLevel),
+    /// A level depends on this one, which is not finalized.
+    #[error("it needs {feature} {level} or higher", feature = .0.feature, level = .0.level_name())]
+    Dependency(FeatureLevel),
+    /// The tool or the server of this release cannot do it.
+    #[error("{0} cannot do this; roll to a newer release first")]
+    ReleaseTooOld(Release),
+    /// A directory was formatted by a release, or at a level, that an older server cannot read.
+    #[error("a directory was formatted for a newer release")]
+    NewerFormat,
+    /// An upgrade lowers a level, or a downgrade raises one.
+    #[error("an upgrade cannot lower a level, and a downgrade cannot raise one")]
+    WrongDirection,
+    /// The levels in between change the metadata records, or the feature is `kraft.version`.
+    #[error("Kafka refuses this downgrade, because it could lose metadata")]
+    LossyDowngrade,
+    /// The nodes run different releases.
+    #[error("complete the roll first, or roll back")]
+    RollIncomplete,
+    /// Voters can change only in a dynamic quorum.
+    #[error("it needs kraft.version 1 and a configuration with bootstrap servers")]
+    StaticQuorum,
+    /// Only a separate controller among at least three voters can be retired or replaced.
+    #[error("node {0} must be one of at least three voters, and no broker")]
+    Indispensable(NodeId),
+    /// The step contradicts itself here, such as a partial roll of all nodes, or a refused update that is valid.
+    #[error("{0}")]
+    NotApplicable(&'static str),
+}
