@@ -16,6 +16,7 @@ use crate::stored_checks::StoredChecks;
 
 /// Rehearsals do not count their events. This is about the number of one path with its audit.
 const EVENTS_OF_A_PATH: u64 = 20_000;
+const SEEDS_OF_A_CANDIDATE: u64 = 4;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ProfilePaths {
@@ -59,10 +60,15 @@ impl ProfilePaths {
         };
         let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
         let path = self.path(seed).shrink(|path| {
-            effort = effort.saturating_sub(EVENTS_OF_A_PATH);
-            let judged = (effort > 0 && !is_over()).then(|| self.judge(path, seed, &Accepted::All));
-            let same = judged.filter(|judged| signature(judged) == signature(&best) && !is_over());
-            same.map(|judged| best = judged).is_some()
+            // The audit's requests change with every step, and the failure may need certain ones.
+            (0..SEEDS_OF_A_CANDIDATE).any(|attempt| {
+                effort = effort.saturating_sub(EVENTS_OF_A_PATH);
+                let judged = (effort > 0 && !is_over())
+                    .then(|| self.judge(path, seed.wrapping_add(attempt), &Accepted::All));
+                let same =
+                    judged.filter(|judged| signature(judged) == signature(&best) && !is_over());
+                same.map(|judged| best = judged).is_some()
+            })
         });
         let outcome = best.decisive();
         Replay {
