@@ -42,7 +42,9 @@ pub use inventory::{
 };
 pub use log_differences::differences;
 pub use loss::{Loss, LossCause};
-pub use messages::{MessageLoss, MessageState, Messages, Segments};
+pub use messages::{
+    MessageLoss, MessageState, Messages, Segments, UnknownReason, UnknownReplica, UnreadFolder,
+};
 pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };

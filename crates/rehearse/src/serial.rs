@@ -4,6 +4,14 @@ use records::NodeId;
 use releases::Release;
 use serde::{Serialize as _, Serializer};
 
+#[expect(
+    clippy::trivially_copy_pass_by_ref,
+    reason = "serde passes a reference to the field"
+)]
+pub(crate) fn id<S: Serializer>(id: &NodeId, serializer: S) -> Result<S::Ok, S::Error> {
+    id.0.serialize(serializer)
+}
+
 pub(crate) fn ids<S: Serializer>(ids: &[NodeId], serializer: S) -> Result<S::Ok, S::Error> {
     serializer.collect_seq(ids.iter().map(|id| id.0))
 }

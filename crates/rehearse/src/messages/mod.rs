@@ -11,6 +11,7 @@ mod partition;
 mod partitions;
 mod replication;
 mod traces;
+mod unknown;
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -22,6 +23,7 @@ pub(crate) use self::elections::Stage;
 pub use self::partitions::Segments;
 pub(crate) use self::partitions::{Metadata, Partitions, Placement, has_new_disks};
 pub(crate) use self::replication::Replication;
+pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 
 /// The comparison of each partition's leader with the given replicas.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -30,6 +32,8 @@ pub struct Messages {
     pub losses: BTreeSet<MessageLoss>,
     /// The number of partitions without a leader, or with a replica whose log end or epochs are not given.
     pub unchecked: usize,
+    /// The replicas of those partitions that lack evidence. Empty if no broker is given at all.
+    pub unknown: BTreeSet<UnknownReplica>,
     /// Whether a registered broker is not given. Its disks may hold messages of partitions that the given metadata lacks.
     pub lacks_broker: bool,
 }

@@ -19,6 +19,10 @@ pub struct NodeInput {
     pub has_links: bool,
     /// For the path of each partition folder, the offsets in its segments. Messages count as checked only with these.
     pub segments: BTreeMap<String, SegmentOffsets>,
+    /// The partition folders that `segments` lacks although their segments were there, by path.
+    pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
+    /// Whether a file that its copy lacks was absent on the node too, as with `kraftsim collect`. A copy with segments implies this.
+    pub is_complete: bool,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.

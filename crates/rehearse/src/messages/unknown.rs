@@ -1,0 +1,81 @@
+//! Why the messages of a replica are neither kept nor lost.
+
+use std::fmt;
+
+use records::NodeId;
+use serde::{Deserialize, Serialize};
+
+/// Why the segments of a partition folder do not show where its log ends.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum UnreadFolder {
+    /// At startup, the broker replaces segments with a `.swap` file that a compaction has left.
+    SwapFile,
+    /// A segment has a message format before version 2.
+    OldFormat,
+    /// The last entry of the offset index does not point to its batch.
+    WrongIndex,
+    /// The folder or one of its files could not be read.
+    Unreadable,
+}
+
+/// The evidence that is missing.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum UnknownReason {
+    BrokerNotGiven,
+    FolderNotGiven,
+    SegmentsNotGiven,
+    /// The copy could not contain `.kafka_cleanshutdown`, which decides whether the replica stays eligible to lead.
+    ShutdownMarkerNotGiven,
+    NoLeaderEpochs,
+    WrongLogStart,
+    NoHighWatermarks,
+    /// Offsets are missing between segments, and nothing shows whether compaction has removed them.
+    Gap,
+    RestoredDisks,
+    RetentionChanges,
+    RemoteStorageDisabled,
+    NoLeader,
+    /// The replica is known, but the log with which it must be compared is not.
+    LeaderLogUnknown,
+    #[serde(untagged)]
+    Unread(UnreadFolder),
+}
+
+/// An assigned replica whose messages could not be compared with a leader's.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[non_exhaustive]
+pub struct UnknownReplica {
+    /// `orders-0`
+    pub partition: String,
+    #[serde(serialize_with = "crate::serial::id")]
+    pub node: NodeId,
+    pub reason: UnknownReason,
+}
+
+impl fmt::Display for UnknownReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::BrokerNotGiven => "the broker is not given",
+            Self::FolderNotGiven => "the copy lacks the partition folder",
+            Self::SegmentsNotGiven => "the copy has no segments, so the log end is unknown; use `kraftsim collect`",
+            Self::ShutdownMarkerNotGiven => "the copy does not show whether the broker stopped cleanly, which decides the leader; use `kraftsim collect`",
+            Self::NoLeaderEpochs => "leader-epoch-checkpoint is missing, empty or damaged",
+            Self::WrongLogStart => "log-start-offset-checkpoint contradicts the segments",
+            Self::NoHighWatermarks => "replication-offset-checkpoint is missing",
+            Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
+            Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",
+            Self::RetentionChanges => "a step changes the retention",
+            Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",
+            Self::NoLeader => "the partition has no leader",
+            Self::LeaderLogUnknown => "the log of the leader is unknown",
+            Self::Unread(UnreadFolder::SwapFile) => "a .swap file will replace segments at startup",
+            Self::Unread(UnreadFolder::OldFormat) => "a segment has a message format before version 2",
+            Self::Unread(UnreadFolder::WrongIndex) => "the last offset index does not match its segment",
+            Self::Unread(UnreadFolder::Unreadable) => "a file of the folder could not be read",
+        })
+    }
+}
