@@ -114,9 +114,9 @@ pub mod rehearse {
         Loss, LossCause, MessageLoss, MessageState, Messages, NodeOutcome, OldBroker,
         PartitionList, PhaseEnd, PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode,
         QuorumFacts, Rehearsal, RollOrder, Rollback, RunKey, SegmentOffsets, Segments, Skew,
-        StartOrder, Step, Timings, ToolOutput, WantIn, catch_up, crash_points, differences,
-        entity_list, first_leader, level_name, load, on, rehearse, rehearse_against, sequence,
-        upgrade,
+        StartOrder, Step, Timings, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, WantIn,
+        catch_up, crash_points, differences, entity_list, first_leader, level_name, load, on,
+        rehearse, rehearse_against, sequence, upgrade,
     };
 
     #[deprecated = "use `Rollback`"]

@@ -11,7 +11,7 @@ use records::NodeId;
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
-use crate::messages::Placement;
+use crate::messages::{Candidacy, Placement};
 use crate::plan::{Edit, Plan};
 use crate::text::first_of;
 
@@ -19,11 +19,16 @@ use crate::text::first_of;
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let behind = inventory
         .partitions
-        .wrongly_in_sync(&Placement::of(plan))
+        .wrongly_electable(&Placement::of(plan))
         .into_iter();
-    let each = behind.map(|(id, names)| {
+    let each = behind.map(|((id, candidacy), names)| {
+        let (role, condition) = match candidacy {
+            Candidacy::InSync => ("in the ISR", ""),
+            Candidacy::Eligible => ("an eligible leader replica", ""),
+            Candidacy::EligibleIfClean => ("an eligible leader replica", "; it stays eligible only after a clean shutdown, which the copy does not show"),
+        };
         let fact = format!(
-            "is in the ISR of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs",
+            "is {role} of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs{condition}",
             counted(names.len() as u64, "partition"),
             first_of(&names)
         );

@@ -44,6 +44,7 @@ pub(super) struct Contents {
     pub(super) partitions: Option<BTreeMap<(Uuid, i32), PartitionRecord>>,
     registrations: BTreeMap<NodeId, RegisterBrokerRecord>,
     compacted: BTreeSet<String>,
+    tiered: BTreeSet<String>,
     /// The records of an open transaction. The next active controller aborts it.
     transaction: Option<Vec<MetadataRecord>>,
 }
@@ -103,6 +104,7 @@ impl Contents {
                 .or_insert(record.broker_epoch);
         }
         metadata.compacted.append(&mut self.compacted);
+        metadata.tiered.append(&mut self.tiered);
     }
 
     /// The entities that changed at `offset` or later, and that have not expired.
@@ -135,6 +137,16 @@ impl Contents {
                 .is_some_and(|value| value.contains("compact"))
         {
             self.compacted.insert(r.resource_name.clone());
+        }
+        if let MetadataRecord::Config(r) = &record
+            && (r.resource_type, r.name.as_str()) == (TOPIC, "remote.storage.enable")
+        {
+            match r.value.as_deref().map(str::trim) {
+                Some(value) if value.eq_ignore_ascii_case("true") => {
+                    self.tiered.insert(r.resource_name.clone())
+                }
+                _ => self.tiered.remove(&r.resource_name),
+            };
         }
         if let Some((entity, expected)) = self.change(offset, record) {
             self.entities.insert(entity, (offset, expected));
@@ -212,6 +224,8 @@ impl Contents {
     fn remove_topic(&mut self, id: Uuid) -> Option<Entity> {
         self.deleted_topics.insert(id);
         let name = self.topic_names.remove(&id)?;
+        self.compacted.remove(&name);
+        self.tiered.remove(&name);
         let [from, to] =
             [name.clone(), format!("{name}\0")].map(|name| config(TOPIC, name, String::new()));
         self.entities

@@ -33,7 +33,7 @@ use self::history::History;
 pub use self::live::{Skew, catch_up};
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
-use super::messages::{Metadata, Partitions, Segments};
+use super::messages::{Copies, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
 use world::is_metadata_log;
 
@@ -83,6 +83,14 @@ impl Inventory {
 
     /// Like [`Self::of`], with the log end offsets of the partition folders.
     pub fn with_segments(plan: &Plan, segments: &Segments) -> Self {
+        let copies = Copies {
+            segments: segments.clone(),
+            ..Copies::default()
+        };
+        Self::of_copies(plan, &copies)
+    }
+
+    pub(crate) fn of_copies(plan: &Plan, copies: &Copies) -> Self {
         let (mut sources, mut directories) = (Vec::new(), Vec::new());
         let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
@@ -123,7 +131,7 @@ impl Inventory {
             .filter(|log| log.is_configured && !log.is_corrupt());
         metadata.log_ends = sound.map(|log| (log.node, log.end)).collect();
         let mut partitions = if has_broker {
-            Partitions::read(metadata, &directories, segments)
+            Partitions::read(metadata, &directories, copies)
         } else {
             Partitions::without_brokers(
                 contents

@@ -5,14 +5,26 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 
+use super::log::UNKNOWN;
 use super::partition::{Origin, Partition};
-use super::partitions::{Partitions, Placement};
+use super::partitions::Partitions;
+use super::placement::Placement;
+use super::shutdown::Shutdown;
 
 /// Brokers that start together, and the partitions that get a leader among all started ones before the next brokers start.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Stage {
     pub(crate) brokers: Vec<NodeId>,
     pub(crate) elect: Vec<(String, i32)>,
+}
+
+/// Why the controller can elect a replica.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Candidacy {
+    InSync,
+    Eligible,
+    /// It is in the ELR, and its copy does not show whether it stays there.
+    EligibleIfClean,
 }
 
 /// A partition in which a replica that lacks records can be elected without an unclean election.
@@ -24,13 +36,8 @@ struct AtRisk<'a> {
 
 impl AtRisk<'_> {
     fn is_eligible(&self, broker: NodeId) -> bool {
-        let record = &self.partition.record;
-        let others = [&record.eligible_leader_replicas, &record.last_known_elr];
-        let mut eligible = record
-            .isr
-            .iter()
-            .chain(others.into_iter().flatten().flatten());
-        eligible.any(|id| *id == broker.0)
+        let mut last_known = self.partition.record.last_known_elr.iter().flatten();
+        self.partition.is_electable(broker) || last_known.any(|id| *id == broker.0)
     }
 
     /// An unclean election chooses the first replica that is unfenced.
@@ -63,9 +70,12 @@ impl Partitions {
                     return Some((id, false));
                 }
                 let lack = best.lacking_in(partition.log(origin));
-                let first = lack.offsets.iter().find(|offsets| best.holds(offsets));
-                let is_committed = lack.is_everything || first?.start < best.high_watermark;
-                Some((id, is_committed))
+                match lack.iter().find(|offsets| best.holds(offsets)) {
+                    Some(first) => Some((id, first.start < best.high_watermark)),
+                    // The follower of an empty partition has a folder without epochs, and is not behind.
+                    None => (origin == Origin::Empty && best.has_open_end())
+                        .then(|| (id, *best == UNKNOWN)),
+                }
             });
             let risk = AtRisk {
                 partition,
@@ -79,14 +89,25 @@ impl Partitions {
         self.all.iter().filter_map(of).collect()
     }
 
-    /// For each broker, the partitions in whose ISR it is although it lacks committed records of another replica.
-    pub(crate) fn wrongly_in_sync(&self, placement: &Placement) -> BTreeMap<NodeId, Vec<String>> {
-        let mut names: BTreeMap<NodeId, Vec<String>> = BTreeMap::new();
+    /// For each broker, the partitions that it can lead although it lacks committed records of another replica.
+    pub(crate) fn wrongly_electable(
+        &self,
+        placement: &Placement,
+    ) -> BTreeMap<(NodeId, Candidacy), Vec<String>> {
+        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
         for AtRisk { partition, behind } in self.at_risk(placement) {
             for (id, is_committed) in behind {
-                if is_committed && partition.record.isr.contains(&id.0) {
-                    names.entry(id).or_default().push(partition.name());
-                }
+                let candidacy = match self.shutdown(id) {
+                    _ if !is_committed || !partition.is_electable(id) => continue,
+                    _ if !partition.is_in_elr(id) => Candidacy::InSync,
+                    Shutdown::Clean => Candidacy::Eligible,
+                    Shutdown::Unknown(_) => Candidacy::EligibleIfClean,
+                    Shutdown::Unclean => continue,
+                };
+                names
+                    .entry((id, candidacy))
+                    .or_default()
+                    .push(partition.name());
             }
         }
         names

@@ -5,6 +5,8 @@ use std::ops::Range;
 use raft_log::SegmentOffsets;
 use raft_log::leader_epochs::EpochEntry;
 
+use super::UnknownReason;
+
 /// A replica's log, as derived from its checkpoint files and the batch headers at the ends of its segments.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Log {
@@ -17,17 +19,12 @@ pub(super) struct Log {
     /// The ranges within those offsets that no segment has, although the topic is not compacted.
     gaps: Vec<Range<i64>>,
     /// A later offset that it may have reached.
-    pub(super) torn_end: Option<i64>,
+    torn_end: Option<i64>,
+    /// Whether it was copied while its broker wrote to it, so that a torn end is no sign of a loss.
+    pub(super) is_growing: bool,
+    evidence: Result<(), UnknownReason>,
     /// The checkpointed high watermark, which is a lower bound of the real one.
     pub(super) high_watermark: i64,
-}
-
-/// The records of a replica that a leader lacks.
-#[derive(Debug, Default, PartialEq, Eq)]
-pub(super) struct Lack {
-    pub(super) offsets: Vec<Range<i64>>,
-    /// The leader is empty, and the replica has an unknown number of records.
-    pub(super) is_everything: bool,
 }
 
 pub(super) static EMPTY: Log = Log {
@@ -36,6 +33,8 @@ pub(super) static EMPTY: Log = Log {
     segments: Some(0..0),
     gaps: Vec::new(),
     torn_end: None,
+    is_growing: false,
+    evidence: Ok(()),
     high_watermark: 0,
 };
 
@@ -45,6 +44,8 @@ pub(super) static UNKNOWN: Log = Log {
     segments: None,
     gaps: Vec::new(),
     torn_end: None,
+    is_growing: false,
+    evidence: Err(UnknownReason::BrokerNotGiven),
     high_watermark: 0,
 };
 
@@ -52,13 +53,14 @@ impl Log {
     /// `start` and `high_watermark` are the entries of the directory's checkpoint files, or 0.
     pub(super) fn new(
         epochs: Option<Vec<EpochEntry>>,
-        segments: Option<SegmentOffsets>,
+        segments: Result<SegmentOffsets, UnknownReason>,
         start: i64,
         high_watermark: i64,
     ) -> Self {
+        let unread = segments.as_ref().err().copied();
         let (segments, gaps, torn_end) = match segments {
-            Some(read) => (Some(read.offsets), read.gaps, read.torn_end),
-            None => (None, Vec::new(), None),
+            Ok(read) => (Some(read.offsets), read.gaps, read.torn_end),
+            Err(_) => (None, Vec::new(), None),
         };
         let has_records =
             high_watermark > start || segments.as_ref().is_some_and(|held| !held.is_empty());
@@ -69,8 +71,15 @@ impl Log {
                 start > held.end || (start > held.start && start > epochs[0].start_offset)
             })
         };
+        let has_epochs = epochs.as_ref().is_some_and(|epochs| !epochs.is_empty());
         let epochs =
             epochs.filter(|epochs| !has_records || !(epochs.is_empty() || is_start_wrong(epochs)));
+        let evidence = match unread {
+            Some(reason) => Err(reason),
+            None if epochs.is_some() || segments.as_ref().is_some_and(Range::is_empty) => Ok(()),
+            None if has_epochs => Err(UnknownReason::WrongLogStart),
+            None => Err(UnknownReason::NoLeaderEpochs),
+        };
         // Retention advances the first epoch. Segments that are missing after its start were deleted by something else.
         let first_epoch = epochs.as_ref().and_then(|epochs| epochs.first());
         let retained = first_epoch.map(|entry| entry.start_offset);
@@ -81,15 +90,28 @@ impl Log {
             segments,
             gaps,
             torn_end,
+            is_growing: false,
+            evidence,
             high_watermark,
         }
     }
 
-    /// Whether everything that it holds is known.
+    /// `Ok` if everything that it holds is known.
+    pub(super) fn evidence(&self) -> Result<(), UnknownReason> {
+        self.evidence
+    }
+
     pub(super) fn is_known(&self) -> bool {
-        self.segments
-            .as_ref()
-            .is_some_and(|held| self.epochs.is_some() || held.is_empty())
+        self.evidence.is_ok()
+    }
+
+    pub(super) fn is_end_read(&self) -> bool {
+        self.segments.is_some()
+    }
+
+    /// Whether only its segments could show that it has no records.
+    pub(super) fn has_open_end(&self) -> bool {
+        self.end().is_none()
     }
 
     pub(super) fn is_empty(&self) -> bool {
@@ -144,7 +166,7 @@ impl Log {
         let last_epoch = self.epochs.iter().flatten().last();
         let known = [
             self.end(),
-            self.torn_end,
+            self.torn_end.filter(|_| !self.is_growing),
             last_epoch.map(|entry| entry.start_offset),
         ];
         known
@@ -173,7 +195,7 @@ impl Log {
     }
 
     /// The records that this replica has or had, and that `leader` lacks. Records that retention deleted on either side do not count.
-    pub(super) fn lacking_in(&self, leader: &Log) -> Lack {
+    pub(super) fn lacking_in(&self, leader: &Log) -> Vec<Range<i64>> {
         let (start, reach) = (self.start.max(leader.start), self.reach());
         let cut = self.truncation_offset(leader).max(start);
         let missing = leader
@@ -181,10 +203,21 @@ impl Log {
             .map(|hole| hole.start.max(start)..hole.end.min(cut).min(reach));
         let mut offsets: Vec<_> = missing.chain(std::iter::once(cut..reach)).collect();
         offsets.retain(|range| !range.is_empty());
-        Lack {
-            is_everything: offsets.is_empty() && leader.is_empty() && self.end().is_none(),
-            offsets,
-        }
+        offsets
+    }
+
+    /// Whether `leader` lacks only records above the high watermark, and has begun a later epoch in their place.
+    pub(super) fn has_tail_replaced_in(&self, leader: &Log) -> bool {
+        let (cut, (_, last_epoch, ..)) = (self.truncation_offset(leader), self.position());
+        let mut epochs = leader.epochs.iter().flatten();
+        cut >= self.high_watermark.max(1)
+            && self
+                .lacking_in(leader)
+                .first()
+                .is_some_and(|offsets| offsets.start == cut)
+            && epochs.any(|entry| {
+                entry.start_offset == cut && last_epoch.is_some_and(|last| entry.epoch > last)
+            })
     }
 }
 
@@ -207,7 +240,7 @@ mod tests {
         let start = start as i64;
         Log::new(
             Some(epochs),
-            Some((start..records.len() as i64).into()),
+            Ok((start..records.len() as i64).into()),
             start,
             0,
         )
@@ -239,7 +272,7 @@ mod tests {
             let expected = offsets.filter(|at| theirs.get(*at) != Some(&own[*at]));
             let expected: BTreeSet<i64> = expected.map(|at| at as i64).collect();
             let lack = summary(&own, own_start).lacking_in(&summary(&theirs, their_start));
-            let found: BTreeSet<i64> = lack.offsets.into_iter().flatten().collect();
+            let found: BTreeSet<i64> = lack.into_iter().flatten().collect();
             assert_eq!(found, expected, "seed {seed}: {own:?} {theirs:?}");
             lossy += usize::from(!found.is_empty());
         }
@@ -252,26 +285,27 @@ mod tests {
         let with = |segments: Option<Range<i64>>, high_watermark| {
             Log::new(
                 whole.epochs.clone(),
-                segments.map(Into::into),
+                segments
+                    .map(Into::into)
+                    .ok_or(UnknownReason::SegmentsNotGiven),
                 0,
                 high_watermark,
             )
         };
         let lacking =
-            |own: &Log, leader: &Log| own.lacking_in(leader).offsets.into_iter().flatten().count();
+            |own: &Log, leader: &Log| own.lacking_in(leader).into_iter().flatten().count();
         assert_eq!(lacking(&whole, &with(Some(4..10), 10)), 4);
         assert_eq!(lacking(&with(Some(0..0), 10), &with(Some(0..0), 10)), 10);
         assert_eq!(lacking(&with(None, 7), &EMPTY), 7);
-        assert_eq!(with(None, 9).lacking_in(&with(None, 7)), Lack::default());
+        assert_eq!(with(None, 9).lacking_in(&with(None, 7)), []);
         assert!(!with(None, 9).is_known() && whole.is_known());
-        let starting_at = |start| Log::new(whole.epochs.clone(), Some((0..10).into()), start, 10);
+        let starting_at = |start| Log::new(whole.epochs.clone(), Ok((0..10).into()), start, 10);
         assert_eq!(
             [0, 4, 10, 11].map(|start| starting_at(start).is_known()),
             [true, false, false, false]
         );
-        let after_delete_records =
-            Log::new(summary(&[0; 10], 4).epochs, Some((0..10).into()), 4, 10);
+        let after_delete_records = Log::new(summary(&[0; 10], 4).epochs, Ok((0..10).into()), 4, 10);
         assert!(after_delete_records.is_known());
-        assert!(UNKNOWN.lacking_in(&EMPTY).is_everything);
+        assert_eq!(lacking(&with(None, 0), &EMPTY), 0);
     }
 }

@@ -1,15 +1,18 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
-//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `traces` and `partitions` (the given replicas),
-//! `replication` (followers take their leader's log), [`Messages`] (the result), `elections` (an order of broker starts that
-//! keeps the most messages).
+//! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `traces`, `shutdown` and `partitions` (the given replicas),
+//! `placement` (who starts with which), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
+//! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod elections;
 mod first_image;
 mod log;
+mod obligations;
 mod partition;
 mod partitions;
+mod placement;
 mod replication;
+mod shutdown;
 mod traces;
 mod unknown;
 
@@ -19,9 +22,10 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
-pub(crate) use self::elections::Stage;
+pub(crate) use self::elections::{Candidacy, Stage};
 pub use self::partitions::Segments;
-pub(crate) use self::partitions::{Metadata, Partitions, Placement, has_new_disks};
+pub(crate) use self::partitions::{Copies, Metadata, Partitions, has_new_disks};
+pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};
 
@@ -36,6 +40,8 @@ pub struct Messages {
     pub unknown: BTreeSet<UnknownReplica>,
     /// Whether a registered broker is not given. Its disks may hold messages of partitions that the given metadata lacks.
     pub lacks_broker: bool,
+    /// False by default, so that only a comparison can give [`MessageState::Kept`].
+    is_compared: bool,
 }
 
 /// A summary of [`Messages`], ordered from the best to the worst.
@@ -70,8 +76,10 @@ impl Messages {
         match self.losses.iter().map(|loss| loss.certain).max() {
             Some(true) => MessageState::Lost,
             Some(false) => MessageState::PossiblyLost,
-            None if self.unchecked > 0 || self.lacks_broker => MessageState::Unchecked,
-            None => MessageState::Kept,
+            None if self.is_compared && self.unchecked == 0 && !self.lacks_broker => {
+                MessageState::Kept
+            }
+            None => MessageState::Unchecked,
         }
     }
 
@@ -79,6 +87,8 @@ impl Messages {
     pub(crate) fn add(&mut self, other: &Messages) {
         self.losses.extend(other.losses.iter().cloned());
         self.unchecked = self.unchecked.max(other.unchecked);
+        self.unknown.extend(other.unknown.iter().cloned());
+        self.is_compared |= other.is_compared;
         self.lacks_broker |= other.lacks_broker;
     }
 

@@ -1,5 +1,7 @@
 //! One partition, with the traces of its replicas on the given disks.
 
+use std::ops::Range;
+
 use records::NodeId;
 use records::metadata::PartitionRecord;
 
@@ -10,7 +12,10 @@ pub(super) struct Partition {
     pub(super) topic: String,
     pub(super) record: PartitionRecord,
     pub(super) is_compacted: bool,
+    pub(super) is_tiered: bool,
     pub(super) traces: Vec<Trace>,
+    /// Its folders that a broker has set aside and replaced, or no longer needs.
+    pub(super) strays: Vec<(NodeId, Log)>,
 }
 
 /// A folder with the name of a partition, or a high watermark that has outlived it.
@@ -22,8 +27,12 @@ pub(super) struct Trace {
     pub(super) log: Log,
     /// Whether its directory has `replication-offset-checkpoint`. Without it, nothing shows that the last segments are gone.
     pub(super) has_high_watermarks: bool,
-    /// Whether `log` ends where its own segments do. It does not if those are not given, or if it was assumed to catch up.
-    pub(super) is_end_read: bool,
+    /// The gaps between the segments of a compacted topic. `log` does not count them as holes.
+    pub(super) compacted_gaps: Vec<Range<i64>>,
+    /// The offset up to which the cleaner has compacted it.
+    pub(super) cleaned: i64,
+    /// The index of a longer log of the ISR, which this replica would have fetched by the time of the last copy.
+    pub(super) catches_up_with: Option<usize>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -53,6 +62,67 @@ impl Partition {
         self.record.replicas.iter().copied().map(NodeId)
     }
 
+    pub(super) fn is_in_elr(&self, broker: NodeId) -> bool {
+        let mut eligible = self.record.eligible_leader_replicas.iter().flatten();
+        eligible.any(|id| *id == broker.0)
+    }
+
+    /// Whether the controller takes this replica to have all committed records.
+    pub(super) fn is_electable(&self, broker: NodeId) -> bool {
+        self.record.isr.contains(&broker.0) || self.is_in_elr(broker)
+    }
+
+    /// Whether `leader` lacks only the tail of a former leader, which a later epoch has replaced. That is normal after a crash, but an
+    /// unclean election leaves the same files if the high watermark was not checkpointed in time.
+    pub(super) fn is_superseded(&self, trace: &Trace, leader: &Log) -> bool {
+        !self.is_electable(trace.node) && trace.log.has_tail_replaced_in(leader)
+    }
+
+    /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.
+    pub(super) fn has_unexplained_gap(&self, trace: &Trace) -> bool {
+        trace.compacted_gaps.iter().any(|gap| {
+            let mut cleaned = self
+                .traces
+                .iter()
+                .filter(|other| other.cleaned >= gap.end)
+                .peekable();
+            let covers = |other: &Range<i64>| other.start <= gap.start && gap.end <= other.end;
+            cleaned.peek().is_none()
+                || cleaned.any(|other| {
+                    other.cleaned >= trace.cleaned
+                        && other.log.holds(gap)
+                        && !other.compacted_gaps.iter().any(covers)
+                })
+        })
+    }
+
+    /// Lets the running in-sync replicas that are undamaged prefixes of the longest one start with its log. Their own logs remain
+    /// what the leader is compared with.
+    pub(super) fn catch_up(&mut self, was_running: impl Fn(NodeId) -> bool) {
+        let is_in_sync = |trace: &Trace| {
+            trace.folder == Folder::Present && self.record.isr.contains(&trace.node.0)
+        };
+        for trace in &mut self.traces {
+            trace.log.is_growing = was_running(trace.node);
+        }
+        let in_sync = self
+            .traces
+            .iter()
+            .enumerate()
+            .filter(|(_, trace)| is_in_sync(trace));
+        let logs = in_sync.map(|(at, trace)| (at, trace.log.clone()));
+        let Some((at, longest)) = logs.max_by_key(|(_, log)| log.position()) else {
+            return;
+        };
+        for trace in self.traces.iter_mut().filter(|trace| is_in_sync(trace)) {
+            let log = &trace.log;
+            let is_undamaged = log.holes().next().is_none() && log.lacking_in(log).is_empty();
+            let is_prefix =
+                log.position() < longest.position() && log.lacking_in(&longest).is_empty();
+            trace.catches_up_with = (log.is_growing && is_undamaged && is_prefix).then_some(at);
+        }
+    }
+
     /// The replicas that never received records that another replica saw committed. Their files do not distinguish a restored disk from a
     /// broker that was stopped early.
     pub(super) fn older_copies(&self) -> impl Iterator<Item = NodeId> {
@@ -64,6 +134,7 @@ impl Partition {
         let older = self.traces.iter().filter(move |trace| {
             trace.folder == Folder::Present
                 && trace.log.is_known()
+                && trace.catches_up_with.is_none()
                 && Some(trace.log.reach()) < committed
         });
         older.map(|trace| trace.node)

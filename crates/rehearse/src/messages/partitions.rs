@@ -2,19 +2,45 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use config::ProcessRole;
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use raft_log::SegmentOffsets;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
+use super::UnreadFolder;
 use super::partition::{Folder, Origin, Partition, Trace};
+use super::placement::Placement;
+use super::shutdown::Shutdown;
 use super::traces::{Irregular, read_directory};
-use crate::plan::{Edit, Plan, PlannedNode};
+use crate::plan::PlannedNode;
 
 /// For each node, and each path of a partition folder, the offsets in its segments. A folder that is not listed has an unknown log end.
 pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
+
+/// What is known of the copies of the nodes besides the files on their simulated disks.
+#[derive(Debug, Default)]
+pub(crate) struct Copies {
+    pub(crate) segments: Segments,
+    /// By node and path, the folders whose segments do not show a log end.
+    pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
+    /// The nodes whose copies are declared to omit no file.
+    pub(crate) complete: BTreeSet<NodeId>,
+}
+
+impl Copies {
+    fn is_complete(&self, node: NodeId) -> bool {
+        self.complete.contains(&node)
+            || self
+                .segments
+                .get(&node)
+                .is_some_and(|folders| !folders.is_empty())
+            || self
+                .unread
+                .get(&node)
+                .is_some_and(|folders| !folders.is_empty())
+    }
+}
 
 /// What the given metadata logs say about brokers.
 #[derive(Clone, Debug, Default)]
@@ -31,6 +57,8 @@ pub(crate) struct Metadata {
     pub(crate) log_ends: BTreeMap<NodeId, i64>,
     /// The topics whose own `cleanup.policy` contains `compact`.
     pub(crate) compacted: BTreeSet<String>,
+    /// The topics with `remote.storage.enable`.
+    pub(crate) tiered: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -52,89 +80,10 @@ pub(crate) struct Partitions {
     pub(crate) irregular: Irregular,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
+    /// Those of them whose metadata logs end before their own registrations.
+    before_registration: BTreeSet<NodeId>,
+    shutdowns: BTreeMap<NodeId, Shutdown>,
     is_live: bool,
-}
-
-/// Which broker reads which of the given directories.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Placement {
-    /// By the id with which it starts: the given node, and its `log.dirs`.
-    pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
-    /// Folders that get a new `partition.metadata`, or their name back.
-    repaired: BTreeSet<(NodeId, String)>,
-    /// The settings that decide which messages each broker deletes.
-    retention: BTreeMap<NodeId, Vec<(String, String)>>,
-    /// Whether a later configuration has other such settings.
-    pub(super) changes_retention: bool,
-    /// Files and folders that are moved into the backup.
-    removed: BTreeSet<(NodeId, String)>,
-    /// Brokers whose disks were replaced, or that are given up.
-    pub(crate) emptied: BTreeSet<NodeId>,
-}
-
-impl Placement {
-    /// After the edits of the plan.
-    pub(crate) fn of(plan: &Plan) -> Self {
-        let mut placement = Placement::default();
-        for node in &plan.nodes {
-            let config = plan
-                .edited_config(node)
-                .unwrap_or_else(|| node.config.clone());
-            if config.server().has_role(ProcessRole::Broker) {
-                placement.place(node.config.node_id(), config.server());
-            }
-        }
-        for edit in &plan.edits {
-            if let Edit::Remove { node, file } = edit {
-                placement.removed.insert((*node, file.clone()));
-            }
-            placement.repaired.extend(match edit {
-                Edit::Put { node, file, .. } => Some((*node, path::parent(file).to_owned())),
-                Edit::Move { node, to, .. } => Some((*node, to.clone())),
-                _ => None,
-            });
-        }
-        placement
-    }
-
-    /// Whether a broker starts with this file of a given node.
-    pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
-        let mut dirs = self
-            .brokers
-            .values()
-            .filter(|(given, _)| *given == node)
-            .flat_map(|(_, dirs)| dirs);
-        let is_removed = |path: &str| self.removed.contains(&(node, path.to_owned()));
-        dirs.any(|dir| path::parent(file) == dir || path::parent(path::parent(file)) == dir)
-            && !is_removed(file)
-            && !is_removed(path::parent(file))
-    }
-
-    /// The id in the given configuration of the broker that starts with this id.
-    pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
-        self.brokers.get(&id).map_or(id, |(given, _)| *given)
-    }
-
-    /// Returns whether the broker reads other directories than before.
-    pub(super) fn place(&mut self, given: NodeId, server: &config::ServerConfig) -> bool {
-        let is_retention =
-            |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
-        let retention: Vec<_> = server
-            .lines
-            .clone()
-            .into_iter()
-            .filter(|(key, _)| is_retention(key))
-            .collect();
-        self.changes_retention |= self
-            .retention
-            .insert(given, retention.clone())
-            .is_some_and(|old| old != retention);
-        let place = (
-            given,
-            server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),
-        );
-        self.brokers.insert(server.node_id, place.clone()) != Some(place)
-    }
 }
 
 impl Partitions {
@@ -142,23 +91,28 @@ impl Partitions {
     pub(crate) fn read(
         metadata: Metadata,
         dirs: &[(&PlannedNode, Vec<String>)],
-        segments: &Segments,
+        copies: &Copies,
     ) -> Self {
         let mut by_name: BTreeMap<String, Partition> = BTreeMap::new();
         for ((topic, _), record) in metadata.partitions {
             let partition = Partition {
                 is_compacted: metadata.compacted.contains(&topic),
+                is_tiered: metadata.tiered.contains(&topic),
                 topic,
                 record,
                 traces: Vec::new(),
+                strays: Vec::new(),
             };
             by_name.insert(partition.name(), partition);
         }
-        let mut irregular = Irregular::default();
+        let (mut irregular, mut shutdowns) = (Irregular::default(), BTreeMap::new());
         for (node, dirs) in dirs {
-            let segments = segments.get(&node.config.node_id());
+            let id = node.config.node_id();
+            if let Some(epoch) = metadata.broker_epochs.get(&id) {
+                shutdowns.insert(id, Shutdown::of(node, *epoch, copies.is_complete(id)));
+            }
             for dir in dirs {
-                read_directory(node, dir, segments, &mut by_name, &mut irregular);
+                read_directory(node, dir, copies, &mut by_name, &mut irregular);
             }
         }
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
@@ -186,18 +140,31 @@ impl Partitions {
                 .get(id)
                 .is_some_and(|end| (1..=*epoch).contains(end))
         });
-        let copies = by_name.values().flat_map(Partition::older_copies);
-        let restored = older.map(|(id, _)| id).chain(copies).collect();
-        Partitions {
+        let mut partitions = Partitions {
             displaced: displaced(&metadata.addresses, &metadata.directories, dirs),
             only_metadata: without_traces.clone().filter(has_log).collect(),
             not_copied: without_traces.filter(|_| with_traces.is_empty()).collect(),
-            restored,
+            before_registration: older.map(|(id, _)| id).collect(),
+            shutdowns,
             all: by_name.into_values().collect(),
             irregular,
             misplaced,
             ..Partitions::default()
-        }
+        };
+        partitions.find_restored();
+        partitions
+    }
+
+    fn find_restored(&mut self) {
+        self.restored = self.all.iter().flat_map(Partition::older_copies).collect();
+        self.restored.extend(&self.before_registration);
+    }
+
+    pub(super) fn shutdown(&self, node: NodeId) -> Shutdown {
+        self.shutdowns
+            .get(&node)
+            .copied()
+            .unwrap_or(Shutdown::Unclean)
     }
 
     pub(crate) fn without_brokers(count: usize) -> Self {
@@ -207,50 +174,19 @@ impl Partitions {
         }
     }
 
-    /// Gives the in-sync replicas that are prefixes of the longest one what they would have fetched by the time of the last copy.
+    /// For copies of running brokers. A broker with a shutdown marker was not running, whatever the operator says.
     pub(crate) fn catch_up(&mut self) {
         self.is_live = true;
-        self.restored.clear();
         for partition in &mut self.all {
-            for trace in &mut partition.traces {
-                trace.log.torn_end = None;
-            }
-            let is_replica = |trace: &Trace| {
-                trace.folder == Folder::Present && partition.record.replicas.contains(&trace.node.0)
-            };
-            let logs = partition
-                .traces
-                .iter()
-                .filter(|trace| is_replica(trace))
-                .map(|trace| &trace.log);
-            let Some(longest) = logs.max_by_key(|log| log.position()).cloned() else {
-                continue;
-            };
-            for trace in partition
-                .traces
-                .iter_mut()
-                .filter(|trace| is_replica(trace) && partition.record.isr.contains(&trace.node.0))
-            {
-                let has_own_records = trace.log.holds(&(trace.log.high_watermark - 1..i64::MAX))
-                    || trace.log.high_watermark == 0;
-                if has_own_records && trace.log.lacking_in(&longest).offsets.is_empty() {
-                    trace.is_end_read &= trace.log.position() == longest.position();
-                    trace.log = longest.clone();
-                }
-            }
+            partition.catch_up(|node| self.shutdowns.get(&node) != Some(&Shutdown::Clean));
         }
+        self.find_restored();
     }
 
     /// Whether restored disks are all that is left of a partition, so that nothing shows what it got after their backup.
     pub(super) fn is_only_restored(&self, partition: &Partition) -> bool {
         let mut nodes = partition.traces.iter().map(|trace| trace.node);
         !partition.traces.is_empty() && nodes.all(|node| self.restored.contains(&node))
-    }
-
-    /// The names of those partitions.
-    pub(crate) fn only_restored(&self) -> Vec<String> {
-        let all = self.all.iter().filter(|one| self.is_only_restored(one));
-        all.map(Partition::name).collect()
     }
 
     /// The log with which a broker starts. It renames a folder without a topic id to `-stray`, and creates an empty one.
@@ -288,10 +224,11 @@ impl Partitions {
         };
         // A running broker may have been copied just before the partition was created.
         let is_too_new = self.is_live
+            && self.shutdown(*node) != Shutdown::Clean
             && partition.record.partition_epoch == 0
             && partition.traces.iter().all(|trace| trace.node != *node);
         match partition.traces.iter().position(is_loaded) {
-            Some(at) => Origin::Given(at),
+            Some(at) => Origin::Given(partition.traces[at].catches_up_with.unwrap_or(at)),
             None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
             None => Origin::Empty,
         }
@@ -306,10 +243,12 @@ impl Partitions {
     ) -> Vec<(NodeId, String)> {
         let mut unread = Vec::new();
         for partition in &self.all {
-            let traces = partition
-                .traces
-                .iter()
-                .map(|trace| (trace.node, trace.is_end_read));
+            let traces = partition.traces.iter().map(|trace| {
+                (
+                    trace.node,
+                    trace.log.is_end_read() && trace.catches_up_with.is_none(),
+                )
+            });
             let assigned = partition.replicas().filter_map(|broker| {
                 let (node, _) = placement.brokers.get(&broker)?;
                 let is_known = self.origin(partition, broker, placement) != Origin::Unknown;
@@ -325,6 +264,26 @@ impl Partitions {
             }
         }
         unread
+    }
+
+    /// The replicas of these partitions whose brokers are neither given nor given up.
+    pub(crate) fn absent_replicas(
+        &self,
+        placement: &Placement,
+        names: &BTreeSet<String>,
+    ) -> Vec<(NodeId, String)> {
+        let named = self
+            .all
+            .iter()
+            .filter(|partition| names.contains(&partition.name()));
+        let absent = named.flat_map(|partition| {
+            let is_absent = |id: &NodeId| self.origin(partition, *id, placement) == Origin::Unknown;
+            partition
+                .replicas()
+                .filter(is_absent)
+                .map(|id| (id, partition.name()))
+        });
+        absent.collect()
     }
 
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.

@@ -10,6 +10,10 @@ use records::{NodeId, Uuid};
 
 use super::log::Log;
 use super::partition::{Folder, Partition, Trace};
+use super::partitions::Copies;
+use super::placement::has_tiered_storage;
+use super::shutdown::MARKER;
+use super::{UnknownReason, UnreadFolder};
 use crate::plan::PlannedNode;
 
 /// The files and folders that a broker cannot use as they are.
@@ -26,7 +30,9 @@ pub(crate) struct Irregular {
 struct Directory<'a> {
     node: &'a PlannedNode,
     dir: &'a str,
-    segments: Option<&'a BTreeMap<String, SegmentOffsets>>,
+    copies: &'a Copies,
+    /// The partitions with a `-delete` folder of an earlier topic. The checkpoints can still have the offsets of that topic.
+    recreated: BTreeSet<String>,
     /// The entries of each offset checkpoint, by the name of the partition.
     checkpoints: BTreeMap<&'static str, BTreeMap<String, i64>>,
     irregular: &'a mut Irregular,
@@ -35,7 +41,7 @@ struct Directory<'a> {
 pub(super) fn read_directory(
     node: &PlannedNode,
     dir: &str,
-    segments: Option<&BTreeMap<String, SegmentOffsets>>,
+    copies: &Copies,
     partitions: &mut BTreeMap<String, Partition>,
     irregular: &mut Irregular,
 ) {
@@ -43,7 +49,8 @@ pub(super) fn read_directory(
     let mut directory = Directory {
         node,
         dir,
-        segments,
+        copies,
+        recreated: BTreeSet::new(),
         checkpoints,
         irregular,
     };
@@ -60,6 +67,9 @@ pub(super) fn read_directory(
     let folders = entries.filter(|entry| entry.kind == EntryKind::Directory);
     let folders: BTreeSet<String> = folders.map(|entry| entry.name).collect();
     let mut seen = folders.clone();
+    for folder in &folders {
+        directory.read_abandoned(folder, partitions, &mut seen);
+    }
     for folder in &folders {
         let topic_id = directory.topic_id(folder);
         if let Some(partition) = partitions.get_mut(folder) {
@@ -82,7 +92,7 @@ pub(super) fn read_directory(
     }
     let listed = directory.checkpoints[HIGH_WATERMARKS].keys();
     let gone: Vec<String> = listed
-        .filter(|name| !seen.contains(*name))
+        .filter(|name| !seen.contains(*name) && !directory.recreated.contains(*name))
         .cloned()
         .collect();
     for name in gone {
@@ -138,25 +148,65 @@ impl Directory<'_> {
         )
     }
 
-    fn setting(&self, key: &str) -> String {
-        let value = self.node.config.server().lines.get(key);
-        value.map_or(String::new(), |value| value.trim().to_lowercase())
+    /// Reads a folder that the broker has renamed to `-delete` or `-stray`, and ignores any other.
+    fn read_abandoned(
+        &mut self,
+        folder: &str,
+        partitions: &mut BTreeMap<String, Partition>,
+        seen: &mut BTreeSet<String>,
+    ) {
+        let (name, suffix) = folder.rsplit_once('.').unwrap_or_default();
+        let Some(partition) = partitions.get_mut(name) else {
+            return;
+        };
+        let (id, is_same_topic) = (
+            self.node.config.node_id(),
+            self.topic_id(folder)
+                .map(|id| id == partition.record.topic_id),
+        );
+        if suffix.ends_with("-delete") && is_same_topic == Some(false) {
+            self.recreated.insert(name.to_owned());
+        } else if suffix.ends_with("-stray") && is_same_topic != Some(false) {
+            let mut dirs = self.node.config.server().log_dirs.iter();
+            let is_replaced = dirs.any(|dir| self.node.disk.has_entry(&path::join(dir, name)));
+            if is_same_topic.is_some()
+                && !is_replaced
+                && partition.record.replicas.contains(&id.0)
+                && seen.insert(name.to_owned())
+            {
+                let [from, to] = [folder, name].map(|name| path::join(self.dir, name));
+                self.irregular.renamed.push((id, from, to));
+                self.trace(partition, folder, Folder::Renamed);
+            } else {
+                // No broker loads it, so damage in it stops nothing.
+                let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
+                let epochs = self
+                    .node
+                    .disk
+                    .look(&file)
+                    .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+                partition
+                    .strays
+                    .push((id, Log::new(epochs, self.segments(folder), 0, 0)));
+            }
+        }
     }
 
-    fn trace(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
-        let epochs = self.parsed(
-            &path::join(name, leader_epochs::FILE_NAME),
-            leader_epochs::parse,
-        );
-        let own = partition.name();
-        let [high_watermark, start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANED]
-            .map(|file| self.checkpoints[file].get(&own).copied());
-        let held = self
+    fn segments(&self, folder: &str) -> Result<SegmentOffsets, UnknownReason> {
+        let (id, folder) = (self.node.config.node_id(), path::join(self.dir, folder));
+        if let Some(reason) = self.copies.unread.get(&id).and_then(|all| all.get(&folder)) {
+            return Err(UnknownReason::Unread(*reason));
+        }
+        let read = self
+            .copies
             .segments
-            .and_then(|all| all.get(&path::join(self.dir, name)))
-            .cloned();
-        let mut held = held.or((folder == Folder::Gone).then(SegmentOffsets::default));
-        for file in held.iter().flat_map(|held| &held.misnamed) {
+            .get(&id)
+            .and_then(|all| all.get(&folder));
+        read.cloned().ok_or(UnknownReason::SegmentsNotGiven)
+    }
+
+    fn note_irregular_files(&mut self, name: &str, held: &SegmentOffsets) {
+        for file in &held.misnamed {
             let path = path::join(&path::join(self.dir, name), file);
             let damage = if raft_log::FileKind::is_misnamed(file) {
                 Corrupt::invalid(
@@ -178,11 +228,8 @@ impl Directory<'_> {
                 .push((self.node.config.node_id(), path, damage));
         }
         // Recovery truncates the last segment, but it runs only after an unclean shutdown.
-        let is_clean = self
-            .node
-            .disk
-            .has_entry(&path::join(self.dir, ".kafka_cleanshutdown"));
-        for (file, bytes, is_last) in held.iter().flat_map(|held| &held.excess) {
+        let is_clean = self.node.disk.has_entry(&path::join(self.dir, MARKER));
+        for (file, bytes, is_last) in &held.excess {
             let padded = (
                 self.node.config.node_id(),
                 path::join(&path::join(self.dir, name), file),
@@ -192,29 +239,58 @@ impl Directory<'_> {
                 .padded
                 .extend((!is_last || is_clean).then_some(padded));
         }
-        let is_compacted = partition.is_compacted
-            || cleaned.is_some()
-            || self.setting("log.cleanup.policy").contains("compact");
-        if let Some(held) = held.as_mut().filter(|_| is_compacted) {
-            held.gaps.clear();
+    }
+
+    fn trace(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
+        let epochs = self.parsed(
+            &path::join(name, leader_epochs::FILE_NAME),
+            leader_epochs::parse,
+        );
+        let mut held = self.segments(name);
+        if folder == Folder::Gone && held == Err(UnknownReason::SegmentsNotGiven) {
+            held = Ok(SegmentOffsets::default());
         }
-        // With tiered storage, the local segments begin after the start of the log.
-        let is_tiered = self.setting("remote.log.storage.system.enable") == "true";
-        let local_start = held
-            .as_ref()
-            .filter(|_| is_tiered)
-            .map(|held| held.offsets.start);
-        let start = start.max(local_start).unwrap_or(0);
+        let (own, server) = (partition.name(), self.node.config.server());
+        let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANED]
+            .map(|file| self.checkpoints[file].get(&own).copied());
+        let end = held.as_ref().ok().map(|held| held.offsets.end);
+        let is_outdated = self.recreated.contains(&own) && high_watermark > end;
+        let mut compacted_gaps = Vec::new();
+        if let Ok(held) = &mut held {
+            self.note_irregular_files(name, held);
+            let policy = server.lines.get("log.cleanup.policy");
+            if partition.is_compacted
+                || cleaned.is_some()
+                || policy.is_some_and(|policy| policy.to_lowercase().contains("compact"))
+            {
+                compacted_gaps = std::mem::take(&mut held.gaps);
+            }
+            // With tiered storage, the local segments begin after the start of the log.
+            if partition.is_tiered && has_tiered_storage(server) {
+                start = start.max(Some(held.offsets.start));
+            }
+        }
+        let high_watermark = high_watermark.filter(|_| !is_outdated).unwrap_or(0);
         partition.traces.push(Trace {
-            node: self.node.config.node_id(),
+            node: server.node_id,
             dir: self.dir.to_owned(),
-            folder,
-            has_high_watermarks: self
-                .node
-                .disk
-                .has_entry(&path::join(self.dir, HIGH_WATERMARKS)),
-            is_end_read: held.is_some(),
-            log: Log::new(epochs, held, start, high_watermark.unwrap_or(0)),
+            // A file that could not be read is not missing.
+            folder: match (folder, &held) {
+                (
+                    Folder::WithoutTopicId | Folder::Gone,
+                    Err(UnknownReason::Unread(UnreadFolder::Unreadable)),
+                ) => Folder::Present,
+                _ => folder,
+            },
+            has_high_watermarks: !is_outdated
+                && self
+                    .node
+                    .disk
+                    .has_entry(&path::join(self.dir, HIGH_WATERMARKS)),
+            compacted_gaps,
+            cleaned: cleaned.unwrap_or(0),
+            catches_up_with: None,
+            log: Log::new(epochs, held, start.unwrap_or(0), high_watermark),
         });
     }
 }

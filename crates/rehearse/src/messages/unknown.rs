@@ -35,6 +35,9 @@ pub enum UnknownReason {
     NoHighWatermarks,
     /// Offsets are missing between segments, and nothing shows whether compaction has removed them.
     Gap,
+    /// A former leader has records above its checkpointed high watermark, which a later leader has replaced.
+    SupersededRecords,
+    StrayFolder,
     RestoredDisks,
     RetentionChanges,
     RemoteStorageDisabled,
@@ -61,12 +64,14 @@ impl fmt::Display for UnknownReason {
         f.write_str(match self {
             Self::BrokerNotGiven => "the broker is not given",
             Self::FolderNotGiven => "the copy lacks the partition folder",
-            Self::SegmentsNotGiven => "the copy has no segments, so the log end is unknown; use `kraftsim collect`",
-            Self::ShutdownMarkerNotGiven => "the copy does not show whether the broker stopped cleanly, which decides the leader; use `kraftsim collect`",
+            Self::SegmentsNotGiven => "the copy has no segments, so the log end is unknown without `kraftsim collect`",
+            Self::ShutdownMarkerNotGiven => "the copy does not show whether the broker stopped cleanly",
             Self::NoLeaderEpochs => "leader-epoch-checkpoint is missing, empty or damaged",
             Self::WrongLogStart => "log-start-offset-checkpoint contradicts the segments",
-            Self::NoHighWatermarks => "replication-offset-checkpoint is missing",
+            Self::NoHighWatermarks => "replication-offset-checkpoint is missing, or is older than the topic",
             Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
+            Self::SupersededRecords => "a former leader will truncate records that a later leader has replaced; they were uncommitted unless that election was unclean",
+            Self::StrayFolder => "a -stray folder may hold records that the leader lacks",
             Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",
             Self::RetentionChanges => "a step changes the retention",
             Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",

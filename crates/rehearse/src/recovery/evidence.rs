@@ -40,9 +40,11 @@ pub(super) fn withhold(
     }
     procedures.retain(|VerifiedProcedure { schedule, .. }| {
         let concerned = Concerned::by(schedule);
-        let missing = partitions.unread_replicas(&schedule.placement, |name, node| {
+        let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
             concerned.includes(name, node)
         });
+        // An unclean election takes the first replica that runs, and one that is not given may be the best or the worst.
+        missing.extend(partitions.absent_replicas(&schedule.placement, &concerned.elected));
         let is_supported = missing.is_empty();
         unread.extend(missing);
         is_supported

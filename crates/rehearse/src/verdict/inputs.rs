@@ -8,6 +8,7 @@ use raft_log::SegmentOffsets;
 use records::NodeId;
 
 use crate::diagnose::{Assumption, Cause, CrossCheck, Finding};
+use crate::messages::Copies;
 use crate::{Inventory, Plan, catch_up};
 
 /// What is known of a node besides its configuration and its disk.
@@ -95,10 +96,20 @@ impl Inputs {
     }
 
     fn new(mut plans: Vec<Plan>, mut nodes: BTreeMap<NodeId, NodeInput>, is_live: bool) -> Self {
-        let segments = nodes
-            .iter_mut()
-            .map(|(id, node)| (*id, std::mem::take(&mut node.segments)));
-        let mut inventory = Inventory::with_segments(&plans[0], &segments.collect());
+        let mut copies = Copies::default();
+        for (id, node) in &mut nodes {
+            copies
+                .segments
+                .insert(*id, std::mem::take(&mut node.segments));
+            copies
+                .unread
+                .insert(*id, std::mem::take(&mut node.unread_folders));
+            copies.complete.extend(node.is_complete.then_some(*id));
+        }
+        let mut inventory = Inventory::of_copies(&plans[0], &copies);
+        for plan in &mut plans {
+            inventory.partitions.assume_clean_shutdowns(plan);
+        }
         if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
             catch_up(first, &inventory);
             inventory.catch_up_replicas();

@@ -33,6 +33,7 @@ pub(crate) struct EntityReport {
 pub(crate) struct MessagesReport {
     state: MessageState,
     unchecked_partitions: usize,
+    unknown: BTreeSet<crate::UnknownReplica>,
     losses: BTreeSet<MessageLoss>,
 }
 
@@ -75,6 +76,7 @@ impl MessagesReport {
         MessagesReport {
             state: messages.state(),
             unchecked_partitions: messages.unchecked,
+            unknown: messages.unknown.clone(),
             losses: messages.losses.clone(),
         }
     }

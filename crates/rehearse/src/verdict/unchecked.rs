@@ -1,10 +1,10 @@
 //! The parts of an input that a verdict does not cover.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::text::first_of;
-use crate::{Messages, Timings, sequence};
+use crate::{Messages, Timings, UnknownReason, sequence};
 use config::ServerConfig;
 use engine::describe::{counted, nodes};
 use records::NodeId;
@@ -139,26 +139,36 @@ fn add_messages(
     messages: &Messages,
     add: &mut impl FnMut(&'static str, String, Option<NodeId>),
 ) {
-    let restored = given.inventory.partitions.only_restored();
-    if messages.unchecked > restored.len() {
-        let what = format!(
-            "the messages of {}: that needs a leader, the whole folder of every replica, and unchanged retention",
-            counted(messages.unchecked as u64, "partition")
+    if messages.unchecked > 0 && messages.unknown.is_empty() {
+        let partitions = counted(messages.unchecked as u64, "partition");
+        add(
+            "messages",
+            format!("the messages of {partitions}: no broker is given"),
+            None,
         );
-        add("messages", what, None);
     }
-    for id in given
-        .inventory
-        .partitions
-        .restored
-        .iter()
-        .filter(|_| !restored.is_empty())
-    {
+    let mut by_reason = BTreeMap::<_, (Vec<String>, BTreeSet<NodeId>)>::new();
+    for replica in &messages.unknown {
+        let (names, ids) = by_reason.entry(replica.reason).or_default();
+        names.push(replica.partition.clone());
+        ids.insert(replica.node);
+    }
+    for (reason, (mut names, ids)) in by_reason {
+        names.dedup();
+        // The 50 partitions of the offsets topic would otherwise hide the operator's own.
+        names.sort_by_key(|name| name.starts_with("__"));
+        let partitions = counted(names.len() as u64, "partition");
         let what = format!(
-            "messages that {} got after a backup: all replicas are on disks that may be older than the cluster",
-            first_of(&restored)
+            "the messages of {partitions} ({}): {reason}",
+            first_of(&names)
         );
-        add("restored-disks", what, Some(*id));
+        let kind = match reason {
+            UnknownReason::RestoredDisks => "restored-disks",
+            _ => "messages",
+        };
+        for id in ids {
+            add(kind, what.clone(), Some(id));
+        }
     }
     for id in given.inventory.nodes_with_strays() {
         let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";

@@ -1,0 +1,328 @@
+//! Decides what a run has done to the messages of one partition.
+//!
+//! Each assigned replica is an obligation, and so is each other folder of the partition. It is unknown until there is a witness. The
+//! witness for "kept" is a serving leader whose known log contains the known log of the replica. The witness for "lost" is a range of
+//! offsets that the leader lacks, or the absence of every replica.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use records::NodeId;
+
+use super::log::{EMPTY, Log};
+use super::partition::{Folder, Origin, Partition, Trace};
+use super::partitions::Partitions;
+use super::placement::Placement;
+use super::shutdown::Shutdown;
+use super::{MessageLoss, Messages, UnknownReason, UnknownReplica};
+
+/// A partition at the end of a phase.
+pub(super) struct Comparison<'a> {
+    pub(super) given: &'a Partitions,
+    pub(super) placement: &'a Placement,
+    pub(super) partition: &'a Partition,
+    /// The log of its leader; `None` if no leader serves.
+    pub(super) leader: Option<Origin>,
+    /// The log of each assigned replica.
+    pub(super) logs: Vec<(NodeId, Origin)>,
+    /// Whether a replica in its ISR was renamed as stray.
+    pub(super) is_at_risk: bool,
+    /// Whether eligible leader replicas are enabled.
+    pub(super) has_elr: bool,
+}
+
+/// What the log of a replica and that of its leader prove.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Witness {
+    Contained,
+    Lacking,
+}
+
+impl Messages {
+    /// Settles the obligations of all given partitions. Nothing else can produce the state `Kept`.
+    pub(super) fn of<'a>(
+        given: &Partitions,
+        placement: &Placement,
+        partitions: impl Iterator<Item = Comparison<'a>>,
+    ) -> Self {
+        // A recovery procedure can give a node its registered id back.
+        let is_absent = |id| !placement.brokers.contains_key(id);
+        let mut messages = Messages {
+            unchecked: given.without_brokers,
+            lacks_broker: given.not_given.iter().any(is_absent),
+            is_compared: true,
+            ..Messages::default()
+        };
+        for comparison in partitions {
+            comparison.add_to(&mut messages);
+        }
+        messages
+    }
+}
+
+impl Comparison<'_> {
+    fn add_to(&self, messages: &mut Messages) {
+        let partition = self.partition;
+        let (mut unknown, mut is_lacking) = (BTreeSet::new(), false);
+        let assigned = self
+            .at_start()
+            .map(|(id, origin)| (id, self.witness_of_replica(id, origin)));
+        let folders = partition
+            .traces
+            .iter()
+            .map(|trace| (trace.node, self.witness_of_folder(trace)));
+        for (node, witness) in assigned.chain(folders) {
+            match witness {
+                Ok(witness) => is_lacking |= witness == Witness::Lacking,
+                Err(reason) => _ = unknown.insert((node, reason)),
+            }
+        }
+        let strays = partition
+            .strays
+            .iter()
+            .filter(|(_, log)| self.witness(log) != Ok(Witness::Contained));
+        unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
+        let undecided = self.decided_by_markers();
+        unknown.extend(
+            undecided
+                .iter()
+                .map(|id| (*id, UnknownReason::ShutdownMarkerNotGiven)),
+        );
+        // This reason only follows from those of other replicas, and differs between seeds.
+        let is_cause =
+            |(_, reason): &(NodeId, UnknownReason)| *reason != UnknownReason::LeaderLogUnknown;
+        if unknown.iter().any(is_cause) {
+            unknown.retain(is_cause);
+        }
+        // An incomplete log can prove a loss too, by its high watermark or its epochs.
+        let mut losses = self.losses();
+        losses.retain(|loss| undecided.is_empty() || loss.held_by.is_empty());
+        debug_assert!(
+            !is_lacking || !losses.is_empty() || !unknown.is_empty(),
+            "records that a leader lacks are reported"
+        );
+        messages.losses.extend(losses);
+        messages.unchecked += usize::from(!unknown.is_empty());
+        messages
+            .unknown
+            .extend(unknown.into_iter().map(|(node, reason)| UnknownReplica {
+                partition: partition.name(),
+                node,
+                reason,
+            }));
+    }
+
+    fn at_start(&self) -> impl Iterator<Item = (NodeId, Origin)> {
+        let origin = |id| (id, self.given.origin(self.partition, id, self.placement));
+        self.partition.replicas().map(origin)
+    }
+
+    fn witness(&self, log: &Log) -> Result<Witness, UnknownReason> {
+        log.evidence()?;
+        let leader = self
+            .partition
+            .log(self.leader.ok_or(UnknownReason::NoLeader)?);
+        leader.evidence().or(Err(UnknownReason::LeaderLogUnknown))?;
+        Ok(if log.lacking_in(leader).is_empty() {
+            Witness::Contained
+        } else {
+            Witness::Lacking
+        })
+    }
+
+    fn witness_of_replica(&self, broker: NodeId, origin: Origin) -> Result<Witness, UnknownReason> {
+        let placement = self.placement;
+        match origin {
+            Origin::Unknown if placement.brokers.contains_key(&broker) => {
+                Err(UnknownReason::FolderNotGiven)
+            }
+            Origin::Unknown => Err(UnknownReason::BrokerNotGiven),
+            _ if self.leader.is_none() => Err(UnknownReason::NoLeader),
+            _ if placement.with_new_retention.contains(&broker) => {
+                Err(UnknownReason::RetentionChanges)
+            }
+            _ if self.partition.is_tiered && placement.without_tiered_storage.contains(&broker) => {
+                Err(UnknownReason::RemoteStorageDisabled)
+            }
+            _ => self.witness(self.partition.log(origin)),
+        }
+    }
+
+    fn witness_of_folder(&self, trace: &Trace) -> Result<Witness, UnknownReason> {
+        let partition = self.partition;
+        if self.given.is_only_restored(partition) {
+            return Err(UnknownReason::RestoredDisks);
+        }
+        let witness = self.witness(&trace.log)?;
+        if !partition
+            .traces
+            .iter()
+            .any(|other| other.has_high_watermarks)
+        {
+            Err(UnknownReason::NoHighWatermarks)
+        } else if partition.has_unexplained_gap(trace) {
+            Err(UnknownReason::Gap)
+        } else if self
+            .leader
+            .is_some_and(|leader| partition.is_superseded(trace, partition.log(leader)))
+        {
+            Err(UnknownReason::SupersededRecords)
+        } else if self.is_gone() && self.given.shutdown(trace.node).is_unknown() {
+            Err(UnknownReason::ShutdownMarkerNotGiven)
+        } else {
+            Ok(witness)
+        }
+    }
+
+    /// The replicas that lack records of another one, and that can lead only if their copies omit a shutdown marker.
+    fn decided_by_markers(&self) -> Vec<NodeId> {
+        let partition = self.partition;
+        let is_behind = |origin| {
+            losses(partition, partition.log(origin))
+                .iter()
+                .any(|loss| !loss.held_by.is_empty())
+        };
+        let undecided = self.at_start().filter(|(id, origin)| {
+            self.has_elr
+                && self.given.shutdown(*id).is_unknown()
+                && !self.placement.emptied.contains(id)
+                && partition.is_electable(*id)
+                && is_behind(*origin)
+                && self
+                    .at_start()
+                    .any(|(other, log)| partition.is_electable(other) && !is_behind(log))
+        });
+        undecided.map(|(id, _)| id).collect()
+    }
+
+    /// Whether no replica starts with a folder.
+    fn is_gone(&self) -> bool {
+        self.at_start().all(|(_, origin)| origin == Origin::Empty)
+    }
+
+    fn is_only_on_displaced_brokers(&self) -> bool {
+        let is_displaced = |id| self.given.displaced.contains(&id);
+        self.partition.traces.is_empty()
+            && self.partition.replicas().any(is_displaced)
+            && self
+                .logs
+                .iter()
+                .all(|(id, origin)| is_displaced(*id) || *origin == Origin::Empty)
+    }
+
+    fn losses(&self) -> Vec<MessageLoss> {
+        let partition = self.partition;
+        if self.is_only_on_displaced_brokers() {
+            return vec![loss(partition, Vec::new(), None, false)];
+        }
+        // If all replicas have one log, it does not matter who will lead.
+        let mut logs = self.logs.iter().map(|(_, origin)| *origin);
+        let common = logs
+            .next()
+            .filter(|first| logs.all(|other| other == *first));
+        let Some(origin) = self.leader.or(common) else {
+            return Vec::new();
+        };
+        let mut found = losses(partition, partition.log(origin));
+        // Without a leader nothing is truncated.
+        if self.leader.is_none() && found.iter().any(|loss| !loss.held_by.is_empty()) {
+            return Vec::new();
+        }
+        // A high watermark shows that a partition was empty only if a shutdown has written it.
+        let is_outdated = |trace: &Trace| {
+            trace.folder == Folder::Gone && self.given.shutdown(trace.node) == Shutdown::Unclean
+        };
+        if found.is_empty()
+            && self.is_gone()
+            && (partition.traces.is_empty() || partition.traces.iter().any(is_outdated))
+        {
+            found.push(loss(partition, Vec::new(), None, true));
+        }
+        if found.is_empty() && self.is_at_risk {
+            found = losses(partition, &EMPTY);
+            for loss in &mut found {
+                loss.certain = false;
+            }
+        }
+        // Kafka moves leaderships automatically, so a replica with a hole will eventually lead.
+        found.extend(
+            self.at_start()
+                .flat_map(|(_, origin)| in_holes(partition, partition.log(origin))),
+        );
+        found
+    }
+}
+
+fn loss(
+    partition: &Partition,
+    mut held_by: Vec<NodeId>,
+    offsets: Option<Range<i64>>,
+    certain: bool,
+) -> MessageLoss {
+    held_by.sort_unstable();
+    held_by.dedup();
+    MessageLoss {
+        partition: partition.name(),
+        held_by,
+        first_offset: offsets.as_ref().map(|offsets| offsets.start),
+        last_offset: offsets.map(|offsets| offsets.end - 1),
+        certain,
+    }
+}
+
+fn in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
+    if log.holes().next().is_none() {
+        return Vec::new();
+    }
+    let is_in_hole = |first: i64| log.holes().any(|hole| hole.contains(&first));
+    let mut losses = losses(partition, log);
+    losses.retain(|loss| loss.first_offset.is_some_and(is_in_hole));
+    losses
+}
+
+/// What the traces of a partition show and `leader` lacks, in ranges with the same holders and the same certainty.
+fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
+    let lacks = partition
+        .traces
+        .iter()
+        .map(|trace| (trace, trace.log.lacking_in(leader)));
+    let lacks: Vec<_> = lacks
+        .filter(|(trace, lack)| !lack.is_empty() && !partition.is_superseded(trace, leader))
+        .collect();
+    let mut bounds: Vec<i64> = Vec::new();
+    for (trace, lack) in &lacks {
+        bounds.extend(lack.iter().flat_map(|range| [range.start, range.end]));
+        bounds.push(trace.log.high_watermark);
+    }
+    bounds.sort_unstable();
+    bounds.dedup();
+    let mut losses: Vec<MessageLoss> = Vec::new();
+    for offsets in bounds.windows(2).map(|pair| pair[0]..pair[1]) {
+        let lacking = lacks
+            .iter()
+            .filter(|(_, lack)| lack.iter().any(|range| range.contains(&offsets.start)));
+        let traces = lacking.map(|(trace, _)| *trace);
+        let Some(certain) = traces
+            .clone()
+            .map(|trace| offsets.start < trace.log.high_watermark)
+            .max()
+        else {
+            continue;
+        };
+        let held_by = traces
+            .filter(|trace| trace.log.holds(&offsets))
+            .map(|trace| trace.node)
+            .collect();
+        let new = loss(partition, held_by, Some(offsets.clone()), certain);
+        match losses.last_mut() {
+            Some(last)
+                if (last.last_offset, &last.held_by, last.certain)
+                    == (Some(offsets.start - 1), &new.held_by, certain) =>
+            {
+                last.last_offset = new.last_offset;
+            }
+            _ => losses.push(new),
+        }
+    }
+    losses
+}

@@ -1,0 +1,101 @@
+//! The directories and the storage settings with which the brokers of a plan start.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use config::{ProcessRole, ServerConfig};
+use disk::path;
+use records::NodeId;
+
+use crate::plan::{Edit, Plan};
+
+/// Which broker reads which of the given directories.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Placement {
+    /// By the id with which it starts: the given node, and its `log.dirs`.
+    pub(super) brokers: BTreeMap<NodeId, (NodeId, Vec<String>)>,
+    /// Folders that get a new `partition.metadata`, or their name back.
+    pub(super) repaired: BTreeSet<(NodeId, String)>,
+    /// The settings that decide which messages each broker deletes.
+    retention: BTreeMap<NodeId, Vec<(String, String)>>,
+    /// The brokers to which a later configuration gives other such settings.
+    pub(super) with_new_retention: BTreeSet<NodeId>,
+    /// The brokers that cannot read remote segments with one of their configurations.
+    pub(super) without_tiered_storage: BTreeSet<NodeId>,
+    /// Files and folders that are moved into the backup.
+    pub(super) removed: BTreeSet<(NodeId, String)>,
+    /// Brokers whose disks were replaced, or that are given up.
+    pub(crate) emptied: BTreeSet<NodeId>,
+}
+
+impl Placement {
+    /// After the edits of the plan.
+    pub(crate) fn of(plan: &Plan) -> Self {
+        let mut placement = Placement::default();
+        for node in &plan.nodes {
+            let config = plan
+                .edited_config(node)
+                .unwrap_or_else(|| node.config.clone());
+            if config.server().has_role(ProcessRole::Broker) {
+                placement.place(node.config.node_id(), config.server());
+            }
+        }
+        for edit in &plan.edits {
+            if let Edit::Remove { node, file } = edit {
+                placement.removed.insert((*node, file.clone()));
+            }
+            placement.repaired.extend(match edit {
+                Edit::Put { node, file, .. } => Some((*node, path::parent(file).to_owned())),
+                Edit::Move { node, to, .. } => Some((*node, to.clone())),
+                _ => None,
+            });
+        }
+        placement
+    }
+
+    /// Whether a broker starts with this file of a given node.
+    pub(crate) fn reads(&self, node: NodeId, file: &str) -> bool {
+        let mut dirs = self
+            .brokers
+            .values()
+            .filter(|(given, _)| *given == node)
+            .flat_map(|(_, dirs)| dirs);
+        let is_removed = |path: &str| self.removed.contains(&(node, path.to_owned()));
+        dirs.any(|dir| path::parent(file) == dir || path::parent(path::parent(file)) == dir)
+            && !is_removed(file)
+            && !is_removed(path::parent(file))
+    }
+
+    /// The id in the given configuration of the broker that starts with this id.
+    pub(crate) fn given_id(&self, id: NodeId) -> NodeId {
+        self.brokers.get(&id).map_or(id, |(given, _)| *given)
+    }
+
+    /// Returns whether the broker reads other directories than before.
+    pub(super) fn place(&mut self, given: NodeId, server: &ServerConfig) -> bool {
+        let is_retention =
+            |key: &str| key.starts_with("log.retention.") || key == "log.cleanup.policy";
+        let retention: Vec<_> = server
+            .lines
+            .clone()
+            .into_iter()
+            .filter(|(key, _)| is_retention(key))
+            .collect();
+        let old = self.retention.insert(given, retention.clone());
+        if old.is_some_and(|old| old != retention) {
+            self.with_new_retention.insert(server.node_id);
+        }
+        if !has_tiered_storage(server) {
+            self.without_tiered_storage.insert(server.node_id);
+        }
+        let place = (
+            given,
+            server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),
+        );
+        self.brokers.insert(server.node_id, place.clone()) != Some(place)
+    }
+}
+
+pub(super) fn has_tiered_storage(server: &ServerConfig) -> bool {
+    let value = server.lines.get("remote.log.storage.system.enable");
+    value.is_some_and(|value| value.trim().eq_ignore_ascii_case("true"))
+}

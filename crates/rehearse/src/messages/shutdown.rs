@@ -1,0 +1,65 @@
+//! How a broker has stopped. After an unclean shutdown, the controller takes it out of the eligible leader replicas.
+
+use disk::path;
+use raft_log::offset_checkpoint::HIGH_WATERMARKS;
+
+use super::partitions::Partitions;
+use crate::plan::{Plan, PlannedNode};
+
+pub(super) const MARKER: &str = ".kafka_cleanshutdown";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Shutdown {
+    Clean,
+    /// It still runs, was killed, or has a directory without the marker of its last registration.
+    Unclean,
+    /// The copy could not contain the marker, which would have this broker epoch.
+    Unknown(i64),
+}
+
+impl Shutdown {
+    /// `epoch` is that of the last registration. A complete copy lacks only the files that the node lacked.
+    pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
+        let dirs = || node.config.server().log_dirs.iter();
+        let has = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
+        let marked_epoch = |dir: &str| {
+            let bytes = node.disk.look(&path::join(dir, MARKER))?;
+            let (_, rest) = std::str::from_utf8(&bytes)
+                .ok()?
+                .split_once("\"brokerEpoch\":")?;
+            rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
+        };
+        // A broker creates its checkpoints at startup, and deletes its locks in a clean shutdown.
+        let may_be_marked =
+            |dir: &String| has(dir, HIGH_WATERMARKS) && !has(dir, ".lock") && !has(dir, MARKER);
+        if dirs().all(|dir| marked_epoch(dir) == Some(epoch)) {
+            Shutdown::Clean
+        } else if !is_complete && dirs().all(may_be_marked) {
+            Shutdown::Unknown(epoch)
+        } else {
+            Shutdown::Unclean
+        }
+    }
+
+    pub(super) fn is_unknown(self) -> bool {
+        matches!(self, Shutdown::Unknown(_))
+    }
+}
+
+impl Partitions {
+    /// A run must choose how such a broker has stopped. It has released its locks, so its eligible replicas stay eligible. The messages
+    /// that depend on this choice are reported as unknown.
+    pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
+        for node in &mut plan.nodes {
+            let id = node.config.node_id();
+            if let Shutdown::Unknown(epoch) = self.shutdown(id)
+                && self.all.iter().any(|partition| partition.is_in_elr(id))
+            {
+                for dir in &node.config.server().log_dirs {
+                    let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
+                    node.disk.put(&path::join(dir, MARKER), content.into());
+                }
+            }
+        }
+    }
+}
