@@ -8,6 +8,7 @@ mod causes;
 mod evidence;
 mod execution;
 mod known_ids;
+mod replay;
 mod report;
 mod schedule;
 mod script;
@@ -20,6 +21,7 @@ use engine::describe::{counted, nodes};
 use records::NodeId;
 
 use self::known_ids::KnownIds;
+pub use self::replay::replay;
 pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
 pub use self::search::{Runner, Sequential};
 use self::search::{Search, VerifiedProcedure, is_healthy};

@@ -7,8 +7,8 @@ use super::{Incident, each, list};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
-/// Leaves of these directories what the collection command of docs/upgrades.md takes.
-fn collect(incident: &Incident, directories: &str) {
+/// Leaves of these directories what the `find | tar` command of earlier manuals took.
+pub(super) fn as_old_archive(incident: &Incident, directories: &str) {
     incident.shell(&format!(
         r"find {directories} -type f ! -path '*/__cluster_metadata-0/*' \( -name '0000*' -o -name .kafka_cleanshutdown \) -delete"
     ));
@@ -34,9 +34,9 @@ fn elections_need_the_segments_of_every_replica() {
         let whole = incident.json(DIAGNOSE);
         assert_eq!(whole["procedures"][0]["lossless"], true, "{name}");
         assert_eq!(whole["unread_replicas"], json!({}), "{name}");
-        collect(&incident, &format!("n{node}"));
+        as_old_archive(&incident, &format!("n{node}"));
         assert_eq!(requested_nodes(&incident.json(DIAGNOSE)), [node]);
-        collect(&incident, ".");
+        as_old_archive(&incident, ".");
         for line in [DIAGNOSE, &format!("{DIAGNOSE} --live-copies")] {
             assert!(requested_nodes(&incident.json(line)).len() > 1, "{name}");
         }
@@ -51,7 +51,7 @@ fn elections_need_the_segments_of_every_replica() {
 #[test]
 fn empty_partitions_get_no_election() {
     let incident = Incident::new("empty-partitions");
-    collect(&incident, ".");
+    as_old_archive(&incident, ".");
     assert_eq!(incident.json(DIAGNOSE)["procedures"], json!([]));
 }
 
@@ -84,7 +84,7 @@ fn only_changes_that_concern_partitions_are_withheld() {
         let has_procedure =
             || incident.json("diagnose --on 4.4.0 --seeds 1")["procedures"] != json!([]);
         assert!(has_procedure(), "{script}");
-        collect(&incident, ".");
+        as_old_archive(&incident, ".");
         assert_eq!(has_procedure(), !is_withheld, "{script}");
     }
 }

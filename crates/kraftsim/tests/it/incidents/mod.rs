@@ -3,9 +3,11 @@
 
 mod brokers;
 mod evidence;
+mod less_evidence;
 mod library;
 mod named;
 mod recorded;
+mod replicas;
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,0 +1,200 @@
+//! A replica is kept or lost only with a witness. Otherwise it is unknown, with its name and the reason.
+
+use std::collections::BTreeSet;
+
+use rehearse::{MessageState, Messages};
+use serde_json::{Value, json};
+
+use super::brokers::healthy_after;
+use super::evidence::as_old_archive;
+use super::{Incident, each, list};
+
+const ON_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
+const ON_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
+const STRAY: &str = "orders-0.0123456789abcdef0123456789abcdef-stray";
+
+/// A cleanly stopped node with tiered storage. `orders`, the compacted `state` and the remote `archive` have 40 messages each, in
+/// segments of 10. The script runs in its log directory.
+fn single_node(script: &str) -> Incident {
+    let incident = Incident::new("tiered-storage");
+    incident.shell(&format!("cd node-1; {script}"));
+    incident
+}
+
+fn messages(incident: &Incident, options: &str) -> Value {
+    incident.json(&format!("rehearse {ON_4_4}{options}"))["verdict"]["messages"].take()
+}
+
+fn reasons(messages: &Value) -> BTreeSet<&str> {
+    each(&messages["unknown"], "reason").into_iter().collect()
+}
+
+fn lost_orders(last: i64, held_by: &[i32]) -> Value {
+    json!([{ "partition": "orders-0", "held_by": held_by, "first_offset": 0, "last_offset": last, "certain": true }])
+}
+
+#[test]
+fn nothing_is_kept_without_a_comparison() {
+    assert_eq!(Messages::default().state(), MessageState::Unchecked);
+    assert_eq!(messages(&single_node("true"), "")["state"], "kept");
+}
+
+#[test]
+fn an_unknown_replica_has_its_name_and_its_reason() {
+    let replaced = format!(
+        "mv orders-0 {STRAY}; mkdir orders-0; cp {STRAY}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
+    );
+    for (script, partition, reason) in [
+        (
+            "rm orders-0/leader-epoch-checkpoint",
+            "orders-0",
+            "no-leader-epochs",
+        ),
+        ("rm state-0/*10.*", "state-0", "gap"),
+        (
+            r"printf '0\n1\norders 0 99\n' > log-start-offset-checkpoint",
+            "orders-0",
+            "wrong-log-start",
+        ),
+        (&replaced, "orders-0", "stray-folder"),
+        (
+            "touch state-0/00000000000000000000.log.swap",
+            "state-0",
+            "swap-file",
+        ),
+        (
+            r"printf '\1' | dd of=$(ls orders-0/*30.log) bs=1 seek=16 conv=notrunc",
+            "orders-0",
+            "old-format",
+        ),
+    ] {
+        let incident = single_node(script);
+        let found = messages(&incident, "");
+        assert_eq!(found["state"], "unchecked", "{script}");
+        assert_eq!(
+            found["unknown"],
+            json!([{ "partition": partition, "node": 1, "reason": reason }])
+        );
+        assert!(
+            incident
+                .text(&format!("rehearse {ON_4_4}"))
+                .contains(partition),
+            "{script}"
+        );
+    }
+}
+
+#[test]
+fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
+    assert_eq!(
+        messages(&single_node("rm orders-0/*[012]0.*"), "")["losses"],
+        lost_orders(29, &[])
+    );
+    let incident = single_node("grep -v remote ../1.properties > ../new.conf");
+    assert_eq!(
+        messages(&incident, " --then-config 1=new.conf --roll 4.4.0")["unknown"],
+        json!([{ "partition": "archive-0", "node": 1, "reason": "remote-storage-disabled" }])
+    );
+}
+
+#[test]
+fn a_stray_folder_holds_the_only_copy_and_gets_its_name_back() {
+    let incident = single_node(&format!("mv orders-0 {STRAY}"));
+    assert_eq!(messages(&incident, "")["losses"], lost_orders(39, &[1]));
+    incident.shell(&incident.text(&format!("diagnose {ON_4_4} --procedure 1")));
+    assert_eq!(messages(&incident, "")["state"], "kept");
+}
+
+#[test]
+fn a_missing_folder_is_no_loss_if_a_shutdown_recorded_it_as_empty() {
+    let incident = single_node("rm -r orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint");
+    assert_eq!(messages(&incident, "")["state"], "kept");
+    incident.shell("rm node-1/.kafka_cleanshutdown");
+    assert_eq!(messages(&incident, "")["state"], "lost");
+}
+
+/// Real Kafka served all messages of the first cluster, and lost 399 of the second. Old archives cannot tell them apart.
+#[test]
+fn an_old_archive_does_not_show_how_a_broker_stopped() {
+    for (name, on, state) in [
+        ("unclean-replica-without-folder", ON_4_4, "kept"),
+        ("eligible-replica-without-disk", ON_4_3, "lost"),
+    ] {
+        let (incident, line) = (Incident::new(name), format!("rehearse {on}"));
+        assert_eq!(incident.json(&line)["verdict"]["messages"]["state"], state);
+        as_old_archive(&incident, ".");
+        let verdict = &incident.json(&line)["verdict"];
+        assert_eq!(
+            (&verdict["messages"]["state"], &verdict["exit_status"]),
+            (&json!("unchecked"), &json!(0)),
+            "{name}"
+        );
+        assert!(
+            reasons(&verdict["messages"]).contains("shutdown-marker-not-given"),
+            "{name}"
+        );
+        assert_eq!(
+            each(
+                &incident.json(&format!("diagnose {on}"))["findings"],
+                "cause"
+            ),
+            ["replica-behind"],
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn a_partition_without_a_leader_is_unknown() {
+    let incident = Incident::new("jbod-disk-replaced");
+    let leaderless = || {
+        let document = incident.json(&format!("rehearse {ON_4_3}"));
+        let unknown = list(&document["verdict"]["messages"]["unknown"]).iter();
+        unknown
+            .filter(|replica| replica["reason"] == "no-leader")
+            .map(|replica| replica["partition"].to_string())
+            .collect::<BTreeSet<_>>()
+    };
+    let whole = leaderless();
+    as_old_archive(&incident, ".");
+    assert_eq!((whole.len(), leaderless()), (1, whole));
+}
+
+#[test]
+fn empty_partitions_and_deleted_topics_are_no_loss() {
+    for (name, option) in [
+        ("empty-partitions", ""),
+        ("topic-deleted-while-broker-down", " --live-copies"),
+    ] {
+        let (incident, line) = (Incident::new(name), format!("diagnose {ON_4_3}{option}"));
+        assert!(incident.run(&line).status.success(), "{name}");
+        as_old_archive(&incident, ".");
+        assert!(incident.run(&line).status.success(), "{name}");
+    }
+}
+
+#[test]
+fn deleted_segments_are_lost_in_live_copies_and_unknown_in_old_archives() {
+    let incident = Incident::new("deleted-segments");
+    let messages =
+        |option| incident.json(&format!("rehearse {ON_4_3}{option}"))["verdict"]["messages"].take();
+    assert_eq!(messages("")["state"], "lost");
+    assert_eq!(messages(" --live-copies"), messages(""));
+    as_old_archive(&incident, ".");
+    assert_eq!(reasons(&messages("")), ["segments-not-given"].into());
+}
+
+#[test]
+fn live_copies_do_not_repair_a_replica() {
+    for incident in [
+        healthy_after("rm data-2/orders-0/*00.log"),
+        healthy_after("rm data-2/orders-0/leader-epoch-checkpoint"),
+        single_node(
+            "truncate -s -1 orders-0/*30.log; sed -i 's/orders 0 40/orders 0 30/' *-checkpoint",
+        ),
+    ] {
+        let stopped = messages(&incident, "");
+        assert_ne!(stopped["state"], "kept");
+        assert_eq!(messages(&incident, " --live-copies"), stopped);
+    }
+}

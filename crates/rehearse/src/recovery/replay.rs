@@ -1,0 +1,43 @@
+//! Executes a procedure on other inputs than those for which it was found.
+
+use records::NodeId;
+
+use super::execution::execute;
+use super::step::ProcedureStep;
+use crate::diagnose::{RecoveryProcedure, Trial};
+use crate::messages::Placement;
+use crate::run::rehearse_by;
+use crate::verdict::Inputs;
+use crate::{Plan, Timings};
+
+/// What the steps do to these nodes, up to the first step that fails. Nodes that no step starts run from the beginning.
+///
+/// # Panics
+/// If a step names a node that is neither given nor created.
+pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
+    let (mut procedure, mut given_up) = (RecoveryProcedure::default(), Vec::<NodeId>::new());
+    let nodes = inputs.plans[0].nodes.iter();
+    let mut running: Vec<NodeId> = nodes.map(|node| node.config.node_id()).collect();
+    for step in steps {
+        match step {
+            ProcedureStep::Edit(edit) => procedure.edits.push(edit.clone()),
+            ProcedureStep::Create(node) => procedure.created.push(node.clone()),
+            ProcedureStep::Request(request) => procedure.steps.push(request.clone()),
+            ProcedureStep::GiveUp(ids) => given_up.extend(ids),
+            ProcedureStep::Start(releases) => running.retain(|id| !releases.contains_key(id)),
+            _ => {}
+        }
+    }
+    let plan = procedure.tried_on(&inputs.plans[0]);
+    let mut placement = Placement::of(&plan);
+    placement.emptied.extend(given_up);
+    Trial::of(&Timings::of((0..seeds).map(|at| {
+        let plan = Plan {
+            seed: plan.seed.wrapping_add(at),
+            ..plan.clone()
+        };
+        rehearse_by(&plan, &inputs.inventory, placement.clone(), &|runner| {
+            execute(runner, &running, steps)
+        })
+    })))
+}
