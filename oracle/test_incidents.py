@@ -3,11 +3,14 @@
 import copy
 import json
 import re
+import struct
 import tempfile
 import unittest
+from argparse import Namespace
 from pathlib import Path
 
 from kafka_oracle.incidents import bases, command, draw, judge, runs
+from kafka_oracle.incidents.history import OBSOLETE, Ledger
 from kafka_oracle.incidents.judge import Json
 from kafka_oracle.nodes import Nodes
 from kafka_oracle.procedure import CommandError, Executor
@@ -99,6 +102,39 @@ class Judge(unittest.TestCase):
         self.verdict["status"] = "passed"
         self.assert_fails(judge.FALSELY_GREEN, judge.LOSES_MORE, judge.LOSES_MORE)
 
+    def test_any_alarm_about_a_healthy_cluster_is_false(self) -> None:
+        self.recording |= {"mistakes": [], "plain": real_run()}
+        self.verdict["status"] = "warning"
+        self.report = calm = self.report | {"ways_out": []}
+        self.assert_fails()
+        for alarm in (
+            {"verdict": self.verdict | {"status": "unhealthy"}},
+            {"verdict": self.verdict | {"lossless": False}},
+            {"now": trial(("topic", "orders"))},
+            {"now": trial(offsets=(0, 4))},
+            {"ways_out": [self.way_out]},
+        ):
+            self.report = calm | alarm
+            self.assert_fails(judge.FALSE_ALARM)
+
+    def test_a_mistake_or_real_harm_justifies_an_alarm(self) -> None:
+        for change in {"mistakes": []}, {"plain": real_run()}:
+            self.assertEqual(judge.judge(self.recording | change, self.report).failures, [])
+
+    def test_unknown_is_not_counted_as_kept(self) -> None:
+        for state in "kept", "unknown":
+            self.verdict.update(metadata={"state": state}, messages={"state": "kept"})
+            self.assertEqual(self.judged().is_kept, state == "kept")
+
+    def test_lost_metadata_is_not_kept(self) -> None:
+        self.recording["plain"], self.report["now"] = real_run(acls=[]), trial(("acl", "id"))
+        self.verdict.update(lossless=False, metadata={"state": "kept"})
+        self.assert_fails(judge.FALSELY_GREEN)
+
+    def test_messages_that_a_mistake_destroyed_are_not_kept(self) -> None:
+        self.recording["held"]["diminished"], self.report["now"]["messages"]["state"] = ["orders-0"], "kept"
+        self.assert_fails(judge.FALSELY_GREEN)
+
     def test_a_failed_command(self) -> None:
         self.procedure.update(failure="command 1: exited with 1", result=None)
         self.assert_fails(judge.COMMAND_FAILED)
@@ -134,9 +170,17 @@ class Draw(unittest.TestCase):
 
     def test_every_base_count_and_kind_occurs(self) -> None:
         self.assertEqual({incident.base for incident in self.incidents}, set(bases.BASES))
-        self.assertEqual({len(incident.mistakes) for incident in self.incidents}, {1, 2, 3})
+        self.assertEqual({len(incident.mistakes) for incident in self.incidents}, {0, 1, 2, 3})
         kinds = {mistake.kind for incident in self.incidents for mistake in incident.mistakes}
         self.assertLessEqual({kind.__name__.replace("_", "-") for kind in draw.KINDS}, kinds)
+
+    def test_a_third_is_healthy_and_every_base_is_collected_while_running(self) -> None:
+        healthy = [incident for incident in self.incidents[:30] if not incident.mistakes]
+        self.assertEqual(len(healthy), 10)
+        self.assertEqual({incident.base for incident in healthy if incident.live_copies}, set(bases.BASES))
+        self.assertEqual({incident.base for incident in healthy if incident.stops}, set(bases.BASES))
+        for incident in healthy:
+            self.assertEqual(sorted(event.node for event in incident.stops + incident.live_copies), incident.base.nodes)
 
     def test_every_mistake_has_a_cause_that_names_it(self) -> None:
         causes = {cause for incident in self.incidents for mistake in incident.mistakes for cause in mistake.causes}
@@ -153,10 +197,37 @@ class Draw(unittest.TestCase):
             self.assertEqual(runs.foreign_addresses(incident.base, [step("shell", one.shell) for one in incident.mistakes]), [])
 
 
+class Files(unittest.TestCase):
+    def setUp(self) -> None:
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+
+    def test_only_acknowledged_messages_of_the_latest_topic_are_held(self) -> None:
+        (self.folder / "1.properties").write_text("node.id=1\nlog.dirs=a,b\n")
+        for disk, first, text in ("a", 0, OBSOLETE), ("b", 5, "wanted"):
+            (partition := self.folder / disk / "events-0").mkdir(parents=True)
+            (partition / "0.log").write_bytes(struct.pack(">qi11xi34x", first, 49 + len(text), 4) + text.encode())
+        self.assertEqual(runs.held(self.folder, Ledger({"events-0": 8}))["messages"], {"events-0": runs.span([5, 6, 7])})
+
+    def examined(self, script: str) -> judge.Judgement:
+        (program := self.folder / "kraftsim").write_text(f"#!/bin/sh\n{script}\n")
+        program.chmod(0o700)
+        args = Namespace(kraftsim=program, out=command.RECORDINGS, again=False, verdicts_only=True)
+        recording = command.load(command.RECORDINGS / "seed-001", args) | {"collect": True, "live_copies": []}
+        return command.examine(recording, args, self.folder)
+
+    def test_a_failed_collection_is_no_verdict(self) -> None:
+        self.assertEqual([kind for kind, _ in self.examined("exit 2").failures], [judge.NO_VERDICT])
+
+    def test_diagnose_gets_only_the_release_and_the_archives(self) -> None:
+        self.examined('if [ "$1" = collect ]; then touch "$5"; else echo "$@" in * > ../call; fi')
+        archives = "host-1.tar.gz host-2.tar.gz host-3.tar.gz"
+        self.assertEqual((self.folder / "call").read_text(), f"diagnose --on 3.9.2 {archives} --json in {archives}\n")
+
+
 class Pasting(unittest.TestCase):
     def test_other_addresses_are_recognised(self) -> None:
         commands = [step("shell", "echo 1@127.0.0.1:29401:id 127.0.0.1:29500 localhost:29401"), step("start")]
-        self.assertEqual(runs.foreign_addresses(bases.BASES[0], commands), ["127.0.0.1:29500", "localhost:29401"])
+        self.assertEqual(runs.foreign_addresses(bases.named("combined-static-3.9.2-in-turn"), commands), ["127.0.0.1:29500", "localhost:29401"])
 
     def test_a_step_in_words_fails(self) -> None:
         with tempfile.TemporaryDirectory() as folder:

@@ -13,6 +13,7 @@ from .stored import Reader
 Address = tuple[str, int]
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, CREATE_TOPICS, DESCRIBE_ACLS, CREATE_ACLS = 0, 1, 2, 3, 19, 29, 30
+OFFSET_COMMIT, FIND_COORDINATOR, DELETE_TOPICS = 8, 10, 20
 DESCRIBE_USERS, ALTER_USERS, DESCRIBE_QUORUM = 50, 51, 55
 FLEXIBLE = (DESCRIBE_USERS, ALTER_USERS, DESCRIBE_QUORUM)
 NULL_STRING, NO_TAGS, CONSUMER, EARLIEST = b"\xff\xff", b"\0", -1, -2
@@ -129,27 +130,33 @@ def scram_users(broker: Address) -> set[str]:
 
 def consume(leader: Address, partition: str) -> list[int]:
     """The offsets of the messages that a consumer receives."""
+    return [offset for batch in fetch(leader, partition) for offset in stored.offsets(batch)]
+
+
+def fetch(leader: Address, partition: str) -> list[bytes]:
+    """The batches from the log start to the high watermark."""
     start = request_partition(leader, LIST_OFFSETS, 1, struct.pack(">i", CONSUMER), partition, struct.pack(">q", EARLIEST))
     start.take(8)
-    offset, found = start.integer(8), list[int]()
+    offset, found = start.integer(8), list[bytes]()
     while True:
         head = struct.pack(">iiiib", CONSUMER, 0, 0, 1 << 20, 0)
         response = request_partition(leader, FETCH, 4, head, partition, struct.pack(">qi", offset, 1 << 20))
         response.take(16)
         response.take(16 * response.length(4))
-        received = [one for batch in stored.batches(response.take(response.length(4))) for one in stored.offsets(batch)]
+        received = stored.batches(response.take(response.length(4)))
         if not received:
             return found
         found += received
-        offset = received[-1] + 1
+        offset = stored.offsets(received[-1]).stop
 
 
-def produce(leader: Address, partition: str, messages: list[str], timestamp_ms: int) -> int:
-    """Appends one batch of short messages with acks=all, and returns its first offset."""
+def produce(leader: Address, partition: str, messages: list[str], timestamp_ms: int, *, is_keyed: bool = False) -> int:
+    """Appends one batch of short messages with acks=all, and returns its first offset. A keyed message is its own key."""
     records = b""
     for delta, message in enumerate(messages):
         # Each of these varints takes one byte.
-        record = bytes([0, 0, 2 * delta, 1, 2 * len(message)]) + message.encode() + b"\0"
+        value = bytes([2 * len(message)]) + message.encode()
+        record = bytes([0, 0, 2 * delta]) + (value if is_keyed else b"\1") + value + b"\0"
         records += bytes([2 * len(record)]) + record
     checked = struct.pack(">hiqqqhii", 0, len(messages) - 1, timestamp_ms, timestamp_ms, -1, -1, -1, len(messages)) + records
     batch = struct.pack(">qiibI", 0, len(checked) + 9, -1, 2, crc32c(checked)) + checked
@@ -164,6 +171,21 @@ def create_topic(broker: Address, name: str, assignment: list[list[int]], config
     response = request(broker, CREATE_TOPICS, 2, array(topic) + timeout_ms() + b"\0")
     _ = response.take(8), response.string()
     check(response)
+
+
+def delete_topic(broker: Address, name: str) -> None:
+    response = request(broker, DELETE_TOPICS, 1, array(string(name)) + timeout_ms())
+    _ = response.take(8), response.string()
+    check(response)
+
+
+def commit_offset(broker: Address, group: str, partition: str, offset: int) -> None:
+    """The first call makes Kafka create the offsets topic, and fails."""
+    response = request(broker, FIND_COORDINATOR, 0, string(group))
+    check(response)
+    _, host, port = response.integer(), response.string(), response.integer()
+    head = string(group) + struct.pack(">i", -1) + string("") + struct.pack(">q", -1)
+    request_partition((host, port), OFFSET_COMMIT, 2, head, partition, struct.pack(">q", offset) + string(""))
 
 
 def allow_reading(broker: Address, user: str, topic: str) -> None:

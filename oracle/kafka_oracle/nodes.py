@@ -154,12 +154,19 @@ class Nodes(Servers):
             changed = changed if view == previous else time.monotonic()
         return view
 
+    def lacks_majority(self, view: View) -> bool:
+        """Whether one controller is left, and has stood for election in vain. A single voter wins at its first attempt."""
+        logs = [self.log(node) for node in view.milestones if self.configs[node].has_role("controller")]
+        return len(logs) == 1 and len(re.findall(f"{RAFT_STARTED} (?:Candidate|Prospective)", logs[0])) > 3
+
     def outcome(self) -> View:
         """Waits until no node and no partition will change any more."""
 
         def is_decided(view: View) -> bool:
             if not any(self.configs[node].has_role("controller") for node in view.milestones):
                 return all(RAFT_STARTED in reached for reached in view.milestones.values())
+            if not view.quorum and self.lacks_majority(view):
+                return True
             return not view.having("waiting") and view.is_replicated()
 
         return self.wait(is_decided, quiet=20, hold=patiently(2))

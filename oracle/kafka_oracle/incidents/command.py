@@ -4,7 +4,6 @@ import json
 import re
 import shutil
 import signal
-import subprocess
 import sys
 import tempfile
 import time
@@ -15,21 +14,12 @@ from dataclasses import asdict
 from pathlib import Path
 
 from .. import home, stored
-from ..patience import patiently
-from . import bases, judge, runs
+from . import bases, cache, judge, program, runs
 from .draw import Incident, drawn
 from .judge import Json, Judgement
 
 RECORDINGS = home.HERE.parent / "tests" / "incidents"
 ARCHIVE, RESULT = "input.tar.gz", "result.json"
-
-
-class NoVerdictError(Exception):
-    """`diagnose` refused the input, or crashed."""
-
-
-class RefusedError(Exception):
-    """`diagnose` refused the configuration of a node that real Kafka did not start either."""
 
 
 def seeds(text: str) -> list[int]:
@@ -53,76 +43,71 @@ def save(folder: Path, recording: Json) -> None:
     partial.rename(folder / RESULT)
 
 
-def load(incident: Incident, folder: Path) -> Json | None:
-    """The recording, if it is of the same mistakes. Their accepted causes may have been corrected since."""
+def load(folder: Path, args: Namespace) -> Json | None:
+    """None if the seed must be recorded. Only a new recording can collect running nodes again."""
     if not (folder / RESULT).exists() or not (folder / ARCHIVE).exists():
         return None
     recording: Json = json.loads((folder / RESULT).read_text())
-    shells = [one["shell"] for one in recording["mistakes"]]
-    if recording["base"] != incident.base.name or shells != [one.shell for one in incident.mistakes]:
-        return None
-    return recording | mistakes_of(incident)
+    is_repeated = args.again and not args.verdicts_only and (args.plain_only or recording.get("live_copies"))
+    return None if is_repeated else recording
 
 
-def mistakes_of(incident: Incident) -> Json:
-    causes = sorted({cause for one in incident.mistakes for cause in one.causes})
-    return {"mistakes": [asdict(one) for one in incident.mistakes], "causes": causes}
+def whole_arguments(folder: Path) -> list[str]:
+    """What gives `diagnose` the whole directories. It takes a missing one for a wrong path, unless it is told otherwise."""
+    configs = stored.configs(folder)
+    missing = [node for node, config in configs.items() if not config.log_dirs[0].exists()]
+    options = [("-c", config.path.name) for config in configs.values()] + [("--unformatted", str(node)) for node in missing]
+    return [word for option in options for word in option]
 
 
-def record(incident: Incident, folder: Path, work: Path) -> Json:
-    base, archive = incident.base, work / ARCHIVE
-    with bases.reserved(base):
-        runs.break_cluster(incident, work, archive)
-        copy = runs.unpack(archive, work / "plain")
-        now, held = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), runs.held(copy, base.partitions())
+def record(incident: Incident, folder: Path, work: Path, kraftsim: Path) -> Json:
+    base, archive, copy = incident.base, work / ARCHIVE, work / "plain"
+    with cache.reserved(base):
+        ledger = cache.ledger(base)
+        continued = runs.prepare(incident, work / "prepared", ledger, kraftsim)
+        cache.copy_disks(work / "prepared", copy)
+        runs.pack(copy, archive)
+        now, held = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime()), runs.held(copy, ledger)
         held["diminished"] = runs.diminished(base, held)
-        configs = stored.configs(copy)
-        arguments = ["--on", base.release, "--now", now, *(word for config in configs.values() for word in ("-c", config.path.name))]
-        # `diagnose` takes a missing directory for a wrong path, unless it is told otherwise.
-        arguments += [word for node, config in configs.items() if not config.log_dirs[0].exists() for word in ("--unformatted", str(node))]
-        plain = runs.plain_start(copy, base.release, held)
+        arguments = ["--on", base.release, "--now", now, *whole_arguments(copy)]
+        plain = continued or runs.plain_start(copy, base.release, held)
     folder.mkdir(parents=True, exist_ok=True)
     (folder / RESULT).unlink(missing_ok=True)
     shutil.copy(archive, folder)
-    head = {"seed": incident.seed, "base": base.name, "release": base.release, "now": now, "arguments": arguments}
-    return head | mistakes_of(incident) | {"held": held, "plain": plain, "procedure": None}
+    causes = sorted({cause for mistake in incident.mistakes for cause in mistake.causes})
+    head = asdict(incident) | {"base": base.name, "release": base.release, "now": now, "arguments": arguments, "collect": True}
+    return head | {"causes": causes, "held": held, "plain": plain, "procedure": None}
 
 
 def diagnose(kraftsim: Path, recording: Json, copy: Path) -> Json:
-    """Gives `--unformatted` only for the nodes for which the program asks, and corrects the recorded arguments."""
-    recorded = recording["arguments"]
-    arguments = recorded[: recorded.index("--unformatted")] if "--unformatted" in recorded else recorded
-    while True:
-        command = [str(kraftsim.resolve()), "diagnose", "--json", *arguments]
-        done = subprocess.run(command, cwd=copy, capture_output=True, text=True, timeout=patiently(600), check=False)
-        if done.returncode in (0, 1) and done.stdout.startswith("{"):
-            recording["arguments"] = arguments
-            (copy / "diagnose.json").write_text(done.stdout)
-            report: Json = json.loads(done.stdout)
-            return report
-        refused = re.search(r"the configuration cannot be used.*\bat:\s+(\d+)\.properties", done.stderr, re.DOTALL)
-        if done.returncode == 2 and refused and recording["plain"]["nodes"].get(refused[1]) == "exited":
-            raise RefusedError
-        asked = re.search(r"--unformatted (\d+)", done.stderr)
-        if not asked or asked[1] in arguments:
-            raise NoVerdictError(f"exit status {done.returncode}: {' '.join(done.stderr.split())[:400]}")
-        arguments = [*arguments, "--unformatted", asked[1]]
+    if not recording.get("collect"):
+        return program.diagnose(kraftsim, copy, recording["arguments"])
+    if not recording["live_copies"]:
+        for node in stored.configs(copy):
+            program.collect(kraftsim, copy, node)
+    # As on an operator's own machine, only the archives are there to read.
+    for config in stored.configs(copy).values():
+        config.path.unlink()
+    for disks in list(copy.glob("data-*")):
+        shutil.rmtree(disks)
+    return program.diagnose(kraftsim, copy, ["--on", recording["release"], *sorted(path.name for path in copy.glob(program.HOST_ARCHIVES))])
 
 
-def examine(incident: Incident, recording: Json, args: Namespace, work: Path) -> Judgement:
-    archive = args.out / name_of(incident.seed) / ARCHIVE
+def examine(recording: Json, args: Namespace, work: Path) -> Judgement:
+    archive, base = args.out / name_of(recording["seed"]) / ARCHIVE, bases.named(recording["base"])
     try:
         report = diagnose(args.kraftsim, recording, runs.unpack(archive, work / "given"))
-    except RefusedError:
-        return Judgement(True, judge.REFUSED, explained=["configuration" in one.causes for one in incident.mistakes])
-    except NoVerdictError as error:
-        return Judgement(judge.is_broken(recording), failures=[(judge.NO_VERDICT, str(error))], explained=[False] * len(incident.mistakes))
+    except program.NoVerdictError as error:
+        mistakes = recording["mistakes"]
+        if recording["plain"]["nodes"].get(error.refused_node) == "exited":
+            return Judgement(True, judge.REFUSED, explained=["configuration" in mistake["causes"] for mistake in mistakes])
+        return Judgement(judge.is_broken(recording), failures=[(judge.NO_VERDICT, str(error))], explained=[False] * len(mistakes))
     if not args.verdicts_only:
         way_out = next(iter(report["ways_out"]), None)
         run = judge.stored_run(recording, way_out) if way_out and not args.again else None
         if way_out and not run:
-            with bases.reserved(incident.base):
-                run = runs.paste(runs.unpack(archive, work / "procedure"), incident.base, recording["held"], way_out["commands"])
+            with cache.reserved(base):
+                run = runs.paste(runs.unpack(archive, work / "procedure"), base, recording["held"], way_out["commands"])
         recording["procedure"] = None
         if way_out and run:
             claims = {key: way_out.get(key) for key in ("kind", "do", "only_if", "lossless", "commands")}
@@ -136,8 +121,10 @@ def line(recording: Json, judgement: Judgement | None) -> str:
     facts += [f"{len(plain['offline'])} partitions offline"] * bool(plain["offline"] and plain["leader"] is not None)
     facts += [f"loses {' '.join(loss)}" for loss in [[one + "," for one in judge.describe(plain["lost"])]] if loss]
     facts += [f"no replica of {' '.join(gone)}" for gone in [recording["held"]["gone"]] if gone]
+    kinds = " + ".join(mistake["kind"] for mistake in recording["mistakes"])
+    kinds = kinds or ("collected while running" if recording["live_copies"] else "stopped under load")
     parts = [
-        f"{name_of(recording['seed'])} {recording['base']}: {' + '.join(one['kind'] for one in recording['mistakes'])}",
+        f"{name_of(recording['seed'])} {recording['base']}: {kinds}",
         f"plain start: {'; '.join(fact.rstrip(',') for fact in facts) or 'healthy'}",
     ]
     if judgement:
@@ -158,7 +145,7 @@ def working_folder(keep: Path | None, name: str) -> Iterator[Path]:
 
 
 def run(args: Namespace) -> int:
-    if not args.plain_only and not (args.kraftsim and args.kraftsim.is_file()):
+    if (args.kraftsim or not args.plain_only) and not (args.kraftsim and args.kraftsim.is_file()):
         print("kafka-oracle incidents: give the path of the kraftsim program, or --plain-only", file=sys.stderr)
         return 2
     # Without a handler, SIGTERM would leave the servers running.
@@ -171,11 +158,16 @@ def run(args: Namespace) -> int:
     for incident in map(drawn, chosen):
         folder, judgement = args.out / name_of(incident.seed), None
         with working_folder(args.keep, folder.name) as work:
-            recording = None if args.again and args.plain_only else load(incident, folder)
-            if not recording:
-                save(folder, recording := record(incident, folder, work))
+            if not (recording := load(folder, args)):
+                if incident.live_copies and not args.kraftsim:
+                    print(f"{folder.name} is not recorded: collecting running nodes needs the kraftsim program", flush=True)
+                    continue
+                try:
+                    save(folder, recording := record(incident, folder, work, args.kraftsim))
+                except program.NoVerdictError as error:
+                    raise SystemExit(f"{folder.name}: {error}") from None
             if not args.plain_only:
-                judgements.append(judgement := examine(incident, recording, args, work))
+                judgements.append(judgement := examine(recording, args, work))
             save(folder, recording)
         print(line(recording, judgement), flush=True)
     if args.plain_only:
@@ -187,12 +179,12 @@ def run(args: Namespace) -> int:
 
 def register(add_parser: Callable[..., ArgumentParser]) -> None:
     parser = add_parser("incidents", help="make random operator mistakes on real Kafka, and judge the verdicts of diagnose")
-    parser.add_argument("kraftsim", type=Path, nargs="?", help="not needed with --plain-only")
+    parser.add_argument("kraftsim", type=Path, nargs="?", help="with --plain-only, it only collects running nodes")
     parser.add_argument("--seeds", type=seeds, help="such as 1-16,20 (default: those that are recorded in --out)")
     parser.add_argument("--out", type=Path, default=RECORDINGS, help="where recordings are written and reused (default: tests/incidents)")
     only = parser.add_mutually_exclusive_group()
-    only.add_argument("--plain-only", action="store_true", help="record the plain starts, without kraftsim")
+    only.add_argument("--plain-only", action="store_true", help="record the plain starts, without diagnose")
     only.add_argument("--verdicts-only", action="store_true", help="paste no procedure; a stored run of the same commands is still judged")
-    parser.add_argument("--again", action="store_true", help="repeat the stored procedures, or with --plain-only the plain starts")
+    parser.add_argument("--again", action="store_true", help="repeat procedures and live copies, or with --plain-only the plain starts")
     parser.add_argument("--keep", type=Path, metavar="DIR", help="keep the directories, the servers' logs and the output of diagnose there")
     parser.set_defaults(run=run)

@@ -1,13 +1,14 @@
-"""Draws a base and one to three operator mistakes from a seed. It reads no file, so a seed means the same on every machine."""
+"""Draws a base, and operator mistakes or a healthy history. It reads no file, so a seed means the same on every machine."""
 
 import random
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from fnmatch import fnmatch
 
 from ..servers import CLUSTER_ID
 from ..stored import METADATA_FOLDER
 from .bases import BASES, HOST, MOVED_OFFSET, OLD_TOPICS, SECOND_SEGMENT, Base
+from .history import Stop
 
 OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
 ID_INCREMENT = 6
@@ -23,10 +24,21 @@ class Mistake:
 
 
 @dataclass(frozen=True)
+class LiveCopy:
+    node: int
+    pause_seconds: float
+    follows_election: bool
+
+
+@dataclass(frozen=True)
 class Incident:
+    """Only one of the lists has entries. Without mistakes, the base runs again under load, and is then stopped or copied."""
+
     seed: int
     base: Base
-    mistakes: list[Mistake]
+    mistakes: list[Mistake] = field(default_factory=list)
+    stops: list[Stop] = field(default_factory=list)
+    live_copies: list[LiveCopy] = field(default_factory=list)
 
 
 class NotApplicableError(Exception):
@@ -80,10 +92,29 @@ class Operator:
         hit = (replicas for name, replicas in self.base.partitions().items() if node in replicas and fnmatch(name, pattern))
         return ["replicas-gone" if replicas == [node] else "replica-behind" for replicas in hit]
 
+    def for_disk(self, node: int, disk: str) -> list[str]:
+        of_metadata = ["logs-apart", "empty-log"] if disk == self.base.metadata_dir(node) else []
+        return of_metadata + (self.for_replicas(node, "*") if disk in self.base.log_dirs(node) else [])
+
     def disk_lost(self) -> Mistake:
         nodes = self.some(self.disks)
-        step = self.rng.choice(["rm -r data-{0}", "rm -r data-{0} && mkdir data-{0}"])
+        step = self.rng.choice(["rm -r data-{0}", "find data-{0} -mindepth 2 -delete"])
         return mistake("disk-lost", map(step.format, nodes), ["not-formatted"], self.for_majority(nodes, "too-few-voters"))
+
+    def one_disk_replaced(self) -> Mistake:
+        [node] = self.take(self.disks, self.base.brokers)
+        disk = self.rng.choice(self.base.disks(node))
+        steps = [f"rm -r {disk}", f"mkdir {disk}"]
+        if self.rng.random() < 0.3:
+            return mistake("one-disk-lost", steps, ["not-formatted"])
+        option = " --no-initial-controllers" if self.for_stored_voters([node], "any") else ""
+        steps.append(f"kafka-storage.sh format -c {node}.properties -t {CLUSTER_ID} --ignore-formatted{option}")
+        return mistake("one-disk-replaced", steps, ["other-directory-id"], self.for_disk(node, disk))
+
+    def one_disk_restored(self) -> Mistake:
+        [node] = self.take(self.disks, self.base.brokers)
+        disk = self.rng.choice(self.base.disks(node))
+        return mistake("one-disk-restored", [f"rm -r {disk}", f"cp -pR ../backup/{disk} {disk}"], self.for_disk(node, disk))
 
     def disk_restored(self) -> Mistake:
         nodes = self.some(self.disks)
@@ -99,7 +130,7 @@ class Operator:
         steps = [f"rm -r data-{node}", f"cp -pR data-{source} data-{node}"]
         if self.rng.random() < 0.3:
             return mistake("disk-cloned", steps, ["duplicate-directory-id", "other-node-id"])
-        steps.append(set_property(f"data-{node}/meta.properties", "node.id", node))
+        steps.append(set_property(f"data-{node}/*/meta.properties", "node.id", node))
         causes = ["duplicate-directory-id"], self.for_stored_voters([node], "other-directory-id")
         return mistake("disk-cloned-and-renumbered", steps, *causes)
 
@@ -131,28 +162,28 @@ class Operator:
     def partition_folders_deleted(self) -> Mistake:
         node, partition = self.replica()
         pattern = self.rng.choice([partition, f"{partition.split('-')[0]}-*", "[a-z]*-[0-9]"])
-        return mistake("partition-folders-deleted", [f"rm -r data-{node}/{pattern}"], self.for_replicas(node, pattern))
+        return mistake("partition-folders-deleted", [f"rm -r data-{node}/*/{pattern}"], self.for_replicas(node, pattern))
 
     def segments_deleted(self) -> Mistake:
         node, partition = self.replica(*OLD_TOPICS)
         pattern = self.rng.choice([f"{0:020}.*", f"{SECOND_SEGMENT:020}.*", f"{SECOND_SEGMENT:020}.*", "*.log"])
-        return mistake("segments-deleted", [f"rm data-{node}/{partition}/{pattern}"], self.for_replicas(node, partition), ["damaged-file"])
+        return mistake("segments-deleted", [f"rm data-{node}/*/{partition}/{pattern}"], self.for_replicas(node, partition), ["damaged-file"])
 
     def segment_cut(self) -> Mistake:
         node, partition = self.replica(*OLD_TOPICS)
         size, base = self.rng.choice([("0", 0), ("0", 0), ("-20", SECOND_SEGMENT)])
-        step = f"truncate -s {size} data-{node}/{partition}/{base:020}.log"
+        step = f"truncate -s {size} data-{node}/*/{partition}/{base:020}.log"
         return mistake("segment-cut", [step], self.for_replicas(node, partition))
 
     def checkpoint_damaged(self) -> Mistake:
         node, partition = self.replica()
         names = ["replication-offset", "recovery-point-offset", "log-start-offset", "cleaner-offset", f"{partition}/leader-epoch"]
-        step = f"head -c 64 /dev/zero > data-{node}/{self.rng.choice(names)}-checkpoint"
+        step = f"(cd data-{node}/*/{partition}/.. && head -c 64 /dev/zero > {self.rng.choice(names)}-checkpoint)"
         return mistake("checkpoint-damaged", [step], ["damaged-file"])
 
     def folder_renamed(self) -> Mistake:
         node, partition = self.replica()
-        step = f"mv data-{node}/{partition} data-{node}/{partition}.bak"
+        step = f"(cd data-{node}/*/{partition}/.. && mv {partition} {partition}.bak)"
         return mistake("folder-renamed", [step], ["partitions-elsewhere", "broker-exits"])
 
     def protocol_changed(self) -> Mistake:
@@ -168,23 +199,23 @@ class Operator:
     def topic_id_deleted(self) -> Mistake:
         node, partition = self.replica()
         folder = self.rng.choice([partition, "[a-z]*-[0-9]"])
-        return mistake("topic-id-deleted", [f"rm data-{node}/{folder}/partition.metadata"], ["partition-without-topic-id"])
+        return mistake("topic-id-deleted", [f"rm data-{node}/*/{folder}/partition.metadata"], ["partition-without-topic-id"])
 
     def meta_properties_deleted(self) -> Mistake:
-        steps = (f"rm data-{node}/meta.properties" for node in self.some(self.disks))
+        steps = (f"rm {self.rng.choice(self.base.disks(node))}/meta.properties" for node in self.some(self.disks))
         return mistake("meta-properties-deleted", steps, ["not-formatted", "damaged-file"])
 
     def metadata_log_deleted(self) -> Mistake:
         nodes, files = self.some(self.disks), self.rng.choice(["", "", "/*.log"])
         causes = ["logs-apart", "empty-log", "damaged-file"], self.for_stored_voters(nodes, "no-voter-known", "started-too-early")
-        return mistake("metadata-log-deleted", (f"rm -r data-{node}/{METADATA_FOLDER}{files}" for node in nodes), *causes)
+        return mistake("metadata-log-deleted", (f"rm -r data-{node}/*/{METADATA_FOLDER}{files}" for node in nodes), *causes)
 
     def quorum_state_deleted(self) -> Mistake:
-        steps = (f"rm data-{node}/{METADATA_FOLDER}/quorum-state" for node in self.some(self.disks, self.base.controllers))
+        steps = (f"rm data-{node}/*/{METADATA_FOLDER}/quorum-state" for node in self.some(self.disks, self.base.controllers))
         return mistake("quorum-state-deleted", steps, ["damaged-file"])
 
     def stray_folder(self) -> Mistake:
-        steps = (f"mkdir data-{node}/lost+found" for node in self.some(self.disks, self.base.brokers))
+        steps = (f"mkdir data-{node}/b/lost+found" for node in self.some(self.disks, self.base.brokers))
         return mistake("stray-folder", steps, ["broker-exits"])
 
     def id_changed(self) -> Mistake:
@@ -197,7 +228,7 @@ class Operator:
             causes += ["other-voters"]
         if node in self.disks and self.rng.random() < 0.4:
             self.disks.remove(node)
-            steps.append(set_property(f"data-{node}/meta.properties", "node.id", new))
+            steps.append(set_property(f"data-{node}/*/meta.properties", "node.id", new))
             kind = "id-changed-on-disk-too"
             causes = [*self.for_controllers([node], "other-voters"), *self.for_brokers([node], "partitions-elsewhere", "replica-behind")]
         return mistake(kind, steps, causes)
@@ -235,6 +266,8 @@ class Operator:
 # Mistakes are made in this order, so that a format still finds the original configuration. The numbers are weights.
 KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.disk_lost: 3,
+    Operator.one_disk_replaced: 4,
+    Operator.one_disk_restored: 2,
     Operator.disk_restored: 4,
     Operator.disks_swapped: 2,
     Operator.disk_cloned: 2,
@@ -260,9 +293,20 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
 }
 
 
+def healthy(seed: int, base: Base, rng: random.Random, *, is_running: bool) -> Incident:
+    pauses = {node: rng.choice([0, 0.5, 1, 2, 6]) for node in rng.sample(base.nodes, len(base.nodes))}
+    if is_running:
+        late = rng.choice([None, list(pauses)[-1]])
+        return Incident(seed, base, live_copies=[LiveCopy(node, pause, node == late) for node, pause in pauses.items()])
+    return Incident(seed, base, stops=[Stop(node, rng.random() < 0.5, pause) for node, pause in pauses.items()])
+
+
 def drawn(seed: int) -> Incident:
-    """Consecutive seeds take the bases in turn, so that a short range covers all of them."""
-    rng, base = random.Random(seed), BASES[(seed - 1) % len(BASES)]
+    """Consecutive seeds take the bases in turn, so that a short range covers all of them. In each round, another one is healthy."""
+    round_number, index = divmod(seed - 1, len(BASES))
+    rng, base = random.Random(seed), BASES[index]
+    if index == round_number % len(BASES):
+        return healthy(seed, base, rng, is_running=round_number % 2 == 1)
     count = rng.choice([1, 1, 2, 2, 3])
     while True:
         kinds, operator = rng.choices(list(KINDS), list(KINDS.values()), k=count), Operator(base, rng)

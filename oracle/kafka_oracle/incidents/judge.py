@@ -9,8 +9,8 @@ Json = dict[str, Any]
 
 FALSELY_GREEN, LOSES_MORE = "falsely green", "loses more than the verdict said"
 COMMAND_FAILED, UNHEALTHY, NO_VERDICT = "a pasted command failed", "unhealthy after the procedure", "no verdict"
-REFUSED = "configuration refused"
-FAILURES = (FALSELY_GREEN, LOSES_MORE, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
+FALSE_ALARM, REFUSED = "false alarm", "configuration refused"
+FAILURES = (FALSELY_GREEN, LOSES_MORE, FALSE_ALARM, COMMAND_FAILED, UNHEALTHY, NO_VERDICT)
 # The keys of a recording, with the kinds in the `missing` lists of `diagnose`.
 ENTITIES = {"topics": "topic", "acls": "acl", "scram_users": "scram-user"}
 
@@ -85,6 +85,10 @@ class Judgement:
     """For each mistake, whether a finding has one of its causes."""
     procedure: str = "none"
     """`none`, `not run` or `run`."""
+    is_healthy: bool = False
+    """No mistake was made, and the real cluster came to no harm. A mistake that was harmless in one run still deserves an alarm."""
+    is_kept: bool = False
+    """The verdict calls both the metadata and the messages kept."""
 
     def fail(self, kind: str, where: str, details: list[str]) -> None:
         if details:
@@ -110,17 +114,40 @@ def stored_run(recording: Json, way_out: Json) -> Json | None:
     return procedure if procedure and comparable(procedure["commands"]) == comparable(way_out["commands"]) else None
 
 
+def is_green(verdict: Json) -> bool:
+    return verdict["status"] in ("passed", "warning") or verdict.get("exit_status") == 0
+
+
+def state(claims: Json, subject: str) -> str | None:
+    return claims.get(subject, {}).get("state")
+
+
+def alarms(report: Json) -> list[str]:
+    """What would make an operator act. To say that something is unknown is no alarm."""
+    verdict, claim = report["verdict"], Claim(report["now"])
+    found = [f"status {verdict['status']}"] * (not is_green(verdict)) + ["not lossless"] * (not verdict["lossless"])
+    found += [f"{kind} {name} missing" for kind, name in sorted(claim.missing)]
+    found += [f"loss in {loss['partition']}" for loss in claim.losses]
+    return found + [f"procedure {way_out['kind']}" for way_out in report["ways_out"]]
+
+
 def judge(recording: Json, report: Json) -> Judgement:
     plain, gone, verdict = recording["plain"], recording["held"]["gone"], report["verdict"]
     judgement = Judgement(is_broken(recording), verdict["status"])
     causes = {finding["cause"] for finding in report["findings"]}
     judgement.explained = [bool(causes & set(mistake["causes"])) for mistake in recording["mistakes"]]
-    if verdict["status"] in ("passed", "warning"):
+    judgement.is_healthy = not recording["mistakes"] and not judgement.is_broken
+    judgement.is_kept = state(verdict, "metadata") == state(verdict, "messages") == "kept"
+    if judgement.is_healthy:
+        judgement.fail(FALSE_ALARM, "healthy cluster", alarms(report))
+    if state(verdict, "metadata") == "kept":
+        judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}))
+    if is_green(verdict):
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]
         judgement.fail(FALSELY_GREEN, verdict["status"], down(plain) + describe(plain["lost"]) + without_replica(gone) + offline)
     for trial in [report["now"], *(way_out["then"] for way_out in report["ways_out"][:1])]:
-        if trial.get("messages", {}).get("state") == "kept":
+        if state(trial, "messages") == "kept":
             judgement.fail(FALSELY_GREEN, "messages are called kept", recording["held"].get("diminished", []))
     judgement.check_losses("plain start", plain, gone, report["now"], verdict["lossless"])
     for way_out in report["ways_out"][:1]:
@@ -142,11 +169,13 @@ def summary(judgements: list[Judgement]) -> tuple[list[str], bool]:
     broken = [one for one in judgements if one.is_broken]
     explained, mistakes = sum(any(one.explained) for one in broken), [found for one in broken for found in one.explained]
     has_enough_causes, procedures = 5 * explained >= 4 * len(broken), [one.procedure for one in judgements]
-    lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}"]
+    kept = [judgement.is_kept for judgement in judgements if judgement.is_healthy]
+    lines = [f"incidents: {len(judgements)}, of which broken: {len(broken)}, healthy: {len(kept)}"]
     lines += [f"{kind}: {sum(kind in dict(one.failures) for one in judgements)}" for kind in FAILURES]
     lines += [
         f"cause found: {explained} of {len(broken)} broken incidents{'' if has_enough_causes else ', which is less than four fifths'}"
         f" ({sum(mistakes)} of their {len(mistakes)} mistakes)",
+        f"metadata and messages called kept: {sum(kept)} of {len(kept)} healthy clusters",
         f"no verdict, because Kafka refuses a configuration too: {sum(one.status == REFUSED for one in judgements)}",
         f"no procedure offered: {sum(one.procedure == 'none' for one in broken)} of {len(broken)} broken incidents",
         f"procedures run: {procedures.count('run')}, not run: {procedures.count('not run')}",

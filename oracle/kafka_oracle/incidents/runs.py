@@ -1,9 +1,10 @@
-"""Makes the broken directories of an incident, starts real servers on copies of them, and counts what is left."""
+"""Makes the directories of an incident, starts real servers on copies of them, and counts what is left."""
 
 import gzip
 import re
 import shutil
 import tarfile
+import time
 from collections.abc import Iterable
 from contextlib import suppress
 from pathlib import Path
@@ -15,24 +16,44 @@ from ..patience import patiently
 from ..procedure import Command, CommandError, Executor, run_shell
 from ..servers import wait_until
 from ..stored import Config, Image
-from . import bases, judge
+from . import bases, cache, judge, program
 from .draw import Incident
+from .history import OBSOLETE, History, Ledger
 
 
-def break_cluster(incident: Incident, work: Path, archive: Path) -> None:
-    healthy, folder = bases.cached(incident.base), work / "broken"
+def prepare(incident: Incident, folder: Path, ledger: Ledger, kraftsim: Path) -> dict[str, Any] | None:
+    """Leaves the stopped cluster in `folder`. If it was collected while running, returns the count of it as it ran on."""
+    base, healthy = incident.base, cache.cached(incident.base)
     shutil.copytree(healthy / "final", folder)
-    (work / "backup").symlink_to(healthy / "backup")
-    for mistake in incident.mistakes:
-        run_shell(mistake.shell, folder, incident.base.release)
+    if incident.mistakes:
+        (folder.parent / "backup").symlink_to(healthy / "backup")
+        for mistake in incident.mistakes:
+            run_shell(mistake.shell, folder, base.release)
+        return None
+    with Nodes(folder) as nodes:
+        history = History(base, nodes, ledger)
+        history.start(*base.nodes)
+        history.require(lambda view: view.is_replicated() and not view.leaderless())
+        if incident.stops:
+            history.end(incident.stops)
+            return None
+        with history.load():
+            for copy in incident.live_copies:
+                if copy.follows_election:
+                    history.change_epochs()
+                time.sleep(copy.pause_seconds)
+                program.collect(kraftsim, folder, copy.node)
+        return count(nodes, {node: config.path for node, config in nodes.configs.items()}, held(folder, ledger))
 
+
+def pack(folder: Path, archive: Path) -> None:
     def anonymous(entry: tarfile.TarInfo) -> tarfile.TarInfo:
         entry.uid, entry.gid, entry.uname, entry.gname, entry.mtime = 0, 0, "", "", int(entry.mtime)
         return entry
 
     with gzip.GzipFile(archive, "wb", mtime=0) as compressed, tarfile.open(fileobj=compressed, mode="w") as tar:
         # Replicas of one file are neighbours, because gzip finds only repetitions that are close.
-        for path in sorted(folder.rglob("*"), key=lambda path: (path.is_file(), path.relative_to(folder).parts[1:], path)):
+        for path in sorted(folder.rglob("*"), key=lambda path: (path.is_file(), path.name, path.parent.name, path)):
             tar.add(path, str(path.relative_to(folder)), recursive=False, filter=anonymous)
 
 
@@ -45,47 +66,52 @@ def span(offsets: list[int]) -> dict[str, int]:
     return {"first_offset": min(offsets, default=0), "count": len(offsets)}
 
 
+def wanted_offsets(batches: Iterable[bytes]) -> list[int]:
+    return [offset for batch in batches if OBSOLETE.encode() not in batch for offset in stored.offsets(batch)]
+
+
 def replicas(configs: dict[int, Config], partition: str) -> dict[int, list[int]]:
     def offsets(path: Path) -> list[int]:
-        return stored.log_offsets(path / partition) + stored.log_offsets(path / f"{partition}.bak")
+        return wanted_offsets(stored.file_batches([*path.glob(f"{partition}/*.log"), *path.glob(f"{partition}.bak/*.log")]))
 
     return {node: [one for path in config.log_dirs for one in offsets(path)] for node, config in configs.items()}
 
 
 def on_disks(configs: dict[int, Config], partition: str) -> list[int]:
-    """The offsets that any replica has. The replicas of a base never diverge, so an offset identifies a message."""
+    """The offsets that any replica has. An offset stands for its message, although a replica can have an unacknowledged one there."""
     return sorted({offset for offsets in replicas(configs, partition).values() for offset in offsets})
 
 
 def entities(image: Image) -> dict[str, list[str]]:
-    return {"topics": sorted(image.topics.values()), "acls": sorted(image.acls), "scram_users": sorted(image.users)}
+    return {"topics": sorted(set(image.topics.values())), "acls": sorted(image.acls), "scram_users": sorted(image.users)}
 
 
-def held(folder: Path, partitions: Iterable[str]) -> dict[str, Any]:
-    """What the directories of a stopped cluster contain, according to their files alone."""
+def held(folder: Path, ledger: Ledger) -> dict[str, Any]:
+    """The metadata and the acknowledged messages that the directories contain."""
     configs = stored.configs(folder)
-    found = entities(stored.every_record(config.metadata for config in configs.values()))
+    image = stored.every_record(config.metadata for config in configs.values())
     messages: dict[str, Any] = {}
     gone = []
-    for partition in partitions:
-        if offsets := on_disks(configs, partition):
+    for partition, end in ledger.ends.items():
+        if offsets := [offset for offset in on_disks(configs, partition) if offset < end]:
             messages[partition] = span(offsets)
-        elif judge.topic_of(partition) in found["topics"]:
+        elif ledger.topic_ids[judge.topic_of(partition)] in image.topics:
             gone.append(partition)
-    return found | {"messages": messages, "gone": gone}
+    return entities(image) | {"messages": messages, "gone": gone}
 
 
 def diminished(base: bases.Base, now: dict[str, Any]) -> list[str]:
     """The partitions that the mistakes themselves have left with fewer messages. A whole backup shows nothing of later ones."""
-    if set(now["topics"]) == set(bases.OLD_TOPICS):
+    if "payments" not in now["topics"]:
         return []
-    healthy = held(bases.cached(base) / "final", base.partitions())["messages"]
+    healthy = held(cache.cached(base) / "final", cache.ledger(base))["messages"]
     return [name for name, span in now["messages"].items() if span["count"] < healthy[name]["count"]]
 
 
 def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
     """None if no consumer can read the partition."""
-    leader, offsets = view.image.partitions[partition].leader, None
+    state = view.image.partitions[partition]
+    leader, offsets = state.leader, None
     if leader not in view.brokers:
         return None
     configs = {node: config for node, config in nodes.configs.items() if config.node_id == leader and nodes.is_running(node)}
@@ -93,7 +119,11 @@ def consumed(nodes: Nodes, view: View, partition: str) -> list[int] | None:
     def is_complete() -> bool:
         nonlocal offsets
         with suppress(OSError):
-            offsets = client.consume(view.brokers[leader], partition)
+            offsets = wanted_offsets(client.fetch(view.brokers[leader], partition))
+            if len(state.isr) < len(state.replicas):
+                # Below min.insync.replicas, the high watermark stands still. The leader's later messages are not lost.
+                last = max(offsets, default=-1)
+                offsets += [offset for offset in on_disks(configs, partition) if offset > last]
         # The high watermark of a new leader reaches its log end only after its followers have fetched.
         return not configs or offsets == on_disks(configs, partition)
 
@@ -136,7 +166,7 @@ def count(nodes: Nodes, given: dict[int, Path], before: dict[str, Any]) -> dict[
         "errors": {str(node): error for node, state in states.items() if state != "serving" and (error := nodes.error(node))},
         "leader": view.quorum and view.quorum.leader,
         "voters": view.quorum and list(view.quorum.voters),
-        "offline": offline,
+        "offline": sorted({*offline, *view.leaderless()}),
         **found,
         "lost": judge.lost(before, found),
     }

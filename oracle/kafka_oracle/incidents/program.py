@@ -1,0 +1,41 @@
+"""Calls `kraftsim collect` and `kraftsim diagnose` as the manual tells an operator to."""
+
+import json
+import re
+import subprocess
+from pathlib import Path
+
+from ..patience import patiently
+from .judge import Json
+
+HOST_ARCHIVES = "host-*.tar.gz"
+
+
+class NoVerdictError(Exception):
+    """kraftsim refused the input, or crashed."""
+
+    def __init__(self, done: subprocess.CompletedProcess[str]) -> None:
+        super().__init__(f"{done.args[1]} exited with {done.returncode}: {' '.join(done.stderr.split())[:400]}")
+        refused = re.search(r"the configuration cannot be used.*?\bat:[^\n]*?(\d+)\.(?:properties|tar\.gz)", done.stderr, re.DOTALL)
+        self.refused_node = refused[1] if refused and done.returncode == 2 else None
+
+
+def call(kraftsim: Path, folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
+    command = [str(kraftsim.resolve()), *arguments]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=patiently(600), check=False)
+
+
+def collect(kraftsim: Path, folder: Path, node: int) -> None:
+    done = call(kraftsim, folder, "collect", "-c", f"{node}.properties", "-o", f"host-{node}.tar.gz")
+    if done.returncode:
+        raise NoVerdictError(done)
+
+
+def diagnose(kraftsim: Path, folder: Path, arguments: list[str]) -> Json:
+    done = call(kraftsim, folder, "diagnose", *arguments, "--json")
+    if done.returncode not in (0, 1) or not done.stdout.startswith("{"):
+        raise NoVerdictError(done)
+    (folder / "diagnose.json").write_text(done.stdout)
+    # The procedure is pasted on another copy of this folder.
+    report: Json = json.loads(done.stdout.replace(f"{folder.resolve()}/", ""))
+    return report
