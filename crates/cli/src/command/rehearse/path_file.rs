@@ -11,7 +11,7 @@ use scenario::rule_file::{is_rule_file, release_words};
 
 use super::args::{CopiesArgs, RehearseArgs};
 use super::scenario_steps::{self, OTHER_VERBS, SHARED_VERBS};
-use super::steps::{SCENARIO_STEP, is_step};
+use super::steps::{SCENARIO_STEP, STEP_PLACE, is_step};
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
 use terminal::Diagnosis;
@@ -90,7 +90,7 @@ fn long_names(command: &Command) -> Vec<&str> {
         .filter_map(Arg::get_long_and_visible_aliases);
     names
         .flatten()
-        .filter(|name| !["path", SCENARIO_STEP].contains(name))
+        .filter(|name| !["path", SCENARIO_STEP, STEP_PLACE].contains(name))
         .collect()
 }
 
@@ -128,15 +128,29 @@ fn options_in(
             unused.push(name.to_owned());
             continue;
         }
+        if has_steps && unused.is_none() {
+            options.push(format!("--{STEP_PLACE}={shown}:{}", at + 1).into());
+        }
         let words = arguments(&command, name, value, folder);
         options.extend(words.map_err(|error| error.at(format!("{shown}:{}", at + 1)))?);
+    }
+    if has_steps && unused.is_none() {
+        options.push(format!("--{STEP_PLACE}=").into());
     }
     Ok(options)
 }
 
 /// Splits a line. A step can end in a comment, unless it names a file, whose name may contain `#`.
 fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
-    let (name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
+    let (mut name, mut value) = line.split_at(line.find(char::is_whitespace).unwrap_or(line.len()));
+    // This is how `kafka-features` takes the step, and how `explore` prints it.
+    if let Some(version) = value
+        .trim_start()
+        .strip_prefix("--release-version")
+        .filter(|_| name == "upgrade")
+    {
+        (name, value) = ("release-version", version.trim_start_matches('='));
+    }
     if (is_step(name) || name == "on") && !NAMES_A_FILE.contains(&name) {
         let comment = value
             .match_indices('#')

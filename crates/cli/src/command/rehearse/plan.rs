@@ -64,9 +64,7 @@ pub(super) fn plans(
         first_order: StartOrder::default(),
         every_order: None,
     };
-    for step in typed {
-        steps.take(step)?;
-    }
+    steps.take_all(typed)?;
     steps.restart_for_configs();
     let every_order = steps.every_order;
     (plan.order, plan.steps) = (steps.first_order, steps.done);
@@ -154,6 +152,21 @@ struct Steps<'a> {
 }
 
 impl Steps<'_> {
+    fn take_all(&mut self, typed: &[TypedStep]) -> Result<(), Diagnosis> {
+        let mut place = "";
+        for step in typed {
+            match step {
+                TypedStep::Place(next) => place = next,
+                // The error of a configuration names that file.
+                _ if place.is_empty() || matches!(step, TypedStep::Config(..)) => {
+                    self.take(step)?
+                }
+                _ => self.take(step).map_err(|error| error.at(place))?,
+            }
+        }
+        Ok(())
+    }
+
     fn take(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
         match step {
             TypedStep::Roll(_) => self.runs_before_roll = Some(self.runs.clone()),
@@ -212,6 +225,7 @@ impl Steps<'_> {
             TypedStep::Downgrade(feature, level) => {
                 feature_step(feature, level, Change::Downgrade)?
             }
+            TypedStep::Place(_) => return Ok(()),
             TypedStep::Unsafe => return self.unsafe_downgrade(),
             TypedStep::AddVoter(id) => Step::AddVoter(self.known(*id)?),
             TypedStep::RemoveVoter(id) => Step::RemoveVoter(*id),

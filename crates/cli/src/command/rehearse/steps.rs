@@ -12,6 +12,8 @@ use super::typed_step::{Group, TypedRollOrder, TypedStep};
 
 /// The hidden option through which a path file passes a line in the spelling of scenarios.
 pub(super) const SCENARIO_STEP: &str = "scenario-step";
+/// The hidden option through which a path file says where its steps are.
+pub(super) const STEP_PLACE: &str = "step-place";
 
 /// The steps of a path, in the order in which they were typed.
 #[derive(Clone, Debug, Default)]
@@ -147,6 +149,13 @@ impl Args for PathArgs {
                 .action(ArgAction::Append)
                 .value_parser(scenario_steps::parse),
         );
+        let command = command.arg(
+            Arg::new(STEP_PLACE)
+                .long(STEP_PLACE)
+                .hide(true)
+                .action(ArgAction::Append)
+                .value_parser(|place: &str| Ok::<_, String>(TypedStep::Place(place.to_owned()))),
+        );
         OPTIONS
             .iter()
             .fold(command, |command, (name, value, help, read)| {
@@ -173,7 +182,7 @@ impl Args for PathArgs {
 impl FromArgMatches for PathArgs {
     fn from_arg_matches(matches: &ArgMatches) -> Result<Self, clap::Error> {
         let mut steps = Vec::new();
-        for (name, ..) in OPTIONS {
+        for name in OPTIONS.iter().map(|(name, ..)| *name).chain([STEP_PLACE]) {
             let values = matches.get_many::<TypedStep>(name).into_iter().flatten();
             let places = matches.indices_of(name).into_iter().flatten();
             steps.extend(places.zip(values.cloned()));

@@ -38,6 +38,8 @@ pub enum TypedStep {
     RestartGroup(Group, Option<Release>),
     /// `format` of a scenario, for a node without files.
     Format(NodeId, Option<Release>),
+    /// The file and line of the steps that follow. It is empty for the command line.
+    Place(String),
 }
 
 impl TypedStep {

@@ -31,7 +31,7 @@ impl Steps<'_> {
         let members = Some(self.members(group)?).filter(|ids| !ids.is_empty());
         members.ok_or_else(|| {
             Diagnosis::new("this step names the brokers, and none is given")
-                .advice("give them with -c, or write: roll brokers to RELEASE")
+                .advice("give their configurations with -c, or remove the step")
         })
     }
 
