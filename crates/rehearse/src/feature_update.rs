@@ -2,7 +2,11 @@
 
 use determinism::Time;
 use engine::observer::{EventData, JournalEvent};
+use quorum_controller::request::Execution;
+use scenario::action::{Change, ClientAction};
+use scenario::{Action, Spanned};
 
+use crate::facts::level_name;
 use crate::plan::Step;
 use crate::plan_runner::PlanRunner;
 
@@ -49,5 +53,31 @@ impl PlanRunner<'_> {
             }
             _ => None,
         })
+    }
+}
+
+pub(super) fn update_request(feature: &str, level: String, change: Change) -> ClientAction {
+    ClientAction::UpdateFeature {
+        feature: Spanned::made(feature.to_owned()),
+        level: Spanned::made(level),
+        change,
+        execution: Execution::Apply,
+    }
+}
+
+/// Shows a step's request with the name of its level. The run itself keeps the number, so that its script and hash stay the same.
+pub(super) fn name_level(step: Option<&Step>, responses: &mut [(String, String)]) {
+    let Some(Step::UpdateFeature {
+        feature,
+        level,
+        change,
+    }) = step
+    else {
+        return;
+    };
+    let [sent, shown] = [level.to_string(), level_name(feature, *level)]
+        .map(|level| Action::Client(update_request(feature, level, *change)).to_string());
+    for (request, _) in responses.iter_mut().filter(|(request, _)| *request == sent) {
+        request.clone_from(&shown);
     }
 }

@@ -9,6 +9,7 @@ mod broker_roll;
 mod crash;
 pub mod diagnose;
 mod edits;
+mod effect;
 mod facts;
 mod feature_update;
 mod inventory;

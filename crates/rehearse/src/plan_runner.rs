@@ -6,12 +6,12 @@ use std::convert::Infallible;
 use config::ProcessRole;
 use determinism::Time;
 use node::NodeConfig;
-use quorum_controller::request::Execution;
 use records::NodeId;
 
 use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
 use super::facts::unused_brokers;
+use super::feature_update::update_request;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
@@ -212,12 +212,7 @@ impl<'a> PlanRunner<'a> {
                 feature,
                 level,
                 change,
-            } => self.send_with_retries(&ClientAction::UpdateFeature {
-                feature: Spanned::made(feature.clone()),
-                level: Spanned::made(level.to_string()),
-                change: *change,
-                execution: Execution::Apply,
-            }),
+            } => self.send_with_retries(&update_request(feature, level.to_string(), *change)),
             // A controller that has just lost its leader counts as behind for a moment.
             Step::AddVoter(id) => self.send_with_retries(&ClientAction::AddVoter(selector(*id))),
             Step::UnregisterController(id) => {

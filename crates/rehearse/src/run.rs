@@ -156,6 +156,7 @@ fn phase(
         quiet = runner.settle();
     }
     let mut outcome = observe_phase(runner, &before, quiet);
+    crate::feature_update::name_level(step, &mut outcome.answers);
     // A new disk has no armed crash either, although none has happened.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
@@ -166,6 +167,7 @@ fn phase(
         no_quorum_without: std::mem::take(&mut runner.no_quorum_without),
         old_brokers,
         stopped: runner.stopped.clone(),
+        missing_effect: runner.missing_effect(at),
         leftovers: runner.leftovers(step),
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &mut outcome.losses)

@@ -38,6 +38,7 @@ pub struct Audit {
     pub messages: Messages,
     /// The nodes that are down because the plan says so.
     pub stopped: BTreeSet<NodeId>,
+    pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
     pub(crate) removed_configs: BTreeSet<Entity>,

@@ -253,6 +253,13 @@ fn lasting_effects(step: Option<&Step>, phases: &[PhaseOutcome], at: usize) -> V
     kinds
 }
 
+fn explains_missing_effect(kind: &ProblemKind) -> bool {
+    matches!(
+        kind,
+        ProblemKind::Refused | ProblemKind::RollStopped | ProblemKind::NodesDown(_)
+    )
+}
+
 fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let down: Vec<NodeId> = phase
@@ -306,6 +313,9 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
     // The removal of a node that is neither given nor a dynamic voter cannot even be sent: it has no directory id.
     let is_unsent = matches!(step, Some(Step::RemoveVoter(_))) && phase.codes.is_empty();
     kinds.extend((is_unsent && phase.leader.is_some()).then_some(ProblemKind::Refused));
+    if !kinds.iter().any(explains_missing_effect) {
+        kinds.extend(audit.missing_effect.clone().map(ProblemKind::NoEffect));
+    }
     match step {
         Some(Step::UpdateFeature { feature, .. }) if !audit.old_brokers.is_empty() => {
             kinds.push(ProblemKind::OldBrokers {

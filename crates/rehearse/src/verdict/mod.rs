@@ -28,6 +28,7 @@ pub use self::text::{LostRange, unit};
 pub(crate) use self::unchecked::LogCoverage;
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
+pub use crate::effect::MissingEffect;
 pub use crate::leftover::LeftoverRegistration;
 use crate::{MessageState, Messages, Plan, Timings};
 

@@ -13,6 +13,7 @@ use super::inputs::EarlyExit;
 use super::status::{Requirement, Status};
 use super::text::{self, LostRange};
 use crate::diagnose::{Assumption, Cause, Finding};
+use crate::effect::MissingEffect;
 use crate::leftover::LeftoverRegistration;
 use crate::{DamageKind, Entity, FileDamage, MessageLoss, OldBroker, Timings, entity_list};
 
@@ -95,6 +96,8 @@ pub enum ProblemKind {
     Leftover(LeftoverRegistration),
     /// Enabling eligible leader replicas removes these settings of single brokers.
     RemovedConfigs(BTreeSet<Entity>),
+    /// Nothing fails in a step, but the cluster is not what the step asked for.
+    NoEffect(MissingEffect),
 }
 
 impl From<ProblemKind> for Problem {
@@ -153,6 +156,7 @@ impl ProblemKind {
             }
             ProblemKind::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
             ProblemKind::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
+            ProblemKind::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
             ProblemKind::Refused => ("refused", Status::Unhealthy, 5),
             ProblemKind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
             ProblemKind::Interrupted => ("interrupted", Status::Incomplete, 0),
@@ -268,6 +272,7 @@ impl ProblemKind {
     pub fn remedy(&self) -> Option<String> {
         match self {
             ProblemKind::Leftover(leftover) => Some(leftover.remedy()),
+            ProblemKind::NoEffect(effect) => effect.remedy(),
             ProblemKind::DynamicQuorum {
                 is_requested: false,
             } => Some(STAY_STATIC.to_owned()),
@@ -391,6 +396,7 @@ impl Problem {
                 format!("step {step} makes the quorum dynamic, which cannot be undone")
             }
             Kind::RemovedConfigs(_) => format!("step {step} removes settings of brokers"),
+            Kind::NoEffect(effect) => format!("step {step} lacks its effect{times}: {effect}"),
             Kind::Refused => format!("the request is refused{times}"),
             Kind::Degraded(cause) => {
                 format!("the quorum is degraded {when}{times}: {}", cause.meaning())

@@ -10,3 +10,4 @@ mod configurations;
 mod data;
 mod errors;
 mod formatting;
+mod step_effects;

@@ -1,0 +1,112 @@
+//! A step passes only if it has its effect, and a step that cannot be planned names its line.
+
+use serde_json::Value;
+
+use crate::inputs::case::{Case, Report};
+
+const REHEARSE: &str =
+    "kraftsim rehearse --seeds 1 --new-cluster -c 1.properties -c 2.properties -c 3.properties";
+
+fn static_quorum() -> Case {
+    let case = Case::empty();
+    for id in 1..=3 {
+        let properties = format!(
+            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
+             controller.listener.names=CONTROLLER\ncontroller.quorum.voters=1@c1:9093,2@c2:9093,3@c3:9093\n"
+        );
+        case.write(&format!("{id}.properties"), properties);
+    }
+    case
+}
+
+#[track_caller]
+fn check(case: &Case, steps: &str, has_effect: bool) {
+    let command = format!("{REHEARSE} {steps} --require healthy --json 2>/dev/null");
+    let output = case.expect(&command, i32::from(!has_effect), &[]);
+    let report = Report(serde_json::from_str::<Value>(&output).unwrap());
+    assert_eq!(
+        report.listed("problems", "no-effect").is_empty(),
+        has_effect,
+        "{steps}"
+    );
+}
+
+#[test]
+fn a_generated_roll_passes_exactly_if_its_node_ends_on_the_release() {
+    let case = static_quorum();
+    for id in 1..=3 {
+        let (stop, start) = (format!("--stop {id}"), format!("--start {id}"));
+        for roll in [
+            format!("--roll 4.4.0 {id}"),
+            format!("--roll {id}=4.4.0"),
+            format!("--then {id}=4.4.0"),
+        ] {
+            for (steps, has_effect) in [
+                (roll.clone(), true),
+                (format!("{stop} {roll}"), false),
+                (format!("{stop} {roll} {start}"), true),
+                (format!("{stop} {roll} {start}=4.3.1"), false),
+            ] {
+                check(&case, &format!("--on 4.3.1 {steps}"), has_effect);
+            }
+        }
+    }
+    check(&case, "--on 4.3.1 --stop 3 --roll 4.4.0", true);
+    check(&case, "--on 4.3.1 --stop 3 --roll 4.4.0 --roll 4.4.0", true);
+    check(
+        &case,
+        "--on 4.3.1 --roll 4.4.0 1 --stop 3 --roll 3=4.4.0",
+        false,
+    );
+    check(&case, "--on 4.3.1 --roll 3=4.4.0 1", false);
+}
+
+#[test]
+fn a_configuration_that_no_process_reads_has_no_effect() {
+    let case = static_quorum();
+    case.sh("(cat 1.properties; echo num.io.threads=4) > new.properties");
+    for id in 1..=2 {
+        check(
+            &case,
+            &format!("--on 4.4.0 --then-config 1=new.properties --roll 4.4.0 {id}"),
+            id == 1,
+        );
+    }
+}
+
+#[test]
+fn an_accepted_update_must_change_the_level() {
+    let case = static_quorum();
+    for (release, has_effect) in [("4.0.2", false), ("4.1.2", true), ("4.4.0", true)] {
+        check(
+            &case,
+            &format!("--on 3.9.2 --roll {release} --upgrade-feature kraft.version=1"),
+            has_effect,
+        );
+        check(
+            &case,
+            &format!("--on 3.9.2 --roll {release} --release-version 4.0"),
+            true,
+        );
+    }
+}
+
+#[test]
+fn a_path_file_gets_places_and_names_of_levels() {
+    let case = static_quorum();
+    let command = format!("{REHEARSE} --require healthy --path plan");
+    case.write("plan", "on 4.3.1\nroll brokers to 4.4.0\n");
+    case.expect(&command, 2, &["plan:2", "remove the step"]);
+    case.write("plan", "on 4.3.1\nupgrade --release-version 4.4\n");
+    case.expect(&command, 1, &["`upgrade-feature release-version 4.4-IV"]);
+    case.write(
+        "plan",
+        "on 4.3.1\nroll 4.4.0\nupgrade --release-version 4.4 # last\n",
+    );
+    case.sh(&command);
+    assert!(
+        !case
+            .expect(&format!("{command} --kill 9"), 2, &[])
+            .contains("plan:")
+    );
+}

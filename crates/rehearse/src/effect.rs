@@ -1,0 +1,222 @@
+//! Checks that each step has had its effect. A successful response does not show that.
+
+use std::fmt;
+
+use node::Node;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
+use releases::Release;
+
+use crate::facts::{QuorumFacts, level_name, requested_levels};
+use crate::plan::{Exchange, RollOrder, Step};
+use crate::plan_runner::PlanRunner;
+
+/// How the cluster differs from what a step asked for.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum MissingEffect {
+    Release(NodeId, Release),
+    Configuration(NodeId),
+    /// A feature, and the level that it has instead of the requested one.
+    Level(String, i16),
+    Topic(String),
+    NotVoter(NodeId),
+    StillVoter(NodeId),
+    StillRunning(NodeId),
+    StillRegistered(NodeId),
+}
+
+impl fmt::Display for MissingEffect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Release(id, release) => write!(f, "node {id} does not run {release}"),
+            Self::Configuration(id) => write!(f, "node {id} does not use its new configuration"),
+            Self::Level(feature, level) => {
+                write!(f, "{feature} stays at {}", level_name(feature, *level))
+            }
+            Self::Topic(name) => write!(f, "topic {name} does not exist"),
+            Self::NotVoter(id) => write!(f, "node {id} is not a voter"),
+            Self::StillVoter(id) => write!(f, "node {id} is still a voter"),
+            Self::StillRunning(id) => write!(f, "node {id} still runs"),
+            Self::StillRegistered(id) => write!(f, "node {id} is still registered"),
+        }
+    }
+}
+
+impl MissingEffect {
+    /// What to change in the plan, if the cause is known.
+    pub(crate) fn remedy(&self) -> Option<String> {
+        Some(match self {
+            Self::Release(id, _) | Self::Configuration(id) => format!(
+                "a roll skips the nodes that are stopped or not in its order: start node {id}, or name it"
+            ),
+            Self::Level(feature, 0) if feature == KRAFT_VERSION => {
+                "before 4.1, Kafka accepts kraft.version=1 and keeps the quorum static: roll to 4.1 or later first".to_owned()
+            }
+            Self::StillVoter(id) | Self::StillRegistered(id) => {
+                format!("stop node {id} first, so that it cannot join again")
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl PlanRunner<'_> {
+    /// The first effect that the step of a phase lacks. Also `None` without an active controller, which is a problem of its own.
+    pub(super) fn missing_effect(&self, phase: usize) -> Option<MissingEffect> {
+        let (step, later) = self.plan.steps[phase.checked_sub(1)?..].split_first()?;
+        let active = self.run().active_node()?;
+        let (image, voters) = (active.image(), active.replica().voters());
+        match step {
+            Step::Roll(exchange, RollOrder::Given(order)) => {
+                self.missing_exchange(exchange, Some(order), phase)
+            }
+            Step::Roll(exchange, RollOrder::LeaderLast) | Step::Restart(exchange, _) => {
+                self.missing_exchange(exchange, None, phase)
+            }
+            Step::RollBrokers(release) => {
+                let mut ids = self.separate_brokers();
+                if ids.is_empty() {
+                    ids.extend(self.stopped.iter().filter(|id| {
+                        !self.is_controller(**id) && !starts(later, **id, Some(*release))
+                    }));
+                } else {
+                    // A broker without a node is always started on the release, or the roll stops.
+                    ids.retain(|id| self.run().world().machine(*id).is_some());
+                }
+                ids.into_iter()
+                    .find_map(|id| self.missing_release(id, *release))
+            }
+            Step::Start(id, release) => self.missing_release(*id, *release),
+            Step::Kill(id) | Step::Reformat(id) => {
+                self.missing_release(*id, self.cluster.machine(*id).rules().release)
+            }
+            Step::Stop(id) => self.running(*id).map(|_| MissingEffect::StillRunning(*id)),
+            Step::UpdateFeature { feature, .. } => {
+                missing_level(step, feature, &QuorumFacts::of(self.run())?)
+            }
+            Step::CreateTopic(name, _) => {
+                let exists = image.topics().iter().any(|topic| topic.name() == name);
+                (!exists).then(|| MissingEffect::Topic(name.clone()))
+            }
+            Step::AddVoter(id) => voters
+                .voter(*id)
+                .is_none()
+                .then_some(MissingEffect::NotVoter(*id)),
+            Step::RemoveVoter(id) => voters.voter(*id).map(|_| MissingEffect::StillVoter(*id)),
+            Step::UnregisterController(id) => {
+                let mut controllers = image.cluster().controllers();
+                controllers
+                    .any(|controller| controller.controller_id == id.0)
+                    .then_some(MissingEffect::StillRegistered(*id))
+            }
+            Step::UnregisterBroker(id) => image
+                .cluster()
+                .broker(*id)
+                .map(|_| MissingEffect::StillRegistered(*id)),
+        }
+    }
+
+    fn running(&self, id: NodeId) -> Option<&Node> {
+        self.run().world().machine(id)?.node()
+    }
+
+    fn runs(&self, id: NodeId, release: Release) -> bool {
+        self.running(id)
+            .is_some_and(|node| node.rules().release == release)
+    }
+
+    fn missing_release(&self, id: NodeId, release: Release) -> Option<MissingEffect> {
+        (!self.runs(id, release)).then_some(MissingEffect::Release(id, release))
+    }
+
+    /// The release that the steps before a phase have assigned to a node, even if it is stopped.
+    fn assigned_before(&self, phase: usize, node: NodeId) -> Option<Release> {
+        let assigned = self.plan.steps[..phase - 1]
+            .iter()
+            .rev()
+            .find_map(|step| match step {
+                Step::Roll(_, RollOrder::Given(order)) if !order.contains(&node) => None,
+                Step::Roll(exchange, _) | Step::Restart(exchange, _) => {
+                    exchange.releases.get(&node).copied()
+                }
+                Step::Start(id, release) if *id == node => Some(*release),
+                _ => None,
+            });
+        let first = self
+            .plan
+            .nodes
+            .iter()
+            .find(|given| given.config.node_id() == node);
+        assigned.or(first.map(|given| given.release))
+    }
+
+    /// A roll of the whole cluster may skip stopped nodes, and an order may leave nodes out, as long as another node gets the release.
+    fn missing_exchange(
+        &self,
+        exchange: &Exchange,
+        order: Option<&[NodeId]>,
+        phase: usize,
+    ) -> Option<MissingEffect> {
+        let later = &self.plan.steps[phase..];
+        let is_listed = |id: NodeId| order.is_none_or(|order| order.contains(&id));
+        let gets = |id, release| {
+            self.runs(id, release) || self.stopped.contains(&id) && starts(later, id, Some(release))
+        };
+        let is_new = |id, release| self.assigned_before(phase, id) != Some(release);
+        let mut ids = self.cluster.ids();
+        ids.sort_by_key(|id| !is_listed(*id));
+        let is_whole = ids
+            .iter()
+            .all(|id| is_listed(*id) || !self.is_controller(*id));
+        for &id in &ids {
+            let Some(&release) = exchange.releases.get(&id) else {
+                continue;
+            };
+            let mut others = ids
+                .iter()
+                .filter(|other| is_listed(**other) && gets(**other, release));
+            let is_excused = if is_listed(id) {
+                is_whole
+                    && self.stopped.contains(&id)
+                    && (!is_new(id, release) || others.any(|other| is_new(*other, release)))
+            } else {
+                !is_new(id, release) || others.next().is_some()
+            };
+            if !is_excused && !gets(id, release) {
+                return Some(MissingEffect::Release(id, release));
+            }
+        }
+        exchange.configs.iter().find_map(|(id, config)| {
+            let machine = self.run().world().machine(*id)?;
+            let is_used = machine.config().server().lines == config.server().lines
+                && (machine.node().is_some() || starts(later, *id, None));
+            (!is_used).then_some(MissingEffect::Configuration(*id))
+        })
+    }
+}
+
+/// Whether one of the steps starts a stopped node, on this release if one is given.
+fn starts(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
+    steps.iter().any(|step| match step {
+        Step::Start(id, started) => {
+            *id == node && release.is_none_or(|release| release == *started)
+        }
+        Step::Reformat(id) => *id == node,
+        _ => false,
+    })
+}
+
+fn missing_level(step: &Step, named: &str, facts: &QuorumFacts) -> Option<MissingEffect> {
+    requested_levels(step)
+        .into_iter()
+        .find_map(|(feature, requested)| {
+            let level = match feature {
+                METADATA_VERSION => facts.metadata_version?,
+                // A dynamic quorum is only a side effect of `--release-version`.
+                KRAFT_VERSION if named != KRAFT_VERSION => return None,
+                _ => facts.level(feature),
+            };
+            (level != requested).then(|| MissingEffect::Level(feature.to_owned(), level))
+        })
+}
