@@ -1,4 +1,4 @@
-//! Compares the metadata logs of the given directories with each other.
+//! Describes the relations of the given metadata logs.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::NodeId;
 
-use super::inventory::{Inventory, Source};
+use super::inventory::{Inventory, Relation, Source};
 use super::loss::matters;
 use super::plan::Plan;
 use engine::describe::nodes;
@@ -30,10 +30,17 @@ impl Inventory {
         let mut holders = vec![longest.node];
         let mut behind: BTreeMap<i64, Vec<NodeId>> = BTreeMap::new();
         for log in self.configured().filter(|log| log.node != longest.node) {
-            let common_end = log.conflict(longest).unwrap_or(log.end);
-            if let Some(own) = first_that_matters(log, common_end) {
+            let relation = Relation::of(log, longest);
+            let common_end = relation.fork.unwrap_or(log.end);
+            let hidden = relation.fork.filter(|_| relation.is_forked_in_snapshot());
+            if let Some(own) = hidden.or_else(|| first_that_matters(log, common_end)) {
                 let both = nodes(&[longest.node, log.node]);
-                differences.push(format!("the logs of {both} diverge at offset {own}"));
+                let place = if hidden.is_some() {
+                    "at or before"
+                } else {
+                    "at"
+                };
+                differences.push(format!("the logs of {both} diverge {place} offset {own}"));
             } else if first_that_matters(longest, common_end).is_some() {
                 // A broker wins no election, and fetches what it lacks.
                 if log.is_of_controller {
@@ -69,7 +76,7 @@ impl Inventory {
             return Vec::new();
         };
         let lacks = |log: &&Source| {
-            first_that_matters(best, log.conflict(best).unwrap_or(log.end)).is_some()
+            first_that_matters(best, Relation::of(log, best).fork.unwrap_or(log.end)).is_some()
         };
         self.configured()
             .filter(lacks)

@@ -7,9 +7,9 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
+use crate::inventory::lost_span;
 use engine::observer::LogBatches;
 use engine::run::Run;
-use invariants::logs::ReplicaLog;
 use invariants::records;
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
@@ -48,14 +48,21 @@ pub(super) fn losses(before: &LogsByNode, run: &Run, leader: Option<NodeId>) -> 
             Some(leader) => (leader, LossCause::NotOnLeader(leader)),
             None => (*node, LossCause::Cut),
         };
-        let Some((first, last)) = logs.of(reference).and_then(|log| lost_range(batches, log))
+        // Within a run, the invariants check that each snapshot has the committed records below it.
+        let Some(first) = logs
+            .of(reference)
+            .and_then(|log| batches.first_missing_in(log))
         else {
             continue;
         };
-        let (offsets, epoch) = (
-            (first.base_offset(), last.last_offset()),
-            first.leader_epoch(),
-        );
+        let tail = batches
+            .without_no_ops()
+            .rev()
+            .take_while(|batch| batch.base_offset() >= first.base_offset());
+        let Some(offsets) = lost_span(tail, None) else {
+            continue;
+        };
+        let epoch = first.leader_epoch();
         let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
         match losses.iter_mut().find(same) {
             Some(known) => known.held_by.push(*node),
@@ -68,18 +75,6 @@ pub(super) fn losses(before: &LogsByNode, run: &Run, leader: Option<NodeId>) -> 
         }
     }
     losses
-}
-
-/// Returns the first batch that `log` lacks and the last batch, if any batch in that range is significant. No-op records around them are
-/// ignored.
-fn lost_range<'a>(batches: &'a LogBatches, log: &ReplicaLog) -> Option<(&'a Batch, &'a Batch)> {
-    let first = batches.first_missing_in(log)?;
-    let last = batches.without_no_ops().next_back()?;
-    let mut missing = batches
-        .without_no_ops()
-        .rev()
-        .take_while(|batch| batch.base_offset() >= first.base_offset());
-    missing.any(matters).then_some((first, last))
 }
 
 /// Whether a batch changes state that the next start would not write again.

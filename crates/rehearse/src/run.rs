@@ -172,6 +172,7 @@ fn phase(
         messages: runner.replication.compare(&runner.cluster.run),
         ..auditor.compare(runner.run(), &mut outcome.losses)
     };
+    auditor.add_doubtful_folders(&mut outcome.audit.messages);
     past_releases.add_running(runner.run());
     if let Some(audit) = &mut runner.audit {
         audit.after(&mut runner.cluster, at == runner.plan.steps.len());

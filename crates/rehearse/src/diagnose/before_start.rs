@@ -144,7 +144,7 @@ fn whole(file: String) -> Place {
 fn leftover(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
     let own = inventory.configured().find(|own| own.node == log.node)?;
     let why = format!("the log in {} holds all of it", own.dir);
-    (own.end >= log.end && own.conflict(log).is_none())
+    (own.end >= log.end && crate::inventory::Relation::of(own, log).fork.is_none())
         .then(|| move_away(log.node, &log.folder(), &why))
 }
 

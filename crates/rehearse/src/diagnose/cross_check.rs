@@ -77,7 +77,7 @@ impl CrossCheck {
                 .values()
                 .filter_map(|facts| own_quorum(&quorum, facts)),
         );
-        faults.extend(super::logs::diverged(&quorum));
+        faults.extend(super::logs::lasting_fork(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(|machine| {
             epoch_checkpoint::contradicted(machine, quorum.facts.get(&machine.id())?)
         }));

@@ -46,7 +46,11 @@ fn first_wrong(
     snapshots: impl Iterator<Item = i64>,
 ) -> Option<(i64, i32)> {
     let log = epochs.first()?.1.start..epochs.last()?.1.end;
-    let start = snapshots.filter(|offset| *offset >= log.start).min();
+    // Retention truncates the entries before it deletes the older snapshot.
+    let first = entries.first()?.start_offset;
+    let start = snapshots
+        .filter(|offset| *offset >= log.start)
+        .min_by_key(|offset| (*offset != first, *offset));
     let start = start.unwrap_or(log.start);
     let mut kept = LeaderEpochs::from_entries(entries.iter().copied());
     let _ = kept.truncate_from_end(log.end);
@@ -87,6 +91,7 @@ mod tests {
             None
         );
         assert_eq!(wrong(&[(3, 15), (4, 20)], &[15, 25]), None);
+        assert_eq!(wrong(&[(3, 15), (4, 20)], &[5, 15]), None);
         assert_eq!(wrong(&[(1, 0)], &[]), None);
         assert_eq!(wrong(&[], &[]), None);
     }
@@ -97,6 +102,6 @@ mod tests {
         assert_eq!(wrong(&[(1, 0), (4, 20)], &[]), Some((10, 3)));
         assert_eq!(wrong(&[(1, 0), (3, 8)], &[]), Some((9, 1)));
         assert_eq!(wrong(&[(1, 0), (3, 12)], &[]), Some((10, 3)));
-        assert_eq!(wrong(&[(3, 15), (4, 20)], &[5, 15]), Some((5, 1)));
+        assert_eq!(wrong(&[(3, 16), (4, 20)], &[5, 15]), Some((5, 1)));
     }
 }

@@ -10,7 +10,7 @@ use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, stored_in, voter_directory};
 use super::shared_procedures::meta_properties;
-use crate::inventory::{Inventory, Source};
+use crate::inventory::{Inventory, Relation, Source};
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
 use engine::describe::nodes;
@@ -49,7 +49,7 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     for from in sound {
         // A broker fetches what it lacks.
         let lacks = |log: &&Source| {
-            (log.is_of_controller && log.end < from.end) || log.conflict(from).is_some()
+            (log.is_of_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
         };
         let to: Vec<NodeId> = inventory
             .configured()
@@ -71,22 +71,27 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 }
 
 /// Logs that have the same epoch at or after different records. Raft compares only their ends, so it never repairs this.
-pub(super) fn diverged(quorum: &Quorum<'_>) -> Option<Finding> {
-    let logs = || quorum.facts.values();
-    let is_controller = |log: &&NodeFacts| {
-        let machine = quorum.world.machine(log.node);
-        machine.is_some_and(|it| it.has_role(config::ProcessRole::Controller))
-    };
-    let sources = logs().filter(is_controller).filter_map(|from| {
-        let older = |log: &NodeFacts| {
-            Some((
-                log.node,
-                older_epoch_at(log, from).or_else(|| fork_in_one_epoch(log, from))?,
-            ))
-        };
-        let found: Vec<(NodeId, i64)> = logs().filter_map(older).collect();
-        (!found.is_empty()).then_some((from.node, found))
+pub(super) fn lasting_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Option<Finding> {
+    // The edits of a procedure can remove a fork, so the logs are read again.
+    let machines = quorum.world.machines().filter(|_| inventory.has_fork());
+    let logs = machines.filter_map(|machine| {
+        let dir = disk::path::clean(machine.metadata_dir());
+        Source::read(
+            machine.config(),
+            machine.disk(),
+            &dir,
+            METADATA_LOG_DIR_NAME,
+        )
     });
+    let logs: Vec<Source> = logs.collect();
+    let sources = logs
+        .iter()
+        .filter(|log| log.is_of_controller)
+        .filter_map(|from| {
+            let forked = |log: &Source| Some((log.node, undetected_fork(log, from)?));
+            let found: Vec<(NodeId, i64)> = logs.iter().filter_map(forked).collect();
+            (!found.is_empty()).then_some((from.node, found))
+        });
     let (from, found) = sources.min_by_key(|(_, found)| found.len())?;
     let (to, offsets): (Vec<NodeId>, Vec<i64>) = found.into_iter().unzip();
     let description = format!(
@@ -97,31 +102,18 @@ pub(super) fn diverged(quorum: &Quorum<'_>) -> Option<Finding> {
     Some(Finding::new(Cause::DamagedFile, description).with_procedures(restored(quorum, from, &to)))
 }
 
-/// The end of a common prefix, if the logs continue with different batches of the same epoch.
-fn fork_in_one_epoch(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
-    let end = log.batches.common_end(&other.batches)?;
-    let [own, theirs] =
-        [log, other].map(|it| Some(it.batches.get(it.batches.index_at(end))?.leader_epoch()));
-    (own? == theirs?).then_some(end)
-}
-
-/// The first offset at which `log` has an older epoch than `other`, if they have the same epoch at a later offset.
-fn older_epoch_at(log: &NodeFacts, other: &NodeFacts) -> Option<i64> {
-    let (mut older, theirs) = (None, other.batches.epochs());
-    for (epoch, offsets) in log.batches.epochs() {
-        let first = theirs.partition_point(|(_, it)| it.end <= offsets.start);
-        let overlapping = theirs[first..]
-            .iter()
-            .take_while(|(_, it)| it.start < offsets.end);
-        for (their_epoch, their_offsets) in overlapping {
-            if epoch < *their_epoch {
-                older.get_or_insert(offsets.start.max(their_offsets.start));
-            } else if epoch == *their_epoch && older.is_some() {
-                return older;
-            }
-        }
-    }
-    None
+/// The fork, if `log` has no newer epoch there than `other`, and both have the same epoch at that offset or a later one.
+fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
+    let fork = Relation::of(log, other).fork?;
+    let meet = log.known_epochs().any(|(own, epoch)| {
+        other.known_epochs().any(|(theirs, same)| {
+            epoch == same && own.start.max(theirs.start).max(fork) < own.end.min(theirs.end)
+        })
+    });
+    // Logs that differ from their first batch on are those of different clusters, which has its own finding.
+    let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
+    let is_older = epochs.is_none_or(|(own, theirs)| own < theirs || own == theirs && fork > 0);
+    (meet && is_older).then_some(fork)
 }
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.

@@ -4,21 +4,19 @@ use std::collections::BTreeSet;
 
 use node::{ExitReason, Node};
 use quorum_controller::request::ResourceKind;
-use raft_log::batch::Batch;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
+use super::comparison::judge;
 use super::contents::Lookup;
-use super::history::History;
-use super::{Entity, Inventory, Source};
+use super::{Entity, Inventory, Standing};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
-use crate::loss::{Loss, LossCause, matters};
-use crate::messages::Messages;
+use crate::loss::{Loss, LossCause};
+use crate::messages::{Messages, UnknownReason, UnknownReplica};
 use crate::plan::{Plan, Step};
 use engine::run::Run;
-use invariants::logs::{ReplicaLog, identity};
 use world::Machine;
 
 /// The data loss and unavailability that a phase causes.
@@ -39,6 +37,8 @@ pub struct Audit {
     /// The nodes that are down because the plan says so.
     pub stopped: BTreeSet<NodeId>,
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
+    /// What became of each given log, in the first phase that ends with a leader.
+    pub(crate) logs: Vec<Standing>,
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
     pub(crate) removed_configs: BTreeSet<Entity>,
@@ -107,9 +107,9 @@ impl<'a> Auditor<'a> {
             return Audit::default();
         };
         // From the first leader on, each phase compares the logs before and after it.
-        if !std::mem::replace(&mut self.has_compared_logs, true) {
-            self.compare_logs(run, leader.id(), losses);
-        }
+        let is_first = !std::mem::replace(&mut self.has_compared_logs, true);
+        let machine = run.world().machine(leader.id()).filter(|_| is_first);
+        let logs = machine.map_or_else(Vec::new, |machine| self.compare_logs(machine, losses));
         let (image, lookup) = (leader.image(), Lookup::of(leader.image()));
         let entities = self.inventory.expected.iter();
         let entities = entities.filter_map(|(entity, expected)| lookup.missing(entity, expected));
@@ -142,47 +142,65 @@ impl<'a> Auditor<'a> {
         Audit {
             is_compared: run.active().is_some(),
             missing,
+            logs,
             removed_configs,
             ..Audit::default()
         }
     }
 
-    fn compare_logs(&self, run: &Run, leader: NodeId, losses: &mut Vec<Loss>) {
-        let Some(log) = run.observer().invariants().logs().of(leader) else {
-            return;
-        };
-        for history in &self.inventory.histories {
-            for source in history.of(&self.inventory.sources) {
-                let Some(offsets) = lost_offsets(history, source, log) else {
-                    continue;
-                };
-                let is_known = |loss: &Loss| {
-                    loss.held_by.contains(&source.node) && loss.offsets.1 >= offsets.1
-                };
-                if losses.iter().any(is_known) {
-                    continue;
-                }
-                let epoch = source
-                    .known_epochs()
-                    .find(|(known, _)| known.end > offsets.0);
-                let epoch = epoch.map_or(source.position().0, |(_, epoch)| epoch);
-                match losses
-                    .iter_mut()
-                    .find(|loss| (loss.offsets, loss.epoch) == (offsets, epoch))
-                {
-                    Some(same) => {
-                        same.held_by.push(source.node);
-                        same.held_by.sort_unstable();
-                    }
-                    None => losses.push(Loss {
-                        held_by: vec![source.node],
-                        offsets,
-                        epoch,
-                        cause: LossCause::NotOnLeader(leader),
-                    }),
-                }
+    /// No assignment names these folders, so the comparison of the replicas does not see them.
+    pub(crate) fn add_doubtful_folders(&self, messages: &mut Messages) {
+        for folder in &self.inventory.doubtful_folders {
+            if let Entity::PartitionFolder { name, node } = folder {
+                let is_new = messages
+                    .unknown
+                    .iter()
+                    .all(|known| known.partition != *name);
+                messages.unchecked += usize::from(is_new);
+                messages.unknown.insert(UnknownReplica {
+                    partition: name.clone(),
+                    node: *node,
+                    reason: UnknownReason::DeletedInGap,
+                });
             }
         }
+    }
+
+    fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<Standing> {
+        let judgements = judge(self.inventory, leader);
+        for (source, judgement) in self.inventory.sources.iter().zip(&judgements) {
+            let Some(offsets) = judgement.lost else {
+                continue;
+            };
+            let is_known =
+                |loss: &Loss| loss.held_by.contains(&source.node) && loss.offsets.1 >= offsets.1;
+            if losses.iter().any(is_known) {
+                continue;
+            }
+            let epoch = source
+                .known_epochs()
+                .find(|(known, _)| known.end > offsets.0);
+            let epoch = epoch.map_or(source.position().0, |(_, epoch)| epoch);
+            match losses
+                .iter_mut()
+                .find(|loss| (loss.offsets, loss.epoch) == (offsets, epoch))
+            {
+                Some(same) => {
+                    same.held_by.push(source.node);
+                    same.held_by.sort_unstable();
+                }
+                None => losses.push(Loss {
+                    held_by: vec![source.node],
+                    offsets,
+                    epoch,
+                    cause: LossCause::NotOnLeader(leader.id()),
+                }),
+            }
+        }
+        judgements
+            .into_iter()
+            .map(|judgement| judgement.standing)
+            .collect()
     }
 }
 
@@ -203,31 +221,4 @@ fn min_isr_of(entity: &Entity) -> Option<&str> {
 /// The loader of a controller that became active a moment ago is still behind.
 fn has_loaded(node: &Node) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up())
-}
-
-/// The first and the last offset of what `source` held, readable or not, and `log` does not.
-fn lost_offsets(history: &History, source: &Source, log: &ReplicaLog) -> Option<(i64, i64)> {
-    let is_gone = |batch: &&Batch| {
-        let held = log.batch_at(batch.base_offset());
-        batch.last_offset() >= log.start_offset()
-            && held.is_none_or(|held| identity(&held.batch) != identity(batch))
-    };
-    // A log that has a batch has all earlier ones.
-    let own = history
-        .content
-        .range(..source.end)
-        .rev()
-        .map(|(_, batch)| batch);
-    let gone: Vec<&Batch> = own.take_while(is_gone).collect();
-    let holes = history.holes.iter().filter(|hole| hole.start < source.end);
-    let mut ends: Vec<i64> = holes
-        .flat_map(|hole| [hole.start, hole.end.min(source.end) - 1])
-        .collect();
-    if !ends.is_empty() || gone.iter().any(|batch| matters(batch)) {
-        ends.extend(
-            gone.iter()
-                .flat_map(|batch| [batch.base_offset(), batch.last_offset()]),
-        );
-    }
-    Some((*ends.iter().min()?, *ends.iter().max()?))
 }

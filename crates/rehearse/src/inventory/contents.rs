@@ -7,6 +7,7 @@ use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use image::parts::topics::merge;
 use raft_log::batch::Batch;
+use records::control::ControlRecord;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::{
     DelegationTokenRecord, MetadataRecord, PartitionRecord, RegisterBrokerRecord,
@@ -15,6 +16,7 @@ use records::metadata::{
 use records::{NodeId, Uuid};
 
 use super::entity::Entity;
+use super::state::{State, Value};
 use crate::messages::Metadata;
 use invariants::records;
 
@@ -36,7 +38,9 @@ pub(super) enum Expected {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Contents {
     pub(super) entities: BTreeMap<Entity, (i64, Expected)>,
-    topic_names: BTreeMap<Uuid, String>,
+    /// The last voter set, with the directory ids. It is empty in a static quorum.
+    pub(super) voters: BTreeMap<NodeId, Uuid>,
+    pub(super) topic_names: BTreeMap<Uuid, String>,
     last_partitions: BTreeMap<Uuid, (i64, i32)>,
     tokens: BTreeMap<String, Entity>,
     pub(super) deleted_topics: BTreeSet<Uuid>,
@@ -51,6 +55,15 @@ pub(super) struct Contents {
 
 impl Contents {
     pub(super) fn replay(&mut self, offset: i64, batches: &[Batch]) {
+        let control = batches.iter().filter(|batch| batch.is_control());
+        for record in control.flat_map(|batch| batch.control_records().unwrap_or_default()) {
+            if let ControlRecord::KRaftVoters(record) = record {
+                let voters = record.voters.iter();
+                self.voters = voters
+                    .map(|voter| (NodeId(voter.voter_id), voter.voter_directory_id))
+                    .collect();
+            }
+        }
         let data = batches.iter().filter(|batch| !batch.is_control());
         for versioned in data.flat_map(records) {
             match (versioned.record, &mut self.transaction) {
@@ -126,6 +139,49 @@ impl Contents {
             let is_expired = matches!(expected, Expected::Until(end) if end <= now_ms);
             (at >= offset && !is_expired).then_some((entity, expected))
         })
+    }
+
+    pub(super) fn into_state(mut self) -> State {
+        let mut topics: BTreeMap<Uuid, Value> = BTreeMap::new();
+        for ((id, _), partition) in self.partitions.take().into_iter().flatten() {
+            let value = topics.entry(id).or_default();
+            let replicas: Vec<u8> = partition
+                .replicas
+                .iter()
+                .flat_map(|id| id.to_be_bytes())
+                .collect();
+            value.digest = digest(&[&value.digest.to_be_bytes(), &replicas]);
+            value.counter += i64::from(partition.leader_epoch);
+        }
+        let assignments = topics.into_iter().filter_map(|(id, value)| {
+            let topic = self.topic_names.get(&id)?.clone();
+            Some((Entity::Assignment { topic, id }, value))
+        });
+        let mut state: State = assignments.collect();
+        for (id, directory) in &self.voters {
+            let value = state.entry(Entity::Voters).or_default();
+            value.digest = digest(&[
+                &value.digest.to_be_bytes(),
+                format!("{id}@{directory}").as_bytes(),
+            ]);
+        }
+        let registrations = std::mem::take(&mut self.registrations);
+        for (entity, expected) in self.expected(i64::MIN, i64::MIN) {
+            let (digest, counter) = match (&entity, expected) {
+                (_, Expected::Deleted) | (Entity::Feature(_), Expected::Exactly(0)) => continue,
+                (Entity::Broker(id), _) => (
+                    0,
+                    registrations
+                        .get(id)
+                        .map_or(0, |record| record.broker_epoch),
+                ),
+                (_, Expected::Exactly(value) | Expected::Until(value)) => (value, 0),
+                (_, Expected::AtLeast(value)) => (0, value),
+                (_, Expected::Present | Expected::OneOf(_)) => (0, 0),
+            };
+            state.insert(entity, Value { digest, counter });
+        }
+        state
     }
 
     fn apply(&mut self, offset: i64, record: MetadataRecord) {

@@ -51,6 +51,13 @@ pub enum Entity {
     Deletion(Box<Entity>),
     /// A bootstrap file that cannot be read whole, and that no other file replaces.
     UnreadableFile(String),
+    /// The replicas and the leader epochs of a topic's partitions.
+    Assignment {
+        topic: String,
+        id: Uuid,
+    },
+    /// The voter set of a dynamic quorum.
+    Voters,
 }
 
 impl Entity {
@@ -72,6 +79,12 @@ impl Entity {
                 "the messages in partition folder",
                 "partition folders with their messages",
             ),
+            Entity::Assignment { .. } => (
+                "assignment",
+                "the replicas or leaders of topic",
+                "topics' replicas or leaders",
+            ),
+            Entity::Voters => ("voters", "the set of", "sets"),
             Entity::Acl(_) => ("acl", "ACL", "ACLs"),
             Entity::ScramUser { .. } => ("scram-user", "the SCRAM user", "SCRAM users"),
             Entity::Config { .. } => ("config", "config", "configs"),
@@ -102,6 +115,7 @@ impl Entity {
         match self {
             Entity::Topic { name, .. }
             | Entity::Partitions { topic: name, .. }
+            | Entity::Assignment { topic: name, .. }
             | Entity::ScramUser { name, .. }
             | Entity::DelegationToken { owner: name, .. }
             | Entity::Feature(name)
@@ -123,6 +137,7 @@ impl Entity {
             Entity::Quota { entity, key } => format!("{key} of {entity}"),
             Entity::Broker(id) => id.to_string(),
             Entity::ProducerIds => "producer ids".to_owned(),
+            Entity::Voters => "voters".to_owned(),
             Entity::Deletion(entity) => entity.to_string(),
         }
     }

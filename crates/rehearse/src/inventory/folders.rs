@@ -21,7 +21,7 @@ pub(super) struct Folder {
     pub(super) dir: String,
     topic: String,
     partition: i32,
-    topic_id: Option<Uuid>,
+    pub(super) topic_id: Option<Uuid>,
 }
 
 /// Lists the partition folders, except those that end in `-delete`, `-stray` or `-future`: the broker has abandoned them, or has the

@@ -1,15 +1,17 @@
 //! Logs that are copies of one log. Together they fill each other's gaps, and a deletion in one counts for all.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use raft_log::batch::Batch;
+use records::Uuid;
 
+use super::comparison::Relation;
 use super::contents::Contents;
 use super::source::{Snapshot, Source};
 
-/// The union of logs without a conflict.
+/// The union of logs without a known fork. It says what to look for, and is no evidence that a log is kept.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     /// Indexes into the inventory's sources.
@@ -33,20 +35,15 @@ impl History {
         let mut histories: Vec<History> = Vec::new();
         for at in order {
             let source = &sources[at];
-            let fits = |history: &&mut History| {
-                history
-                    .of(sources)
-                    .all(|one| one.conflict(source).is_none())
-            };
+            let fits = |history: &&mut History| history.admits(source, sources);
             if let Some(history) = histories.iter_mut().find(fits) {
                 history.members.push(at);
                 continue;
             }
             let forks = histories.iter().flat_map(|history| history.of(sources));
             let forks = forks.filter_map(|other| {
-                let shared =
-                    |offset: &i64| *offset > 0 && other.has(offset - 1) && source.has(offset - 1);
-                other.conflict(source).filter(shared)
+                let relation = Relation::of(other, source);
+                relation.fork.filter(|_| relation.has_common_prefix())
             });
             histories.push(History {
                 forked_at: forks.max().unwrap_or(0),
@@ -58,6 +55,47 @@ impl History {
             history.merge(sources);
         }
         histories
+    }
+
+    fn admits(&self, log: &Source, sources: &[Source]) -> bool {
+        for member in self.of(sources) {
+            let relation = Relation::of(member, log);
+            if relation.fork.is_some() {
+                return false;
+            }
+            // A prefix of one member agrees with the others as far as that member does.
+            if relation.is_prefix() && !member.is_corrupt() && member.end >= log.end {
+                break;
+            }
+        }
+        true
+    }
+
+    /// Adds to the deleted topics those that older files have and the newest snapshot lacks. Returns the ones that only a log behind
+    /// a gap has: they may have been lost instead.
+    pub(super) fn add_deleted_topics(
+        &self,
+        sources: &[Source],
+        contents: &mut Contents,
+    ) -> BTreeSet<Uuid> {
+        let mut linked =
+            Vec::from_iter(self.of(sources).find(|log| log.snapshot_end() == self.base));
+        let mut doubtful = BTreeSet::new();
+        for log in self.of(sources).filter(|_| self.base > 0) {
+            let is_linked = linked
+                .iter()
+                .any(|newer| Relation::of(newer, log).is_prefix());
+            linked.extend(is_linked.then_some(log));
+            let older = log.mentioned();
+            for id in older.topic_names.keys().chain(&older.deleted_topics) {
+                let is_new =
+                    !contents.topic_names.contains_key(id) && contents.deleted_topics.insert(*id);
+                if is_new && !is_linked && !older.deleted_topics.contains(id) {
+                    doubtful.insert(*id);
+                }
+            }
+        }
+        doubtful
     }
 
     pub(super) fn of<'a>(&self, sources: &'a [Source]) -> impl Iterator<Item = &'a Source> {

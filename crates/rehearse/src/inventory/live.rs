@@ -5,11 +5,11 @@ use std::fmt;
 use bytes::Bytes;
 use disk::path;
 use raft_log::batch::read_batches;
-use raft_log::leader_epochs;
+use raft_log::leader_epochs::{self, EpochEntry};
 use records::NodeId;
 
 use super::source::by_offset;
-use super::{Inventory, Source};
+use super::{Inventory, Relation, Source};
 use crate::plan::Plan;
 use engine::describe::counted;
 use world::SimDisk;
@@ -47,7 +47,7 @@ impl fmt::Display for Skew {
 impl Inventory {
     /// `None` if no log is behind, or if logs conflict. An empty or corrupt log is not explained by the moment of its copy.
     pub fn skew(&self) -> Option<Skew> {
-        let (ahead, behind) = self.prefixes()?;
+        let (ahead, behind) = self.lagging()?;
         let earliest = behind.iter().map(|log| log.last_append_ms).min()?;
         let epoch = ahead.position().0;
         Some(Skew {
@@ -61,7 +61,8 @@ impl Inventory {
         })
     }
 
-    fn prefixes(&self) -> Option<(&Source, Vec<&Source>)> {
+    /// The longest log, and those that can catch up with it batch by batch.
+    fn lagging(&self) -> Option<(&Source, Vec<&Source>)> {
         let sound = || {
             self.configured()
                 .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
@@ -69,13 +70,14 @@ impl Inventory {
         let ahead = sound()
             .max_by_key(|log| log.end)
             .filter(|_| self.histories.len() == 1)?;
-        Some((ahead, sound().filter(|log| ahead.has(log.end)).collect()))
+        let lags = |log: &&Source| ahead.has(log.end) && Relation::of(log, ahead).is_prefix();
+        Some((ahead, sound().filter(lags).collect()))
     }
 }
 
 /// Gives the nodes of [`Skew::behind`] the batches that they would have fetched by the time of the last copy.
 pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
-    let Some((ahead, behind)) = inventory.prefixes() else {
+    let Some((ahead, behind)) = inventory.lagging() else {
         return;
     };
     let leader = plan
@@ -109,9 +111,21 @@ fn extend(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
             );
         }
     }
-    let epochs = from.look(&path::join(&ahead.folder(), leader_epochs::FILE_NAME));
-    if let Some(epochs) = epochs.filter(|_| log.position().0 != ahead.position().0) {
-        disk.put(&path::join(&log.folder(), leader_epochs::FILE_NAME), epochs);
+    // The logs can begin at different offsets, so each keeps its own entries. A damaged file stays as it is.
+    let file = path::join(&log.folder(), leader_epochs::FILE_NAME);
+    let entries = disk
+        .look(&file)
+        .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+    let last = log.position().0;
+    let is_current =
+        |entries: &Vec<EpochEntry>| entries.last().is_some_and(|entry| entry.epoch == last);
+    if let Some(mut entries) = entries.filter(is_current) {
+        let later = ahead.epochs.iter().filter(|(_, epoch)| *epoch > last);
+        entries.extend(later.map(|(offsets, epoch)| EpochEntry {
+            epoch: *epoch,
+            start_offset: offsets.start,
+        }));
+        disk.put(&file, leader_epochs::to_bytes(&entries));
     }
     disk.settle();
 }

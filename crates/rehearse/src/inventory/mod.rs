@@ -2,20 +2,24 @@
 //!
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `source` (one metadata log directory), `history`
 //! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic data),
-//! `audit` (the comparison with a leader), `live` (copies of running nodes).
+//! `state` (a log at one offset), `obligation` (what has to be shown), `comparison` (the witnesses), `audit` (each phase of a run),
+//! `live` (copies of running nodes).
 //!
 //! The inventory does not use the code with which a node opens its log or builds its image, because it checks that code's result.
 
 mod audit;
 mod bootstrap;
 mod cached;
+mod comparison;
 mod contents;
 mod entity;
 mod folders;
 mod history;
 mod live;
+mod obligation;
 mod salvage;
 mod source;
+mod state;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -26,11 +30,13 @@ use records::{NodeId, Uuid};
 
 pub use self::audit::Audit;
 pub(super) use self::audit::Auditor;
+pub(crate) use self::comparison::{Relation, lost_span};
 use self::contents::{Contents, Expected};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
+pub(crate) use self::obligation::{Doubt, Obligation, Standing, Subject};
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
 use super::messages::{Copies, Metadata, Partitions, Segments};
@@ -44,7 +50,10 @@ pub struct Inventory {
     sources: Vec<Source>,
     histories: Vec<History>,
     expected: Vec<(Entity, Expected)>,
+    obligations: Vec<Obligation>,
     folders: Vec<Folder>,
+    /// The folders of topics that disappear within a gap between two logs.
+    pub(crate) doubtful_folders: BTreeSet<Entity>,
     strays: BTreeSet<NodeId>,
     damage: Vec<FileDamage>,
     pub(crate) partitions: Arc<Partitions>,
@@ -97,7 +106,7 @@ impl Inventory {
             let logs = logs_of(node);
             sources.extend(
                 logs.iter()
-                    .filter_map(|(dir, name)| Source::read(node, dir, name)),
+                    .filter_map(|(dir, name)| Source::read(&node.config, &node.disk, dir, name)),
             );
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
@@ -115,8 +124,11 @@ impl Inventory {
             .iter()
             .map(|one| one.contents(&sources, has_broker))
             .collect();
-        folders.retain(|folder| !contents.iter().any(|held| folder.is_deleted_in(held)));
-        folders.sort_by_key(Folder::key);
+        let doubtful_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
+        let voters = contents
+            .iter()
+            .flat_map(|held| held.voters.keys().copied())
+            .collect();
         let deleted = contents
             .iter()
             .flat_map(|held| held.deleted_topics.clone())
@@ -133,13 +145,8 @@ impl Inventory {
         let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, copies)
         } else {
-            Partitions::without_brokers(
-                contents
-                    .iter()
-                    .map(Contents::partition_count)
-                    .max()
-                    .unwrap_or(0),
-            )
+            let counts = contents.iter().map(Contents::partition_count);
+            Partitions::without_brokers(counts.max().unwrap_or(0))
         };
         let mut expected = bootstrap::expected(&sources, &histories, &contents);
         for (history, contents) in histories.iter().zip(contents) {
@@ -149,12 +156,12 @@ impl Inventory {
         for node in &plan.nodes {
             partitions.not_given.remove(&node.config.node_id());
         }
-        Inventory {
-            damage: sources
-                .iter()
-                .flat_map(|one| one.damage.clone())
-                .chain(unread)
-                .collect(),
+        let damage = sources.iter().flat_map(|log| log.damage.clone());
+        let damage = damage.chain(unread).collect();
+        let mut inventory = Inventory {
+            obligations: Vec::new(),
+            doubtful_folders,
+            damage,
             strays,
             sources,
             histories,
@@ -162,7 +169,9 @@ impl Inventory {
             folders,
             partitions: Arc::new(partitions),
             registered_directories,
-        }
+        };
+        inventory.obligations = inventory.list_obligations(plan, voters);
+        inventory
     }
 
     /// For copies of running brokers: replicas that are prefixes of the longest one catch up with it.
@@ -187,6 +196,10 @@ impl Inventory {
 
     pub(crate) fn cluster_ids(&self) -> BTreeSet<&String> {
         self.configured().flat_map(|log| &log.cluster_id).collect()
+    }
+
+    pub(crate) fn has_fork(&self) -> bool {
+        self.histories.len() > 1
     }
 
     /// Whether one undamaged log has all the given metadata.
@@ -225,6 +238,30 @@ impl Inventory {
     pub(super) fn configured(&self) -> impl Iterator<Item = &Source> {
         self.sources.iter().filter(|source| source.is_configured)
     }
+}
+
+/// Removes the folders of deleted topics, and sorts the others. Returns those whose deletion no file proves.
+fn drop_deleted(
+    folders: &mut Vec<Folder>,
+    sources: &[Source],
+    histories: &[History],
+    contents: &mut [Contents],
+) -> BTreeSet<Entity> {
+    let mut doubtful = BTreeSet::new();
+    for (history, held) in histories.iter().zip(&mut *contents) {
+        let mut ids = folders.iter().filter_map(|folder| folder.topic_id);
+        if ids.any(|id| !held.topic_names.contains_key(&id) && !held.deleted_topics.contains(&id)) {
+            doubtful.extend(history.add_deleted_topics(sources, held));
+        }
+    }
+    folders.sort_by_key(Folder::key);
+    folders
+        .extract_if(.., |folder| {
+            contents.iter().any(|held| folder.is_deleted_in(held))
+        })
+        .filter(|folder| folder.topic_id.is_some_and(|id| doubtful.contains(&id)))
+        .map(|folder| folder.entity())
+        .collect()
 }
 
 fn registered_brokers(expected: &[(Entity, Expected)]) -> BTreeSet<NodeId> {

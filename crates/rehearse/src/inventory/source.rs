@@ -1,8 +1,8 @@
 //! Reads the metadata log in one directory.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
-use std::sync::OnceLock;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use config::meta_properties;
@@ -14,15 +14,13 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
-use records::metadata::MetadataRecord;
 use records::{NodeId, OffsetAndEpoch};
 
-use super::contents::Contents;
-use super::entity::Entity;
+use super::comparison::Cache;
 use super::salvage::{DamageKind, FileDamage, pieces};
-use crate::plan::PlannedNode;
 use invariants::is_no_op;
 use invariants::logs::identity;
+use node::NodeConfig;
 use world::SimDisk;
 
 /// The metadata log in a log directory, with its snapshots and bootstrap files.
@@ -41,6 +39,8 @@ pub(crate) struct Source {
     pub(super) epochs: Vec<(Range<i64>, i32)>,
     /// The valid batches other than no-ops, by base offset.
     pub(crate) content: BTreeMap<i64, Batch>,
+    /// The base offsets and checksums of the other batches.
+    pub(super) no_ops: Vec<(i64, u32)>,
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
     /// Append time of the last valid batch, in ms since 1970.
@@ -49,6 +49,7 @@ pub(crate) struct Source {
     /// `bootstrap.checkpoint` and the zero checkpoint.
     pub(super) bootstrap: Vec<Snapshot>,
     pub(crate) damage: Vec<FileDamage>,
+    pub(super) cache: Arc<Cache>,
 }
 
 /// The valid batches of a snapshot or bootstrap file.
@@ -57,20 +58,7 @@ pub(super) struct Snapshot {
     pub(super) file: String,
     pub(super) batches: Vec<Batch>,
     pub(super) is_whole: bool,
-    topics_and_acls: OnceLock<BTreeSet<Entity>>,
-}
-
-impl Snapshot {
-    /// The part of the metadata that every release writes to a snapshot alike.
-    fn topics_and_acls(&self) -> &BTreeSet<Entity> {
-        self.topics_and_acls.get_or_init(|| {
-            let mut contents = Contents::default();
-            contents.replay(0, &self.batches);
-            let all = contents.entities.into_keys();
-            all.filter(|it| matches!(it, Entity::Topic { .. } | Entity::Acl(_)))
-                .collect()
-        })
-    }
+    pub(super) bytes: Bytes,
 }
 
 /// The files of a folder that are named by an offset and this suffix, ascending.
@@ -97,10 +85,10 @@ pub(crate) fn original_segment(name: &str) -> Option<&str> {
 
 impl Source {
     /// `None` for a directory that is not the configured one and holds no log.
-    pub(super) fn read(node: &PlannedNode, dir: &str, name: &str) -> Option<Self> {
-        let (disk, folder) = (&node.disk, path::join(dir, name));
-        let is_configured = name == METADATA_LOG_DIR_NAME
-            && dir == path::clean(&node.config.server().metadata_log_dir);
+    pub(crate) fn read(config: &NodeConfig, disk: &SimDisk, dir: &str, name: &str) -> Option<Self> {
+        let folder = path::join(dir, name);
+        let is_configured =
+            name == METADATA_LOG_DIR_NAME && dir == path::clean(&config.server().metadata_log_dir);
         if !is_configured {
             disk.files_in(&folder).next()?;
         }
@@ -109,14 +97,11 @@ impl Source {
             .look(&meta)
             .and_then(|bytes| Properties::parse(&meta, &bytes).ok());
         let mut source = Source {
-            node: node.config.node_id(),
+            node: config.node_id(),
             dir: dir.to_owned(),
             name: name.to_owned(),
             is_configured,
-            is_of_controller: node
-                .config
-                .server()
-                .has_role(config::ProcessRole::Controller),
+            is_of_controller: config.server().has_role(config::ProcessRole::Controller),
             cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
             ..Source::default()
         };
@@ -165,88 +150,28 @@ impl Source {
             .any(|(offsets, _)| offsets.contains(&offset))
     }
 
-    /// The first offset at which the two logs cannot be copies of one log.
-    pub(crate) fn conflict(&self, other: &Source) -> Option<i64> {
-        let one_way = |a: &Source, b: &Source| {
-            let differs = |(offset, batch): &(&i64, &Batch)| {
-                b.content.get(offset).map(identity) != Some(identity(batch)) && b.has(**offset)
-            };
-            let batch = a.content.iter().find(differs).map(|(offset, _)| *offset);
-            // Epochs never decrease along a log.
-            let epoch = a.known_epochs().find(|(newer, high)| {
-                let mut epochs = b.known_epochs();
-                epochs.any(|(older, low)| low < *high && older.end > newer.start)
-            });
-            batch
-                .into_iter()
-                .chain(epoch.map(|(offsets, _)| offsets.start))
-                .min()
-        };
-        let are_unrelated = self.cluster_id != other.cluster_id
-            && self.end.min(other.end) > 0
-            && !self.overlaps(other);
-        let first = [
-            one_way(self, other),
-            one_way(other, self),
-            are_unrelated.then_some(0),
-        ];
-        let first = first.into_iter().flatten().min();
-        let differs_in_snapshot = || {
-            self.has_other_snapshot(other) || self.is_undone_in(other) || other.is_undone_in(self)
-        };
-        first.or_else(|| differs_in_snapshot().then_some(0))
-    }
-
-    /// Whether this log ends before `other` begins, so that no record shows whether they are copies of one log.
-    pub(crate) fn ends_before(&self, other: &Source) -> bool {
-        self.end > 0 && self.end < other.start()
+    pub(crate) fn epoch_at(&self, offset: i64) -> Option<i32> {
+        let found = self
+            .known_epochs()
+            .find(|(offsets, _)| offsets.contains(&offset));
+        found.map(|(_, epoch)| epoch)
     }
 
     /// The offset below which a snapshot shows that the records are committed.
     pub(crate) fn snapshot_end(&self) -> i64 {
-        let whole = self.snapshots.iter().filter(|(_, one)| one.is_whole);
-        whole.map(|(id, _)| id.offset).max().unwrap_or(0)
+        self.whole_snapshots()
+            .map(|(id, _)| id.offset)
+            .max()
+            .unwrap_or(0)
     }
 
-    /// Whether a later snapshot of `other` has a topic or an ACL that this log has deleted. Their ids are never reused.
-    fn is_undone_in(&self, other: &Source) -> bool {
-        let first = other.snapshots.first();
-        let Some((_, snapshot)) =
-            first.filter(|(id, _)| id.offset >= self.end && self.ends_before(other))
-        else {
-            return false;
-        };
-        let data = self.content.values().filter(|batch| !batch.is_control());
-        let deleted = data
-            .flat_map(invariants::records)
-            .filter_map(|one| match one.record {
-                MetadataRecord::RemoveAccessControlEntry(it) => Some(it.id),
-                MetadataRecord::RemoveTopic(it) => Some(it.topic_id),
-                _ => None,
-            });
-        let deleted: BTreeSet<_> = deleted.collect();
-        let is_deleted = |it: &Entity| matches!(it, Entity::Acl(id) | Entity::Topic { id, .. } if deleted.contains(id));
-        !deleted.is_empty() && snapshot.topics_and_acls().iter().any(is_deleted)
+    pub(super) fn whole_snapshots(&self) -> impl Iterator<Item = &(OffsetAndEpoch, Snapshot)> {
+        self.snapshots
+            .iter()
+            .filter(|(_, snapshot)| snapshot.is_whole)
     }
 
-    /// Whether two snapshots of one offset differ, which shows a conflict in records that both logs have deleted.
-    fn has_other_snapshot(&self, other: &Source) -> bool {
-        let mut whole = self.snapshots.iter().filter(|(_, own)| own.is_whole);
-        whole.any(|(id, own)| {
-            other.snapshots.iter().any(|(their_id, theirs)| {
-                id == their_id
-                    && theirs.is_whole
-                    && own.topics_and_acls() != theirs.topics_and_acls()
-            })
-        })
-    }
-
-    fn overlaps(&self, other: &Source) -> bool {
-        let starts_in = |a: &Source, b: &Source| a.epochs.iter().any(|(own, _)| b.has(own.start));
-        starts_in(self, other) || starts_in(other, self)
-    }
-
-    pub(super) fn known_epochs(&self) -> impl Iterator<Item = (Range<i64>, i32)> {
+    pub(crate) fn known_epochs(&self) -> impl Iterator<Item = (Range<i64>, i32)> {
         let snapshots = self.snapshots.iter();
         let ends = snapshots.map(|(id, _)| (id.offset - 1..id.offset, id.epoch));
         self.epochs.iter().cloned().chain(ends)
@@ -354,9 +279,9 @@ impl Source {
         self.end = self.end.max(next);
         self.last_append_ms = batch.max_timestamp();
         if batch.bytes()[BATCH_OVERHEAD..] == no_op[..] {
-            return;
-        }
-        if is_no_op(&batch) {
+            self.no_ops.push((offset, batch.stored_checksum()));
+        } else if is_no_op(&batch) {
+            self.no_ops.push((offset, batch.stored_checksum()));
             *no_op = batch.bytes().slice(BATCH_OVERHEAD..);
         } else {
             self.content.insert(offset, batch);
@@ -416,7 +341,7 @@ impl Source {
             file,
             batches,
             is_whole,
-            topics_and_acls: OnceLock::new(),
+            bytes: bytes.clone(),
         }
     }
 

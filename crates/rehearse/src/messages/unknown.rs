@@ -38,6 +38,8 @@ pub enum UnknownReason {
     /// A former leader has records above its checkpointed high watermark, which a later leader has replaced.
     SupersededRecords,
     StrayFolder,
+    /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.
+    DeletedInGap,
     RestoredDisks,
     RetentionChanges,
     RemoteStorageDisabled,
@@ -72,6 +74,7 @@ impl fmt::Display for UnknownReason {
             Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
             Self::SupersededRecords => "a former leader will truncate records that a later leader has replaced; they were uncommitted unless that election was unclean",
             Self::StrayFolder => "a -stray folder may hold records that the leader lacks",
+            Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
             Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",
             Self::RetentionChanges => "a step changes the retention",
             Self::RemoteStorageDisabled => "the topic uses tiered storage, but the broker has it disabled",

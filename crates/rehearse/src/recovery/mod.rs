@@ -28,7 +28,7 @@ use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, majority_end};
 use crate::verdict::{
-    Inputs, LogCoverage, LostRange, ProblemKind, Status, Verdict, kept, message_losses,
+    Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
 use crate::{Timings, ToolOutput, entity_list};
 
@@ -67,9 +67,7 @@ pub struct Procedure {
     pub trial: Trial,
     /// The brokers whose replicas are all gone.
     pub lost_brokers: Vec<NodeId>,
-    /// Whether the verdict has [`ProblemKind::AllLogsTorn`], which no procedure changes.
-    are_all_logs_torn: bool,
-    coverage: LogCoverage,
+    claim: Claim,
 }
 
 impl<'a> Diagnosis<'a> {
@@ -83,7 +81,7 @@ impl<'a> Diagnosis<'a> {
         let (plan, now) = (&inputs.plans[0], Trial::of(results));
         let mut verdict = Verdict::of(inputs, plan, results);
         verdict.fails_from = Status::Unhealthy;
-        let facts: Vec<NodeFacts> = plan.nodes.iter().map(NodeFacts::of_planned).collect();
+        let facts: Vec<NodeFacts> = inputs.as_found.iter().map(NodeFacts::of_planned).collect();
         let (found, logs_agree) = causes::of(inputs, &verdict, &now);
         let search = Search {
             runner,
@@ -109,7 +107,13 @@ impl<'a> Diagnosis<'a> {
                 procedure,
                 schedule,
                 trial,
+                obligations,
             } = candidate;
+            // No procedure brings back the end of a log.
+            let torn = verdict
+                .problems
+                .iter()
+                .filter(|problem| matches!(problem.kind, ProblemKind::AllLogsTorn(_)));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
             Procedure {
@@ -123,8 +127,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
-                are_all_logs_torn: verdict.has(|kind| matches!(kind, ProblemKind::AllLogsTorn(_))),
-                coverage: verdict.coverage,
+                claim: Claim::of(obligations, &trial.messages, torn),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -151,25 +154,28 @@ impl<'a> Diagnosis<'a> {
 
     /// The state in a few words.
     pub fn headline(&self) -> String {
-        self.verdict.with_assumptions(self.state())
+        self.verdict.with_assumptions(&[self.state()])
     }
 
     /// Like [`Self::headline`], and adds the leader and what is kept, as far as the runs show them.
     pub fn first_line(&self) -> String {
-        let mut line = self.state();
+        let state = self.state();
+        let mut wordings = Vec::new();
         let is_contradicted = self
             .verdict
             .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
         if !is_contradicted && self.verdict.status() < Status::Failed {
-            line = format!("{line}: {}", leaders(&self.now));
-            if self.verdict.is_lossless() {
-                line = format!(
-                    "{line}; {}",
-                    kept(&self.verdict.messages, self.verdict.coverage)
-                );
+            let (claim, led) = (
+                self.verdict.claim(),
+                format!("{state}: {}", leaders(&self.now)),
+            );
+            if claim.finds_no_loss() && claim.doubt_about_given().is_none() {
+                wordings.extend([&led, &state].map(|start| format!("{start}; {}", claim.text())));
             }
+            wordings.push(led);
         }
-        self.verdict.with_assumptions(line)
+        wordings.push(state);
+        self.verdict.with_assumptions(&wordings)
     }
 
     fn state(&self) -> String {
@@ -224,9 +230,16 @@ impl<'a> Diagnosis<'a> {
 }
 
 impl Procedure {
-    /// Whether no run lost anything, and the given logs can show that. Messages may be unchecked.
+    /// Whether no run lost anything or left a partition offline, and every given log is shown to be kept. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
-        !self.trial.has_losses() && !self.are_all_logs_torn && self.coverage != LogCoverage::Gap
+        self.claim.finds_no_loss()
+            && self.claim.doubt_about_given().is_none()
+            && self.trial.offline == 0
+    }
+
+    /// What becomes of the metadata.
+    pub fn metadata(&self) -> MetadataState {
+        self.claim.metadata
     }
 
     /// Describes the leader after the procedure, and what the procedure keeps or loses.
@@ -244,18 +257,13 @@ impl Procedure {
         let mut parts = vec![leaders(trial)];
         if !lost.is_empty() {
             parts.push(format!("LOST: {}", lost.join("; ")));
-        } else if self.are_all_logs_torn {
-            parts.push("a loss cannot be ruled out, because no log is complete".to_owned());
-        } else if self.coverage == LogCoverage::Gap {
-            parts.push(kept(&trial.messages, self.coverage).to_owned());
-        } else if trial.has_losses() {
-            parts.push("the metadata is kept".to_owned());
         } else if (self.only_if.is_some() || !self.lost_brokers.is_empty())
+            && self.is_lossless()
             && trial.messages.unchecked == 0
         {
             parts.push("everything in the given directories is kept".to_owned());
         } else {
-            parts.push(kept(&trial.messages, self.coverage).to_owned());
+            parts.push(self.claim.text());
         }
         parts.extend(message_losses(&trial.messages.losses));
         parts.extend((trial.offline > 0).then(|| {

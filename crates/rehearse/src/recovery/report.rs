@@ -6,7 +6,7 @@ use serde::{Serialize, Serializer};
 
 use super::{Diagnosis, Instruction, Procedure};
 use crate::diagnose::{NodeFacts, Trial};
-use crate::verdict::{EntityReport, MessagesReport, VerdictReport};
+use crate::verdict::{EntityReport, MessagesReport, MetadataReport, VerdictReport};
 
 #[derive(Serialize)]
 struct Report<'a> {
@@ -39,6 +39,7 @@ struct ProcedureReport<'a> {
     then: TrialReport,
     kind: &'static str,
     lossless: bool,
+    metadata: MetadataReport,
     lost_brokers: Vec<i32>,
     commands: &'a [Instruction],
 }
@@ -132,6 +133,7 @@ fn procedure(one: &Procedure) -> ProcedureReport<'_> {
         then: trial(&one.trial),
         kind: one.kind.name(),
         lossless: one.is_lossless(),
+        metadata: MetadataReport::of(&one.claim),
         lost_brokers: numbers(&one.lost_brokers),
         commands: &one.commands,
     }
@@ -187,7 +189,7 @@ fn node(facts: &NodeFacts) -> NodeReport<'_> {
 mod tests {
     use super::{Diagnosis, Procedure, Trial};
     use crate::diagnose::{Cause, Finding, ProcedureKind};
-    use crate::verdict::{LogCoverage, Status, Verdict};
+    use crate::verdict::{Claim, Status, Verdict};
     use crate::{Messages, Plan, Timings};
 
     #[test]
@@ -202,14 +204,13 @@ mod tests {
                 not_checked: Vec::new(),
                 notes: Vec::new(),
                 fails_from: Status::Unhealthy,
-                coverage: LogCoverage::Complete,
+                obligations: Vec::new(),
             },
             facts: Vec::new(),
             now: Trial::of(&results),
             findings: vec![Finding::new(Cause::EmptyLog, "the log is empty")],
             procedures: vec![Procedure {
-                are_all_logs_torn: false,
-                coverage: LogCoverage::Complete,
+                claim: Claim::of(&[], &Messages::default(), []),
                 kind: ProcedureKind::CopyLog,
                 title: "copy the log".to_owned(),
                 only_if: None,

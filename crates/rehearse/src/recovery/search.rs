@@ -41,6 +41,7 @@ pub(super) struct VerifiedProcedure {
     pub(super) procedure: RecoveryProcedure,
     pub(super) schedule: Schedule,
     pub(super) trial: Trial,
+    pub(super) obligations: Vec<crate::inventory::Obligation>,
 }
 
 impl VerifiedProcedure {
@@ -264,17 +265,10 @@ impl Search<'_> {
             {
                 break;
             }
-            let trial = self.trial(procedure, &schedule, seeds);
-            if let Some(trial) = trial.filter(|new| {
-                best.as_ref()
-                    .is_none_or(|best| cost(new) < cost(&best.trial))
-            }) {
-                best = Some(VerifiedProcedure {
-                    procedure: procedure.clone(),
-                    schedule,
-                    trial,
-                });
-            }
+            let candidates = best
+                .into_iter()
+                .chain(self.trial(procedure, &schedule, seeds));
+            best = candidates.min_by_key(|candidate| cost(&candidate.trial));
         }
         best
     }
@@ -284,7 +278,7 @@ impl Search<'_> {
         procedure: &RecoveryProcedure,
         schedule: &Schedule,
         seeds: u64,
-    ) -> Option<Trial> {
+    ) -> Option<VerifiedProcedure> {
         // A single run rejects most procedures that do not work.
         let mut results = self
             .run(schedule, &schedule.plan, &[], 1)
@@ -301,7 +295,11 @@ impl Search<'_> {
         }
         if !self.logs_agree && !trial.loses_metadata() {
             for plan in procedure.with_each_majority_first(self.plan()) {
-                let worst = Trial::of(&self.run(schedule, &plan, &[], 1)?);
+                let run = self.run(schedule, &plan, &[], 1)?;
+                let worst = Trial::of(&run);
+                if worst.always_leads() || worst.loses_metadata() {
+                    results.endings.extend(run.endings);
+                }
                 trial.losses.extend(worst.losses);
                 trial.missing.extend(worst.missing);
             }
@@ -313,7 +311,12 @@ impl Search<'_> {
                 return None;
             }
         }
-        Some(trial)
+        Some(VerifiedProcedure {
+            procedure: procedure.clone(),
+            schedule: schedule.clone(),
+            trial,
+            obligations: self.inputs.inventory.obligations_after(&results),
+        })
     }
 
     fn run(
@@ -340,14 +343,9 @@ impl Search<'_> {
 
     /// The stop and the backup that precede a procedure. Other nodes may keep running if the runs show that this is harmless, and if the
     /// procedure can destroy nothing on them.
-    pub(super) fn preparation(
-        &self,
-        VerifiedProcedure {
-            procedure,
-            schedule,
-            trial,
-        }: &VerifiedProcedure,
-    ) -> Vec<ProcedureStep> {
+    pub(super) fn preparation(&self, candidate: &VerifiedProcedure) -> Vec<ProcedureStep> {
+        let (schedule, trial) = (&candidate.schedule, &candidate.trial);
+        let procedure = &candidate.procedure;
         let (touched, plan) = (schedule.touched(self.plan()), self.plan());
         let all = || plan.nodes.iter().map(|node| node.config.node_id());
         let is_safe = is_harmless(trial) && !schedule.has_stages();

@@ -71,6 +71,8 @@ impl EarlyExit {
 #[derive(Clone, Debug)]
 pub struct Inputs {
     pub(crate) plans: Vec<Plan>,
+    /// The nodes before any log has caught up.
+    pub(crate) as_found: Vec<crate::PlannedNode>,
     pub(crate) inventory: Inventory,
     pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
     pub(crate) is_live: bool,
@@ -110,6 +112,8 @@ impl Inputs {
         for plan in &mut plans {
             inventory.partitions.assume_clean_shutdowns(plan);
         }
+        // Findings are about the files as they were copied. Only the runs begin with logs that have caught up.
+        let as_found = plans[0].clone();
         if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
             catch_up(first, &inventory);
             inventory.catch_up_replicas();
@@ -119,13 +123,14 @@ impl Inputs {
         }
         let mut inputs = Inputs {
             plans,
+            as_found: as_found.nodes.clone(),
             inventory,
             nodes,
             is_live,
             check: CrossCheck::default(),
             confirmed: Vec::new(),
         };
-        inputs.check = inputs.cross_check(&inputs.plans[0]);
+        inputs.check = inputs.cross_check(&as_found);
         inputs
     }
 

@@ -1,9 +1,10 @@
 //! The common verdict of `rehearse` and `diagnose`. Text, JSON, `JUnit`, Markdown, the HTML report and the exit status all derive from
 //! it.
 //!
-//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, [`Verdict`], [`VerdictReport`] (its JSON).
+//! Reading order: [`Inputs`], [`ProblemKind`] and `detection`, `claim` (kept, unknown or lost), [`Verdict`], [`VerdictReport`] (its JSON).
 
 mod brokers;
+mod claim;
 mod detection;
 mod inputs;
 mod problem;
@@ -18,19 +19,21 @@ use std::cmp::Reverse;
 use engine::describe::nodes;
 
 pub use self::brokers::{Unavailable, named as named_brokers};
+pub(crate) use self::claim::Claim;
+pub use self::claim::MetadataState;
 pub use self::inputs::{EarlyExit, Inputs, NodeInput};
 pub use self::problem::{Problem, ProblemKind};
 pub use self::report::VerdictReport;
-pub(crate) use self::report::{EntityReport, MessagesReport};
+pub(crate) use self::report::{EntityReport, MessagesReport, MetadataReport};
 pub use self::status::{Requirement, Status};
 pub(crate) use self::text::message_losses;
 pub use self::text::{LostRange, unit};
-pub(crate) use self::unchecked::LogCoverage;
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
+use crate::inventory::{Doubt, Obligation, Standing};
 pub use crate::leftover::LeftoverRegistration;
-use crate::{MessageState, Messages, Plan, Timings};
+use crate::{Messages, Plan, Timings, entity_list};
 
 /// The overall result of the runs of one plan.
 #[derive(Clone, Debug)]
@@ -47,24 +50,30 @@ pub struct Verdict<'a> {
     pub notes: Vec<String>,
     /// The lowest status that results in exit status 1.
     pub fails_from: Status,
-    pub(crate) coverage: LogCoverage,
+    pub(crate) obligations: Vec<Obligation>,
 }
 
 impl<'a> Verdict<'a> {
     /// Derives the verdict from `timings`, the runs of one of the plans of `given`.
     pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
         let messages = Trial::of(timings).messages;
-        let not_checked = unchecked::all(given, timings, &messages);
+        let obligations = given.inventory.obligations_after(timings);
+        let not_checked = unchecked::all(given, &obligations, &messages);
+        let unknown = obligations
+            .iter()
+            .filter(|log| matches!(log.doubt(), Some(Doubt::Gap | Doubt::NoOrigin)));
+        let unknown: Vec<_> = unknown.filter_map(Obligation::node).collect();
         let mut verdict = Verdict {
             plan,
             timings,
             problems: Vec::new(),
-            coverage: LogCoverage::of(given, &not_checked),
             not_checked,
             messages,
-            notes: notes(given),
+            notes: notes(given, &obligations),
+            obligations,
             fails_from: Status::Failed,
         };
+        verdict.add((!unknown.is_empty()).then(|| ProblemKind::UnknownLogs(unknown).into()));
         verdict.add(detection::of_runs(plan, timings));
         verdict.add(detection::of_input(given, plan));
         if verdict.is_lossless() {
@@ -87,6 +96,15 @@ impl<'a> Verdict<'a> {
         if self.has(|kind| matches!(kind, Kind::Unmet(known, _) if *known == requirement)) {
             return;
         }
+        // An interruption and an early exit have their own exit statuses, and are no loss that was found.
+        let problems = self.problems.iter().filter(|problem| {
+            requirement == Requirement::Metadata
+                || !matches!(problem.kind, Kind::Interrupted | Kind::EntryPoint(..))
+        });
+        let claim = Claim::of(&self.obligations, &self.messages, problems);
+        let unproven = claim
+            .unmet(requirement)
+            .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
         let breaks = |one: &&Problem| match (requirement, &one.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
@@ -98,9 +116,9 @@ impl<'a> Verdict<'a> {
             }
             (Requirement::Available, Kind::Fault(finding)) => finding.cause == Cause::Configuration,
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
-            // Without an active controller at the end, a loss cannot be ruled out.
-            (Requirement::NoLoss | Requirement::Messages, kind) => {
-                kind.is_loss() || self.hides_loss(one)
+            // The claim decides, and the problem only explains it.
+            (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
+                unproven.is_some() && (kind.is_loss() || self.hides_loss(one))
             }
             (Requirement::Rollback, kind) => {
                 matches!(kind, Kind::NoRollback(_) | Kind::NoController)
@@ -119,11 +137,16 @@ impl<'a> Verdict<'a> {
             kind: Kind::Unmet(requirement, one.headline(self.timings)),
             ..*one
         });
-        let is_unchecked =
-            requirement == Requirement::Messages && self.messages.state() != MessageState::Kept;
-        let unchecked = is_unchecked
-            .then(|| Kind::Unmet(requirement, "messages were not checked".to_owned()).into());
-        self.add(unmet.or(unchecked));
+        self.add(unmet.or(unproven.map(|why| Kind::Unmet(requirement, why).into())));
+    }
+
+    pub(crate) fn claim(&self) -> Claim {
+        Claim::of(&self.obligations, &self.messages, &self.problems)
+    }
+
+    /// Whether the metadata is shown to be kept or lost. Unlike [`Self::is_lossless`], this needs evidence for every node.
+    pub fn metadata(&self) -> MetadataState {
+        self.claim().metadata
     }
 
     fn hides_loss(&self, problem: &Problem) -> bool {
@@ -152,9 +175,7 @@ impl<'a> Verdict<'a> {
 
     /// Whether every run was made and compared with the input, and no loss was found. Messages may be unchecked.
     pub fn is_lossless(&self) -> bool {
-        !self.has(|kind| {
-            kind.is_loss() || matches!(kind, ProblemKind::Interrupted | ProblemKind::EntryPoint(..))
-        }) && !self.problems.iter().any(|one| self.hides_loss(one))
+        self.claim().finds_no_loss()
     }
 
     /// 1, 130 after an interruption, or 0.
@@ -202,15 +223,21 @@ impl<'a> Verdict<'a> {
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
         let times = text::times(self.timings.count(), self.timings);
-        let claim = kept(&self.messages, self.coverage);
+        let claim = self.claim().text();
         let well = format!("a controller is active at the end{times}, and {claim}");
-        let mut parts = vec![match self.worst() {
-            None => well,
-            Some(one) if one.kind.status() == Status::Warning => {
-                format!("{well}; but {}", one.headline(self.timings))
+        let mut wordings = match self
+            .worst()
+            .map(|worst| (&worst.kind, worst.headline(self.timings)))
+        {
+            None => vec![well, claim],
+            Some((ProblemKind::UnknownLogs(_), text)) => vec![text],
+            Some((kind, text)) if kind.status() == Status::Warning => {
+                [&well, &claim, "no loss was found"]
+                    .map(|result| format!("{result}; but {text}"))
+                    .into()
             }
-            Some(one) => one.headline(self.timings),
-        }];
+            Some((_, text)) => vec![text],
+        };
         // No other problem may hide an irreversible change that the user has not asked for.
         let is_side_effect = |problem: &&Problem| {
             problem.kind
@@ -218,11 +245,14 @@ impl<'a> Verdict<'a> {
                     is_requested: false,
                 }
         };
-        if !self.worst().as_ref().is_some_and(is_side_effect) {
-            let change = self.problems.iter().find(is_side_effect);
-            parts.extend(change.map(|problem| problem.headline(self.timings)));
+        if !self.worst().as_ref().is_some_and(is_side_effect)
+            && let Some(change) = self.problems.iter().find(is_side_effect)
+        {
+            for text in &mut wordings {
+                *text = format!("{text}; {}", change.headline(self.timings));
+            }
         }
-        self.with_assumptions(parts.join("; "))
+        self.with_assumptions(&wordings)
     }
 
     /// The distinct remedies of the problems, the most severe first.
@@ -240,35 +270,21 @@ impl<'a> Verdict<'a> {
         remedies
     }
 
-    pub(crate) fn with_assumptions(&self, headline: String) -> String {
-        let assumed: Vec<String> = self.assumptions().map(ToString::to_string).collect();
-        match assumed.join(", and that ") {
-            all if all.is_empty() => headline,
-            all if self.status() > Status::Warning => {
-                format!("{headline}; it is assumed that {all}")
-            }
-            all => format!("assuming that {all}: {headline}"),
-        }
+    /// A first line from the longest of these wordings that fits, and the kinds of the assumptions.
+    pub(crate) fn with_assumptions(&self, wordings: &[String]) -> String {
+        let mut kinds: Vec<&str> = self.assumptions().map(Assumption::name).collect();
+        kinds.sort_unstable();
+        kinds.dedup();
+        let suffix = match kinds.len() {
+            0 => String::new(),
+            1 | 2 => format!("; assumed: {}", kinds.join(", ")),
+            count => format!("; {count} kinds of assumptions"),
+        };
+        text::fitted(wordings, &suffix)
     }
 }
 
-/// What can be claimed if no loss was found.
-pub(crate) fn kept(messages: &Messages, coverage: LogCoverage) -> &'static str {
-    match (coverage, messages.state()) {
-        (LogCoverage::Empty, _) => "it starts as a new cluster, because no given log has content",
-        (LogCoverage::Gap, _) => {
-            "a loss cannot be ruled out, because a gap prevents the comparison of the logs"
-        }
-        (LogCoverage::LacksVoter, MessageState::Kept) => {
-            "the given logs are kept; not every voter was checked"
-        }
-        (LogCoverage::Complete, MessageState::Kept) => "nothing is lost",
-        (LogCoverage::LacksVoter, _) => "the given metadata is kept; messages were not checked",
-        (LogCoverage::Complete, _) => "the metadata is kept; messages were not checked",
-    }
-}
-
-fn notes(given: &Inputs) -> Vec<String> {
+fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     let skew = given.inventory.skew();
     let skew = skew.filter(|_| given.is_live || !given.inventory.differences().is_empty());
     let mut notes: Vec<String> = Vec::new();
@@ -283,7 +299,7 @@ fn notes(given: &Inputs) -> Vec<String> {
     }));
     if given.is_live && notes.is_empty() {
         notes.push(
-            "--live-copies changes nothing: no undamaged log is a shorter prefix of the others"
+            "--live-copies extends no metadata log: no undamaged log is a shorter prefix of the others"
                 .to_owned(),
         );
     }
@@ -303,7 +319,17 @@ fn notes(given: &Inputs) -> Vec<String> {
         .iter()
         .filter(|one| given.is_confirmed(one));
     notes.extend(confirmed.map(|one| format!("you have confirmed that {one}")));
-    for note in given.nodes.values().flat_map(|node| &node.notes) {
+    let forks = obligations.iter().filter_map(|log| match &log.standing {
+        Standing::Lost(_, entities) if !entities.is_empty() => {
+            Some(format!("the logs differ in {}", entity_list(entities)))
+        }
+        _ => None,
+    });
+    let forks: Vec<String> = forks.collect();
+    for note in forks
+        .iter()
+        .chain(given.nodes.values().flat_map(|node| &node.notes))
+    {
         if !notes.contains(note) {
             notes.push(note.clone());
         }

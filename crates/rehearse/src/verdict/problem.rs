@@ -98,6 +98,8 @@ pub enum ProblemKind {
     RemovedConfigs(BTreeSet<Entity>),
     /// Nothing fails in a step, but the cluster is not what the step asked for.
     NoEffect(MissingEffect),
+    /// No file shows whether the leader has the changes in the logs of these nodes.
+    UnknownLogs(Vec<NodeId>),
 }
 
 impl From<ProblemKind> for Problem {
@@ -157,6 +159,7 @@ impl ProblemKind {
             ProblemKind::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
             ProblemKind::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
             ProblemKind::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
+            ProblemKind::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
             ProblemKind::Refused => ("refused", Status::Unhealthy, 5),
             ProblemKind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
             ProblemKind::Interrupted => ("interrupted", Status::Incomplete, 0),
@@ -227,10 +230,7 @@ impl ProblemKind {
             ProblemKind::Fault(finding) | ProblemKind::Irregularity(finding) => {
                 vec![finding.to_string()]
             }
-            ProblemKind::Assumption(one) => vec![format!(
-                "if the assumption is true, confirm it with --assume {}",
-                one.name()
-            )],
+            ProblemKind::Assumption(assumption) => vec![text::assumed(assumption)],
             ProblemKind::Damage(damage) => vec![damage.to_string()],
             ProblemKind::EntryPoint(id, exit) => vec![
                 format!("node {id}: {}", exit.text),
@@ -368,6 +368,7 @@ impl Problem {
                 format!("the log of node {} ends in an incomplete batch", one.node)
             }
             Kind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
+            Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::AllLogsTorn(ids) => all_torn(ids),
             Kind::EntryPoint(id, exit) => exits_early(*id, exit),
             Kind::IgnoredProperty(property) => {

@@ -4,7 +4,9 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
+use super::claim::{self, Claim, MetadataState};
 use super::{ProblemKind, Status, Verdict};
+use crate::inventory::{Doubt, Standing, Subject};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
 /// The serializable form of a [`Verdict`].
@@ -16,6 +18,7 @@ pub struct VerdictReport {
     runs: usize,
     lossless: bool,
     missing: Vec<EntityReport>,
+    metadata: MetadataReport,
     messages: MessagesReport,
     assumptions: Vec<AssumptionReport>,
     problems: Vec<ProblemReport>,
@@ -60,6 +63,52 @@ struct ProblemReport {
 struct UncheckedReport {
     kind: &'static str,
     text: String,
+}
+
+#[derive(Clone, Debug, Serialize)]
+pub(crate) struct MetadataReport {
+    state: MetadataState,
+    obligations: Vec<ObligationReport>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct ObligationReport {
+    kind: &'static str,
+    node: Option<i32>,
+    path: Option<String>,
+    state: MetadataState,
+    reason: Option<Doubt>,
+    differences: Vec<EntityReport>,
+}
+
+impl MetadataReport {
+    pub(crate) fn of(claim: &Claim) -> Self {
+        let obligations = claim.obligations.iter().map(|obligation| {
+            let (kind, path) = match &obligation.subject {
+                Subject::Log { folder, .. } => ("log", Some(folder.clone())),
+                Subject::Absent(_) => ("log", None),
+                Subject::Image => ("image", None),
+                Subject::Cluster => ("cluster", None),
+            };
+            ObligationReport {
+                kind,
+                node: obligation.node().map(|id| id.0),
+                path,
+                state: claim::state(&obligation.standing),
+                reason: obligation.doubt(),
+                differences: match &obligation.standing {
+                    Standing::Kept(_) => Vec::new(),
+                    Standing::Unknown(_, entities) | Standing::Lost(_, entities) => {
+                        entities.iter().map(EntityReport::of).collect()
+                    }
+                },
+            }
+        });
+        MetadataReport {
+            state: claim.metadata,
+            obligations: obligations.collect(),
+        }
+    }
 }
 
 impl EntityReport {
@@ -122,6 +171,7 @@ impl Verdict<'_> {
             runs: self.timings.count(),
             lossless: self.is_lossless(),
             missing: missing.flatten().map(EntityReport::of).collect(),
+            metadata: MetadataReport::of(&self.claim()),
             messages: MessagesReport::of(&self.messages),
             assumptions: assumptions.collect(),
             problems: problems.collect(),

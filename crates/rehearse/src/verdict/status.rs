@@ -39,6 +39,8 @@ pub enum Requirement {
     Available,
     /// Nothing is lost, and the messages of all partitions were checked.
     Messages,
+    /// Nothing is lost, and the metadata of every voter and broker is shown to be kept.
+    Metadata,
 }
 
 impl Requirement {
@@ -51,6 +53,7 @@ impl Requirement {
             Requirement::Healthy => "healthy",
             Requirement::Available => "available",
             Requirement::Messages => "messages",
+            Requirement::Metadata => "metadata",
         }
     }
 }

@@ -5,10 +5,49 @@ use std::fmt;
 use engine::describe::{counted, nodes};
 use records::NodeId;
 
+use crate::diagnose::Assumption;
 use crate::{Loss, LossCause, MessageLoss, Timings};
 
 /// The maximum number of message losses that one line lists.
 const MAX_NAMED_LOSSES: usize = 8;
+
+/// The maximum number of characters in the first line.
+const MAX_HEADLINE_CHARS: usize = 160;
+
+/// The first of the wordings that fits into the first line together with `suffix`. If none does, the last one is cut.
+pub(super) fn fitted(wordings: &[String], suffix: &str) -> String {
+    let room = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
+    if let Some(whole) = wordings.iter().find(|text| text.chars().count() <= room) {
+        return format!("{whole}{suffix}");
+    }
+    let last = wordings.last().map_or("", String::as_str);
+    let start: String = last.chars().take(room.saturating_sub(1)).collect();
+    let words = start
+        .rsplit_once(' ')
+        .map_or(start.as_str(), |(words, _)| words);
+    format!("{words} …{suffix}")
+}
+
+pub(super) fn assumed(assumption: &Assumption) -> String {
+    let what = match assumption {
+        // Each of them has its own line.
+        Assumption::Deployment { .. } => {
+            "the parts of the deployment that are not checked do no harm".to_owned()
+        }
+        _ => assumption.to_string(),
+    };
+    format!(
+        "it is assumed that {what}; if so, confirm it with --assume {}",
+        assumption.name()
+    )
+}
+
+pub(super) fn unknown_logs(ids: &[NodeId]) -> String {
+    format!(
+        "a loss cannot be ruled out: no file shows that the leader has every change in the log of {}",
+        nodes(ids)
+    )
+}
 
 /// ` in each of 32 seeds`, ` in 7 of 32 seeds`, or nothing for a single run.
 pub(super) fn times(count: usize, results: &Timings) -> String {

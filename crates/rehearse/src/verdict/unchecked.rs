@@ -3,8 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use crate::inventory::{Doubt, Obligation, Standing};
 use crate::text::first_of;
-use crate::{Messages, Timings, UnknownReason, sequence};
+use crate::{Messages, UnknownReason, entity_list, sequence};
 use config::ServerConfig;
 use engine::describe::{counted, nodes};
 use records::NodeId;
@@ -13,35 +14,6 @@ use super::inputs::Inputs;
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;
-
-const VOTERS_NOT_GIVEN: &str = "voters-not-given";
-const GAP_BETWEEN_LOGS: &str = "gap-between-logs";
-
-/// How much of the metadata the given logs show, which limits what can be claimed if no loss was found.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum LogCoverage {
-    Complete,
-    LacksVoter,
-    /// A log ends before another one begins, so it may hold changes that the other never had.
-    Gap,
-    /// No log has content. Deleted logs look like those of a new cluster.
-    Empty,
-}
-
-impl LogCoverage {
-    pub(super) fn of(given: &Inputs, not_checked: &[Unchecked]) -> Self {
-        let has = |name| not_checked.iter().any(|part| part.name == name);
-        if given.inventory.is_new_cluster() {
-            Self::Empty
-        } else if has(GAP_BETWEEN_LOGS) {
-            Self::Gap
-        } else if has(VOTERS_NOT_GIVEN) {
-            Self::LacksVoter
-        } else {
-            Self::Complete
-        }
-    }
-}
 
 /// A part of the real cluster that can fail although the simulation passes.
 #[derive(Clone, Debug)]
@@ -73,7 +45,11 @@ fn servers(given: &Inputs) -> impl Iterator<Item = &ServerConfig> {
     given.plans[0].nodes.iter().map(|node| node.config.server())
 }
 
-pub(super) fn all(given: &Inputs, results: &Timings, messages: &Messages) -> Vec<Unchecked> {
+pub(super) fn all(
+    given: &Inputs,
+    obligations: &[Obligation],
+    messages: &Messages,
+) -> Vec<Unchecked> {
     let mut all: Vec<Unchecked> = Vec::new();
     let mut add = |name: &'static str, what: String, node: Option<NodeId>| match all
         .iter_mut()
@@ -98,26 +74,28 @@ pub(super) fn all(given: &Inputs, results: &Timings, messages: &Messages) -> Vec
             add(name, what.clone(), Some(*id));
         }
     }
-    let is_absent = |id: &NodeId| !given.has_node(*id);
-    let phases = results
-        .endings
-        .iter()
-        .flat_map(|group| &group.example.phases);
-    let voters = phases
-        .flat_map(|phase| &phase.facts)
-        .flat_map(|facts| facts.voters.clone());
-    let listed = servers(given).flat_map(|server| &server.quorum_voters);
-    for id in voters.chain(listed.map(|(id, _)| *id)).filter(is_absent) {
-        add(
-            VOTERS_NOT_GIVEN,
-            "voters that are not given, whose logs may hold more".to_owned(),
-            Some(id),
-        );
-    }
-    let logs = || given.inventory.configured();
-    for log in logs().filter(|log| logs().any(|other| log.ends_before(other))) {
-        let what = "whether a log that ends before another one begins has diverged from it";
-        add(GAP_BETWEEN_LOGS, what.to_owned(), Some(log.node));
+    for obligation in obligations {
+        let (name, what) = match &obligation.standing {
+            Standing::Unknown(Doubt::VoterNotGiven, _) => (
+                "voters-not-given",
+                "voters that are not given, whose logs may hold more".to_owned(),
+            ),
+            Standing::Unknown(Doubt::Gap, entities) => {
+                let what = if entities.is_empty() {
+                    "anything".to_owned()
+                } else {
+                    entity_list(entities)
+                };
+                (
+                    "gap-between-logs",
+                    format!(
+                        "whether records that no given log has any more have changed {what}, or the logs have forked"
+                    ),
+                )
+            }
+            _ => continue,
+        };
+        add(name, what, obligation.node());
     }
     add_brokers(given, &mut add);
     add_messages(given, messages, &mut add);

@@ -42,7 +42,9 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         visible(&diagnosis.first_line()),
     )];
     lines.extend(at_most(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
-    lines.extend(at_most(risks(diagnosis), MAX_RISKS, "problems"));
+    let mut risks = risks(diagnosis);
+    summary::drop_repeated(&mut risks, &[]);
+    lines.extend(at_most(risks, MAX_RISKS, "problems"));
     let remedies = verdict
         .remedies()
         .into_iter()

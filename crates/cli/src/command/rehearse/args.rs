@@ -184,7 +184,7 @@ impl ReportArgs {
 pub enum Requirement {
     /// A controller is active at the end of every step, and no rolling restart stopped halfway
     Active,
-    /// A controller is active at the end, and has everything that the given directories hold
+    /// A controller is active at the end, and no loss was found
     NoLoss,
     /// After every step the cluster can roll back to the earlier releases
     #[value(name = "rollback", alias = "way-back")]
@@ -196,6 +196,8 @@ pub enum Requirement {
     Available,
     /// The same as no-loss, and the messages of every partition were checked
     Messages,
+    /// The same as no-loss, every voter and broker is given, and each metadata log is shown to be kept
+    Metadata,
 }
 
 impl From<Requirement> for verdict::Requirement {
@@ -207,6 +209,7 @@ impl From<Requirement> for verdict::Requirement {
             Requirement::Healthy => Self::Healthy,
             Requirement::Available => Self::Available,
             Requirement::Messages => Self::Messages,
+            Requirement::Metadata => Self::Metadata,
         }
     }
 }

@@ -1,6 +1,6 @@
 //! The result of a rehearsal, as lines that every form of output shows.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::visible;
 use records::NodeId;
@@ -70,6 +70,12 @@ pub(in crate::command) fn line(tone: Tone, text: impl Into<String>) -> SummaryLi
     }
 }
 
+/// Keeps the first of equal lines, unless it is among those `above`.
+pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[SummaryLine]) {
+    let mut seen: BTreeSet<String> = above.iter().map(|line| line.text.clone()).collect();
+    lines.retain(|line| seen.insert(line.text.clone()));
+}
+
 impl Summary {
     /// Renders the verdict of a plan.
     pub(super) fn of(given: &Given, verdict: &Verdict, runs: &Runs) -> Self {
@@ -83,12 +89,17 @@ impl Summary {
             details.extend(unused_bootstrap_files(&given.subjects, results));
         }
         details.extend(notes(verdict));
+        drop_repeated(&mut details, &[]);
+        let mut phases: Vec<PhaseSummary> = phases.collect();
+        for phase in &mut phases {
+            drop_repeated(&mut phase.lines, &details);
+        }
         Summary {
             status: verdict.status(),
             headline: line(tone(verdict.status()), visible(&verdict.headline())),
             details,
             not_checked: not_checked(verdict),
-            phases: phases.collect(),
+            phases,
             outcomes: outcomes(results),
             advice: advice(verdict),
         }

@@ -1,0 +1,218 @@
+//! The one comparison of metadata logs. No other module can call a log kept or lost, because no other can make a [`Proof`].
+//!
+//! [`Relation`] compares two given logs, once for all runs. The leader of a run continues one of them, its origin, up to some offset.
+//! So [`judge`] only has to find that origin, and to relate each log to it.
+
+mod relation;
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use disk::path;
+use engine::observer::LogBatches;
+use invariants::logs::identity;
+use raft_log::batch::Batch;
+use world::Machine;
+
+pub(super) use self::relation::Cache;
+pub(crate) use self::relation::Relation;
+use self::relation::{Prefix, Witness};
+use super::history::History;
+use super::obligation::{Doubt, Standing};
+use super::{Inventory, Source};
+use crate::Rehearsal;
+use crate::loss::matters;
+
+/// Shows that this module has decided a [`Standing`]. It omits the witness, so that runs with different leaders stay one outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Proof(());
+
+/// What became of one given log.
+#[derive(Clone, Debug)]
+pub(super) struct Judgement {
+    pub(super) standing: Standing,
+    /// The first and the last offset that the leader is known to lack.
+    pub(super) lost: Option<(i64, i64)>,
+}
+
+/// A given log, and the offset below which the leader is shown to have its records.
+type Anchor<'a> = (&'a Source, i64);
+
+/// Judges every log of the inventory, in its order.
+pub(super) fn judge(inventory: &Inventory, leader: &Machine) -> Vec<Judgement> {
+    let sources = &inventory.sources;
+    let unknown = Judgement {
+        standing: Standing::Unknown(Doubt::NoOrigin, BTreeSet::new()),
+        lost: None,
+    };
+    let mut judgements = vec![unknown; sources.len()];
+    let empty = Source::default();
+    let mut anchors = Vec::from_iter(origin(sources, leader, &empty));
+    let mut order: Vec<usize> = (0..sources.len()).collect();
+    order.sort_by_key(|index| Reverse(sources[*index].end));
+    for index in order {
+        let log = &sources[index];
+        let mut histories = inventory.histories.iter();
+        let Some(history) = histories.find(|history| history.members.contains(&index)) else {
+            // Only an empty log belongs to no history.
+            judgements[index].standing = Standing::Kept(Proof(()));
+            continue;
+        };
+        // A longer log that is already judged can bridge the gap to the origin.
+        for (anchor, shared_end) in anchors.clone() {
+            let relation = Relation::of(log, anchor);
+            let end = shared_end.min(relation.fork.unwrap_or(log.end));
+            judgements[index] = judge_log(log, history, &relation, end);
+            if relation.has_common_prefix() && !log.is_corrupt() && end == log.end {
+                anchors.push((log, end));
+            }
+            if !matches!(judgements[index].standing, Standing::Unknown(..)) {
+                break;
+            }
+        }
+    }
+    judgements
+}
+
+/// The given log of which the leader has the most, or `empty` if it began anew. `None` if retention has removed the evidence.
+fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Option<Anchor<'a>> {
+    sources.first()?;
+    let batches = LogBatches::read(leader.disk(), leader.partition_dir());
+    let candidates = sources.iter().map(|log| {
+        let snapshots = log.whole_snapshots().filter(|(_, snapshot)| {
+            let file = path::join(leader.partition_dir(), path::file_name(&snapshot.file));
+            leader
+                .disk()
+                .look(&file)
+                .is_some_and(|bytes| bytes == snapshot.bytes)
+        });
+        let snapshot_end = snapshots.map(|(id, _)| id.offset).max().unwrap_or(0);
+        (
+            log,
+            identical_end(log, &batches).max(snapshot_end),
+            snapshot_end,
+        )
+    });
+    let best = candidates.max_by_key(|(log, end, snapshot_end)| {
+        (
+            *end,
+            *snapshot_end,
+            !log.is_corrupt(),
+            log.node == leader.id(),
+        )
+    });
+    match best? {
+        (log, end @ 1.., _) => Some((log, end)),
+        _ => (batches.first()?.base_offset() == 0).then_some((empty, 0)),
+    }
+}
+
+/// The end of the last batch of `log` that `batches` has too, or 0.
+fn identical_end(log: &Source, batches: &LogBatches) -> i64 {
+    let at = |offset: i64| {
+        batches
+            .get(batches.index_at(offset))
+            .filter(|batch| batch.base_offset() == offset)
+    };
+    let content = log
+        .content
+        .iter()
+        .rev()
+        .find_map(|(offset, own)| at(*offset).filter(|batch| identity(batch) == identity(own)));
+    let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
+        at(*offset).filter(|batch| {
+            batch.stored_checksum() == *checksum
+                && log.epoch_at(*offset) == Some(batch.leader_epoch())
+        })
+    });
+    content
+        .into_iter()
+        .chain(no_op)
+        .map(Batch::next_offset)
+        .max()
+        .unwrap_or(0)
+}
+
+/// The leader lacks the records of `log` from `end` on. `relation` tells whether it has the earlier ones.
+fn judge_log(log: &Source, history: &History, relation: &Relation, end: i64) -> Judgement {
+    let loses_snapshot = match relation.prefix {
+        Prefix::Forked(_) => true,
+        Prefix::Shared(Witness::Identical | Witness::Remains) => end < log.start(),
+        Prefix::Shared(Witness::EqualAcrossGap) if relation.fork.is_none() => false,
+        _ if relation.fork.is_some() => end < log.snapshot_end(),
+        _ => {
+            end < log
+                .known_states()
+                .map(|known| *known.start())
+                .min()
+                .unwrap_or(0)
+        }
+    };
+    let holes = history.holes.iter().filter(|hole| hole.start < log.end);
+    let unread = holes
+        .map(|hole| (hole.start, hole.end.min(log.end) - 1))
+        .chain(loses_snapshot.then(|| (end, end.max(log.snapshot_end() - 1))));
+    let tail = history.content.range(end.min(log.end)..log.end);
+    let lost = lost_span(tail.map(|(_, batch)| batch), unread);
+    let standing = match (lost, &relation.prefix) {
+        (None, Prefix::Shared(_)) => Standing::Kept(Proof(())),
+        (Some(_), Prefix::Shared(_)) => Standing::Lost(Proof(()), BTreeSet::new()),
+        (None, Prefix::Unknown(entities)) => Standing::Unknown(Doubt::Gap, entities.clone()),
+        (_, Prefix::Forked(entities) | Prefix::Unknown(entities)) => {
+            Standing::Lost(Proof(()), entities.clone())
+        }
+    };
+    Judgement { standing, lost }
+}
+
+/// The first and the last offset of the batches and the unreadable ranges that a leader lacks. `None` if they change no metadata.
+pub(crate) fn lost_span<'a>(
+    batches: impl Iterator<Item = &'a Batch>,
+    unread: impl IntoIterator<Item = (i64, i64)>,
+) -> Option<(i64, i64)> {
+    let mut spans = Vec::from_iter(unread);
+    let mut is_loss = !spans.is_empty();
+    for batch in batches {
+        is_loss = is_loss || matters(batch);
+        spans.push((batch.base_offset(), batch.last_offset()));
+    }
+    let span = spans
+        .into_iter()
+        .reduce(|all, next| (all.0.min(next.0), all.1.max(next.1)));
+    span.filter(|_| is_loss)
+}
+
+/// What became of the log with this index in a whole run. A later step can lose what the first leader had.
+pub(super) fn log_after(run: &Rehearsal, index: usize, log: &Source) -> Standing {
+    let first = run
+        .phases
+        .iter()
+        .find_map(|phase| phase.audit.logs.get(index));
+    let mut losses = run.phases.iter().flat_map(|phase| &phase.losses);
+    let is_truncated = losses.any(|loss| {
+        log.is_configured && loss.held_by.contains(&log.node) && loss.offsets.0 < log.end
+    });
+    match first {
+        Some(lost @ Standing::Lost(..)) => lost.clone(),
+        _ if is_truncated => Standing::Lost(Proof(()), BTreeSet::new()),
+        Some(standing) if ends_compared(run) => standing.clone(),
+        _ => Standing::default(),
+    }
+}
+
+/// Whether the active controller has every expected entity after each step of a run, and no step loses records.
+pub(super) fn image_after(run: &Rehearsal) -> Standing {
+    if run.phases.iter().any(crate::PhaseOutcome::loses_metadata) {
+        Standing::Lost(Proof(()), BTreeSet::new())
+    } else if ends_compared(run) {
+        Standing::Kept(Proof(()))
+    } else {
+        Standing::default()
+    }
+}
+
+fn ends_compared(run: &Rehearsal) -> bool {
+    run.phases
+        .last()
+        .is_some_and(|phase| phase.audit.is_compared)
+}

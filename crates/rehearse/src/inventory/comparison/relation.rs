@@ -1,0 +1,264 @@
+//! Relates two metadata logs to each other.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use invariants::logs::identity;
+use raft_log::batch::BATCH_OVERHEAD;
+use records::NodeId;
+
+use crate::inventory::contents::Expected;
+use crate::inventory::source::Snapshot;
+use crate::inventory::state::{State, differing};
+use crate::inventory::{Entity, Source};
+
+/// What the files show about two logs. It does not depend on their order.
+#[derive(Clone, Debug)]
+pub(crate) struct Relation {
+    /// The first offset at which they are known to differ. `None` is no evidence that they agree: see `prefix`.
+    pub(crate) fork: Option<i64>,
+    /// What is known of the records below the fork, or else below the end of the shorter log.
+    pub(super) prefix: Prefix,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Prefix {
+    Shared(Witness),
+    /// The logs forked in records that are now only in snapshots. These entities differ.
+    Forked(BTreeSet<Entity>),
+    /// These entities differ, and no file shows whether one history explains that.
+    Unknown(BTreeSet<Entity>),
+}
+
+/// The evidence that two logs have one history. Equal epochs are none, because a restored quorum reuses epochs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Witness {
+    /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
+    Identical,
+    /// A log is corrupt, and what can be read of it is identical.
+    Remains,
+    /// The metadata is equal on both sides of a gap.
+    EqualAcrossGap,
+    /// The metadata after a gap has every change of the log before it, and more.
+    ExtendedAcrossGap,
+}
+
+/// The results for one log. All seeds and procedures ask for the same ones, and each can cost the replay of a snapshot.
+#[derive(Debug, Default)]
+pub(in crate::inventory) struct Cache {
+    relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,
+    last_state: Mutex<Option<(i64, Arc<State>)>>,
+}
+
+impl Relation {
+    /// Both logs must come from one reading of the disks.
+    pub(crate) fn of(log: &Source, other: &Source) -> Arc<Self> {
+        let key = |log: &Source| (log.node, log.folder());
+        if key(log) > key(other) {
+            return Self::of(other, log);
+        }
+        let cache = &log.cache.relations;
+        let mut cache = cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let entry = cache.entry(key(other));
+        entry
+            .or_insert_with(|| Arc::new(relate(log, other)))
+            .clone()
+    }
+
+    /// Whether there is a witness for the records below the fork, and no gap.
+    pub(crate) fn has_common_prefix(&self) -> bool {
+        matches!(
+            self.prefix,
+            Prefix::Shared(Witness::Identical | Witness::Remains)
+        )
+    }
+
+    /// Whether one log is shown to be a prefix of the other.
+    pub(crate) fn is_prefix(&self) -> bool {
+        self.fork.is_none() && self.has_common_prefix()
+    }
+
+    /// Whether the logs forked in records that are now only in snapshots.
+    pub(crate) fn is_forked_in_snapshot(&self) -> bool {
+        matches!(self.prefix, Prefix::Forked(_))
+    }
+}
+
+fn relate(log: &Source, other: &Source) -> Relation {
+    let shorter = log.end.min(other.end);
+    if std::ptr::eq(log, other) || shorter == 0 {
+        let prefix = Prefix::Shared(Witness::Identical);
+        return Relation { fork: None, prefix };
+    }
+    let are_unrelated = log.cluster_id != other.cluster_id && !overlap(log, other);
+    let forks = [
+        first_contradiction(log, other),
+        first_contradiction(other, log),
+        first_different_no_op(log, other),
+        are_unrelated.then_some(0),
+    ];
+    let fork = forks.into_iter().flatten().min();
+    let prefix = prefix(log, other, fork.unwrap_or(shorter));
+    let last_deleted = log.start().max(other.start()).clamp(1, shorter) - 1;
+    let hidden = matches!(prefix, Prefix::Forked(_)).then_some(last_deleted);
+    Relation {
+        fork: fork.or(hidden),
+        prefix,
+    }
+}
+
+/// The first batch or epoch of `log` that `other` cannot have.
+fn first_contradiction(log: &Source, other: &Source) -> Option<i64> {
+    let batch = log.content.iter().find(|(offset, batch)| {
+        other.content.get(offset).map(identity) != Some(identity(batch)) && other.has(**offset)
+    });
+    // Epochs never decrease along a log.
+    let epochs = log.known_epochs().filter(|(newer, high)| {
+        let mut epochs = other.known_epochs();
+        epochs.any(|(older, low)| low < *high && older.end > newer.start)
+    });
+    let epochs = epochs.map(|(offsets, _)| offsets.start);
+    epochs.chain(batch.map(|(offset, _)| *offset)).min()
+}
+
+/// The checksum covers the append time, so no-op batches tell two idle histories with the same epochs apart.
+fn first_different_no_op(log: &Source, other: &Source) -> Option<i64> {
+    let mut theirs = other.no_ops.iter().peekable();
+    log.no_ops.iter().find_map(|(offset, checksum)| {
+        while theirs.next_if(|(earlier, _)| earlier < offset).is_some() {}
+        let (their_offset, their_checksum) = theirs.peek()?;
+        (their_offset == offset && their_checksum != checksum).then_some(*offset)
+    })
+}
+
+fn overlap(log: &Source, other: &Source) -> bool {
+    let starts_in = |a: &Source, b: &Source| a.epochs.iter().any(|(own, _)| b.has(own.start));
+    starts_in(log, other) || starts_in(other, log)
+}
+
+/// Judges the records below `end`, where no batch contradicts another.
+fn prefix(log: &Source, other: &Source, end: i64) -> Prefix {
+    if end <= 0 || have_same_base(log, other, end) {
+        return Prefix::Shared(Witness::Identical);
+    }
+    let common = log.known_states().flat_map(|own| {
+        other.known_states().filter_map(move |theirs| {
+            let last = end.min(*own.end()).min(*theirs.end());
+            (own.contains(&last) && theirs.contains(&last)).then_some(last)
+        })
+    });
+    if let Some(offset) = common.max() {
+        return at_one_offset(&state_at(log, offset), &state_at(other, offset));
+    }
+    let is_blank = |log: &Source| log.content.is_empty() && log.known_states().next().is_none();
+    if is_blank(log)
+        || is_blank(other)
+        || (log.is_corrupt() || other.is_corrupt()) && overlap(log, other)
+    {
+        return Prefix::Shared(Witness::Remains);
+    }
+    let last_state = |log: &Source, end: i64| {
+        let below = log.known_states().filter(|known| *known.start() <= end);
+        below.map(|known| end.min(*known.end())).max()
+    };
+    for (earlier, later) in [(log, other), (other, log)] {
+        let to = later.known_states().map(|known| *known.start()).min();
+        if let Some((from, to)) = last_state(earlier, end)
+            .zip(to)
+            .filter(|(from, to)| from < to)
+        {
+            return across_gap(earlier, from, later, to);
+        }
+    }
+    match [log, other].map(|log| Some(state_at(log, last_state(log, log.end)?))) {
+        // Both have snapshots of records after the fork.
+        [Some(own), Some(theirs)] if end < log.snapshot_end().min(other.snapshot_end()) => {
+            Prefix::Forked(differing(&own, &theirs))
+        }
+        _ => Prefix::Unknown(BTreeSet::new()),
+    }
+}
+
+/// Whether both logs reach `end` from snapshots with the same bytes, or else from offset 0. No replay is needed then.
+fn have_same_base(log: &Source, other: &Source, end: i64) -> bool {
+    fn records(snapshot: &Snapshot) -> impl Iterator<Item = &[u8]> {
+        snapshot
+            .batches
+            .iter()
+            .map(|batch| &batch.bytes()[BATCH_OVERHEAD..])
+    }
+    let twins = log.whole_snapshots().filter_map(|(id, own)| {
+        let (_, theirs) = other.whole_snapshots().find(|(same, _)| same == id)?;
+        (id.offset <= end).then_some((id.offset, own, theirs))
+    });
+    let newest = twins.max_by_key(|(offset, ..)| *offset);
+    let base = newest.map_or(0, |(offset, ..)| offset);
+    newest.is_none_or(|(_, own, theirs)| records(own).eq(records(theirs)))
+        && log.readable_from(base).min(other.readable_from(base)) >= end
+}
+
+fn state_at(log: &Source, offset: i64) -> Arc<State> {
+    let cache = &log.cache.last_state;
+    let mut cache = cache.lock().unwrap_or_else(PoisonError::into_inner);
+    cache.take_if(|(known, _)| *known != offset);
+    let replay = || (offset, Arc::new(log.contents_at(offset).into_state()));
+    cache.get_or_insert_with(replay).1.clone()
+}
+
+fn at_one_offset(own: &State, theirs: &State) -> Prefix {
+    let differences = differing(own, theirs);
+    // A release may leave the configs that it does not support out of its snapshots, so their absence proves no fork.
+    let proves_fork = |entity: &Entity| {
+        !matches!(entity, Entity::Config { .. } | Entity::Voters)
+            || own.contains_key(entity) && theirs.contains_key(entity)
+    };
+    if differences.is_empty() {
+        Prefix::Shared(Witness::Identical)
+    } else if differences.iter().any(proves_fork) {
+        Prefix::Forked(differences)
+    } else {
+        Prefix::Unknown(differences)
+    }
+}
+
+/// Compares the metadata of `earlier` at `from` with the first snapshot of `later`, at `to`.
+fn across_gap(earlier: &Source, from: i64, later: &Source, to: i64) -> Prefix {
+    let after = state_at(later, to);
+    // Retention deletes whole segments, so a log usually has batches below its first snapshot.
+    if later.readable_from(from) >= to {
+        let mut contents = earlier.contents_at(from);
+        later.replay(&mut contents, from, to);
+        return at_one_offset(&contents.into_state(), &after);
+    }
+    let before = state_at(earlier, from);
+    let mut differences = differing(&before, &after);
+    if differences.is_empty() {
+        return Prefix::Shared(Witness::EqualAcrossGap);
+    }
+    let mentioned = earlier.mentioned();
+    // A snapshot does not show what was deleted. Only a whole log shows that an entity is new, and has not come back.
+    let is_whole = earlier.readable_from(0) >= from;
+    differences.retain(|entity| match (before.get(entity), after.get(entity)) {
+        (Some(old), Some(new)) => old.digest != new.digest || old.counter > new.counter,
+        (None, _) => !is_whole || mentioned.entities.contains_key(entity),
+        (Some(_), None) => true,
+    });
+    // The ids of topics and ACLs are never reused.
+    let has_returned = |entity: &Entity| {
+        after.contains_key(entity)
+            && match entity {
+                Entity::Topic { id, .. } => mentioned.deleted_topics.contains(id),
+                Entity::Acl(_) => {
+                    matches!(mentioned.entities.get(entity), Some((_, Expected::Deleted)))
+                }
+                _ => false,
+            }
+    };
+    if differences.is_empty() {
+        Prefix::Shared(Witness::ExtendedAcrossGap)
+    } else if differences.iter().any(has_returned) {
+        Prefix::Forked(differences)
+    } else {
+        Prefix::Unknown(differences)
+    }
+}

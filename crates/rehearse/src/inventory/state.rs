@@ -1,0 +1,87 @@
+//! The metadata of one log at one offset, in a form that does not depend on whether a snapshot or the records gave it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::RangeInclusive;
+
+use super::contents::Contents;
+use super::entity::Entity;
+use super::source::Source;
+
+/// The value of an entity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Value {
+    pub(super) digest: i64,
+    /// A number that never decreases along a log.
+    pub(super) counter: i64,
+}
+
+/// The entities that exist. It omits what every start writes again: the registrations of controllers, fencing and ISRs.
+pub(super) type State = BTreeMap<Entity, Value>;
+
+/// The entities that only one state has, or that have different values.
+pub(super) fn differing(left: &State, right: &State) -> BTreeSet<Entity> {
+    let entities = left.keys().chain(right.keys());
+    let differs = |entity: &&Entity| match (entity, left.get(entity), right.get(entity)) {
+        // A topic that one side lacks is named once, and not again for its parts.
+        (Entity::Partitions { .. } | Entity::Assignment { .. }, left, right) => {
+            left.zip(right).is_some_and(|(left, right)| left != right)
+        }
+        (_, left, right) => left != right,
+    };
+    entities.filter(differs).cloned().collect()
+}
+
+impl Source {
+    /// The end of the valid batches that follow `offset` without a hole.
+    pub(super) fn readable_from(&self, offset: i64) -> i64 {
+        self.epochs.iter().fold(offset, |end, (offsets, _)| {
+            if offsets.contains(&end) {
+                offsets.end
+            } else {
+                end
+            }
+        })
+    }
+
+    /// The offsets at which the files give the complete metadata: from offset 0 and from each snapshot, as far as batches follow.
+    pub(super) fn known_states(&self) -> impl Iterator<Item = RangeInclusive<i64>> {
+        let bases = self.whole_snapshots().map(|(id, _)| id.offset);
+        std::iter::once(0)
+            .chain(bases)
+            .map(|base| base..=self.readable_from(base))
+            .filter(|offsets| *offsets.end() > 0)
+    }
+
+    /// The metadata below `offset`, which must be in [`Self::known_states`]. Like a node, it begins with the newest snapshot.
+    pub(super) fn contents_at(&self, offset: i64) -> Contents {
+        let mut contents = Contents::default();
+        contents.partitions = Some(BTreeMap::new());
+        let older = self.whole_snapshots().filter(|(id, _)| id.offset <= offset);
+        let mut base = 0;
+        if let Some((id, snapshot)) = older.max_by_key(|(id, _)| id.offset) {
+            base = id.offset;
+            contents.replay(base - 1, &snapshot.batches);
+        }
+        self.replay(&mut contents, base, offset);
+        contents
+    }
+
+    /// Applies the batches that have offsets in `from..to`.
+    pub(super) fn replay(&self, contents: &mut Contents, from: i64, to: i64) {
+        for (offset, batch) in self.content.range(..to) {
+            if batch.next_offset() > from {
+                contents.replay(*offset, std::slice::from_ref(batch));
+            }
+        }
+    }
+
+    /// Every entity that the snapshots or the batches name, with its last change. Deleted ones are included.
+    pub(super) fn mentioned(&self) -> Contents {
+        let mut contents = Contents::default();
+        for (id, snapshot) in &self.snapshots {
+            contents.replay(id.offset - 1, &snapshot.batches);
+        }
+        self.replay(&mut contents, 0, self.end);
+        contents
+    }
+}
