@@ -4,9 +4,9 @@ use clap::{CommandFactory as _, Parser, Subcommand};
 
 use crate::command::rerun_args::RerunArgs;
 use crate::command::{
-    bench, completions, diagnose, drive, examples, exhaust, explain, explore, feature_dependencies,
-    format, info, inspect, live, man, matrix, migrate, playground, random_uuid, rehearse, replay,
-    run, shrink, step, sweep, version_mapping,
+    bench, collect, completions, diagnose, drive, examples, exhaust, explain, explore,
+    feature_dependencies, format, info, inspect, live, man, matrix, migrate, playground,
+    random_uuid, rehearse, replay, run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
 use files::json::Secrets;
@@ -40,6 +40,8 @@ pub enum CliCommand {
     Examples(examples::ExamplesArgs),
     /// Run scenario files and print a table of verdicts
     Run(run::RunArgs),
+    /// On a Kafka host, write an archive of one node for rehearse and diagnose
+    Collect(collect::CollectArgs),
     /// Start copies of real controller and broker directories on a release, and show the result
     Rehearse(rehearse::RehearseArgs),
     /// Explain why a quorum is unhealthy, and try recovery procedures on copies
@@ -105,6 +107,7 @@ impl CliCommand {
         match self {
             CliCommand::Examples(args) => examples::run(args, console),
             CliCommand::Run(args) => run::run(args, console),
+            CliCommand::Collect(args) => collect::run(args, console),
             CliCommand::Rehearse(args) => rehearse::run(args, console),
             CliCommand::Diagnose(args) => diagnose::run(args, console),
             CliCommand::Explore(args) => explore::run(args, console),

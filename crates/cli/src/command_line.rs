@@ -62,6 +62,11 @@ where
         ))
     };
     match matches.and_then(parsed) {
+        // The guard would escape the bytes of an archive, and hide a closed pipe.
+        Ok((cli, ..)) if matches!(cli.command, cli::CliCommand::Collect(_)) => {
+            let mut binary = Console::new(&mut *console.out, &mut err, console.style);
+            finish(cli.command.run(&mut binary), &mut binary)
+        }
         Ok((cli, secrets, rerun)) => finish(
             cli.command.run_with(secrets, &rerun, &mut guarded),
             &mut guarded,

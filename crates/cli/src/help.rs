@@ -40,7 +40,7 @@ const GROUPS: [Group; 7] = [
     },
     Group {
         heading: "Check a real cluster",
-        main: &["rehearse", "diagnose", "inspect"],
+        main: &["collect", "rehearse", "diagnose", "inspect"],
         more: &[],
         note: None,
     },

@@ -175,6 +175,17 @@ pub fn open(
     )))
 }
 
+/// Whether the name of the first member begins with `name`. `None` if the file is not an archive.
+pub(crate) fn begins_with(path: &Path, name: &str) -> Option<bool> {
+    let mut file = regular::open(path).ok()?.file;
+    let mut head = Vec::new();
+    (&mut file).take(HEAD_BYTES).read_to_end(&mut head).ok()?;
+    let input = stream(packing(&head)?, head.as_slice().chain(file));
+    let (allowance, mut first) = (unpacked::Allowance::new(u64::MAX), vec![0; name.len()]);
+    let read = unpacked::Unpacked::new(input, &allowance).read_exact(&mut first);
+    Some(read.is_ok() && first == name.as_bytes())
+}
+
 /// Streams the requested members of a previously read archive, with their sizes. Stops without an error at any damage.
 pub(crate) fn stream_members(
     path: &Path,

@@ -27,3 +27,9 @@ pub mod symptom;
 pub mod system_draws;
 pub mod text_file;
 mod topic_data;
+
+/// Writes the archives of `kraftsim collect`, which [`given`] reads.
+pub mod collect {
+    pub use crate::given::collect::{Collection, Collector, Report};
+    pub use crate::segment_end::Unread;
+}

@@ -2,18 +2,43 @@
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
+use bytes::Buf as _;
 use disk::regular::{self, Regular};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
+use serde::{Deserialize, Serialize};
 
 /// The header up to the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 const HEADER_BYTES: usize = 27;
 const MAGIC_AT: usize = 16;
+const LAST_OFFSET_DELTA_AT: usize = 23;
 const INDEX_ENTRY_BYTES: u64 = 8;
 
+/// Why the offsets of a partition folder are unknown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, thiserror::Error)]
+#[serde(rename_all = "kebab-case")]
+#[non_exhaustive]
+pub enum Unread {
+    #[error("a compaction has left a .swap file")]
+    SwapFile,
+    #[error("a segment has a message format before version 2")]
+    OldFormat,
+    #[error("an offset index does not match its segment")]
+    WrongIndex,
+    #[error("a file could not be read, or kept changing")]
+    Unreadable,
+}
+
+impl From<io::Error> for Unread {
+    fn from(_: io::Error) -> Self {
+        Unread::Unreadable
+    }
+}
+
 /// Where a segment ends.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct End {
     /// The offset after its last complete batch.
     pub(crate) offset: i64,
@@ -27,25 +52,23 @@ pub(crate) struct End {
 }
 
 /// Finds the end offset in the next `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
-/// log ends before the first invalid header. `None` for the message formats before version 2.
+/// log ends before the first invalid header.
 fn walk<R: Read>(
     input: &mut R,
     mut left: u64,
     mut end: i64,
     skip: impl Fn(&mut R, u64) -> io::Result<()>,
-) -> Option<End> {
+) -> Result<End, Unread> {
     let mut torn = None;
     while left > 0 {
         let mut header = [0; HEADER_BYTES];
-        input
-            .read_exact(&mut header[..left.min(HEADER_BYTES as u64) as usize])
-            .ok()?;
-        let base = i64::from_be_bytes(header[..8].try_into().ok()?);
-        let [length, delta] =
-            [8, 23].map(|at| i32::from_be_bytes([0, 1, 2, 3].map(|byte| header[at + byte])));
+        input.read_exact(&mut header[..left.min(HEADER_BYTES as u64) as usize])?;
+        let mut fields = header.as_slice();
+        let (base, length) = (fields.get_i64(), fields.get_i32());
+        let delta = (&header[LAST_OFFSET_DELTA_AT..]).get_i32();
         let size = u64::try_from(length).unwrap_or(0) + LOG_OVERHEAD as u64;
         if header[MAGIC_AT] < 2 && length > 0 && base >= end && size <= left {
-            return None;
+            return Err(Unread::OldFormat);
         }
         if header[MAGIC_AT] != 2
             || base < end
@@ -62,10 +85,14 @@ fn walk<R: Read>(
                 (header != [0; HEADER_BYTES]).then(|| end.saturating_add(i64::from(records) + 1));
             break;
         }
-        skip(input, size - HEADER_BYTES as u64).ok()?;
-        (left, end) = (left - size, base.checked_add(i64::from(delta) + 1)?);
+        skip(input, size - HEADER_BYTES as u64)?;
+        (left, end) = (
+            left - size,
+            base.checked_add(i64::from(delta) + 1)
+                .ok_or(Unread::Unreadable)?,
+        );
     }
-    Some(End {
+    Ok(End {
         offset: end,
         torn,
         excess: left,
@@ -73,54 +100,60 @@ fn walk<R: Read>(
     })
 }
 
-pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Option<End> {
+pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Result<End, Unread> {
     walk(&mut input, size, base, |input, bytes| {
         io::copy(&mut input.take(bytes), &mut io::sink()).map(drop)
     })
 }
 
 /// Begins at the last entry of the offset index, so that a full segment costs a few reads.
-pub(crate) fn of_file(path: &Path, base: i64) -> Option<End> {
-    let Regular { file, metadata } = regular::open(path).ok()?;
+pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
+    // A broker appends to the segment first, so an entry that is read earlier is inside of it.
+    let entry = last_entry(&path.with_extension("index"));
+    let Regular { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(file);
     let mut from = |position: u64| {
-        input.seek(SeekFrom::Start(position)).ok()?;
+        input.seek(SeekFrom::Start(position))?;
         let skip = |input: &mut BufReader<File>, bytes| input.seek_relative(bytes as i64);
         walk(
             &mut input,
-            metadata.len().checked_sub(position)?,
+            metadata.len().saturating_sub(position),
             base,
             skip,
         )
     };
     // After a crash, the index can point past the end of the segment.
-    let entry = last_entry(&path.with_extension("index"));
     let indexed = entry.and_then(|(delta, position)| {
-        from(position.into()).filter(|end| end.offset - base > delta.into())
+        from(position.into())
+            .ok()
+            .filter(|end| end.offset - base > delta.into())
     });
-    indexed.or_else(|| {
-        let end = from(0)?;
-        let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
-        Some(End {
-            has_wrong_index: entry.is_some_and(is_inside),
-            ..end
-        })
+    if let Some(end) = indexed {
+        return Ok(end);
+    }
+    let end = from(0)?;
+    let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
+    Ok(End {
+        has_wrong_index: entry.is_some_and(is_inside),
+        ..end
     })
 }
 
 /// The relative offset and the position. The index of an active segment is padded with zeros.
 fn last_entry(index: &Path) -> Option<(u32, u32)> {
-    let Regular { mut file, metadata } = regular::open(index).ok()?;
+    let Regular { file, metadata } = regular::open(index).ok()?;
     let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
+    // The index of any other segment ends with its last entry.
+    let mut middle = high.checked_sub(1)?;
     while low < high {
-        let (middle, mut entry) = (low.midpoint(high), [0; 8]);
-        file.seek(SeekFrom::Start(middle * INDEX_ENTRY_BYTES))
+        let mut entry = [0; 8];
+        file.read_exact_at(&mut entry, middle * INDEX_ENTRY_BYTES)
             .ok()?;
-        file.read_exact(&mut entry).ok()?;
         match u64::from_be_bytes(entry) {
             0 => high = middle,
             entry => (low, last) = (middle + 1, Some(((entry >> 32) as u32, entry as u32))),
         }
+        middle = low.midpoint(high);
     }
     last
 }
@@ -162,12 +195,12 @@ mod tests {
                     has_wrong_index: false,
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;
-                let expected = Some(End {
+                let expected = Ok(End {
                     has_wrong_index,
                     ..end
                 });
                 assert_eq!(of_file(&segment, 20), expected, "{size} {index:?}");
-                assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), Some(end));
+                assert_eq!(of_stream(&mut &whole[..size], size as u64, 20), Ok(end));
             }
         }
     }

@@ -32,12 +32,17 @@ pub(crate) fn is_topic_file(file: &str) -> bool {
 
 /// Like [`is_topic_file`], but the folder need not have the name of a partition.
 pub(crate) fn is_of_partition(file: &str) -> bool {
-    use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
-    let (folder, name) = (path::file_name(path::parent(file)), path::file_name(file));
+    let folder = path::file_name(path::parent(file));
     !folder.is_empty()
-        && !folder.starts_with("__cluster_metadata")
-        && (matches!(
-            FileKind::of_name(name),
-            Segment | Index | Producers | LeaderEpochs | PartitionMetadata
-        ) || name.contains(".txnindex"))
+        && !world::is_metadata_log(folder)
+        && is_partition_file_name(path::file_name(file))
+}
+
+/// Whether a broker gives this name to a file in a partition folder.
+pub(crate) fn is_partition_file_name(name: &str) -> bool {
+    use FileKind::{Index, LeaderEpochs, PartitionMetadata, Producers, Segment};
+    matches!(
+        FileKind::of_name(name),
+        Segment | Index | Producers | LeaderEpochs | PartitionMetadata
+    ) || name.contains(".txnindex")
 }

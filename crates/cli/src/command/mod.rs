@@ -7,6 +7,7 @@
 
 pub mod bench;
 mod checks;
+pub mod collect;
 pub mod completions;
 pub mod diagnose;
 pub mod drive;

@@ -1,12 +1,14 @@
 //! Where the directories of a node are on this machine.
 
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 
 use config::ServerConfig;
 use disk::tree::{Budget, NotRead, read_tree};
 use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
 use world::{FoundDirectory, WantIn};
 
+use super::collect::Collected;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, Placed};
 use super::metadata_logs;
@@ -18,6 +20,8 @@ pub(super) enum Directories {
     /// Each path of the node, with the place where it is stored.
     InPlace(Vec<(String, Mount)>),
     Copied(HostCopy, Vec<Placed>),
+    /// An archive of `collect`, with the paths of the node.
+    Collected(Arc<Collected>, Vec<String>),
 }
 
 impl Directories {
@@ -34,6 +38,15 @@ impl Directories {
         copy: Option<&str>,
     ) -> Result<Self, Diagnosis> {
         let dirs = config.all_directories();
+        let collected = match copy {
+            Some(copy) if Collected::is_at(copy) => Some(Arc::new(Collected::open(copy)?)),
+            Some(_) => None,
+            None => source.collected.clone(),
+        };
+        if let Some(collected) = collected {
+            let paths = collected.paths(dirs);
+            return Ok(Directories::Collected(collected, paths));
+        }
         // The source of a bind mount is not treated as a copy, because the mount already locates each directory in it.
         let is_mounted = |copy: &&str| {
             let real = |path: &str| Path::new(path).canonicalize().ok();
@@ -86,10 +99,19 @@ impl Directories {
         Ok(Directories::InPlace(places))
     }
 
+    /// The archive of `collect` that holds them.
+    pub(super) fn collected(&self) -> Option<&Collected> {
+        match self {
+            Directories::Collected(collected, _) => Some(collected),
+            _ => None,
+        }
+    }
+
     /// Their paths as the node sees them.
     pub(super) fn paths(&self) -> Vec<String> {
         match self {
             Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
+            Directories::Collected(_, paths) => paths.clone(),
             Directories::Copied(_, placed) => placed.iter().map(|one| one.dir.clone()).collect(),
         }
     }
@@ -102,6 +124,7 @@ impl Directories {
         };
         match self {
             Directories::InPlace(places) => places.iter().map(real).collect(),
+            Directories::Collected(_, paths) => vec![None; paths.len()],
             Directories::Copied(copy, placed) => {
                 placed.iter().map(|one| copy.real_path(one)).collect()
             }
@@ -111,6 +134,7 @@ impl Directories {
     /// Counts the metadata logs without reading them, and returns the files that exceed the limits.
     pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
         let files: Vec<(String, u64)> = match self {
+            Directories::Collected(collected, _) => collected.sizes(),
             Directories::Copied(copy, placed) => {
                 placed.iter().flat_map(|one| copy.log_files(one)).collect()
             }
@@ -133,6 +157,9 @@ impl Directories {
 
     pub(super) fn read(&self, budget: &mut Budget, want: &mut WantIn) -> Vec<FoundDirectory> {
         let places = match self {
+            Directories::Collected(collected, paths) => {
+                return paths.iter().map(|dir| collected.read(dir, want)).collect();
+            }
             Directories::Copied(copy, placed) => return copy.read(placed, budget, want),
             Directories::InPlace(places) => places,
         };

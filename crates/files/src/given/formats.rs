@@ -13,7 +13,7 @@ use super::node_source::{NodeSource, Presence};
 use super::not_checked::NotChecked;
 use super::validation::zookeeper_mode;
 use crate::limits::MAX_CONFIG_BYTES;
-use crate::{server_log, text_file};
+use crate::{archive, server_log, text_file};
 use terminal::Diagnosis;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -62,6 +62,9 @@ fn process_variable(name: &str) -> Option<String> {
 
 /// The nodes of `FILE`, or the node of `FILE#SERVICE`.
 pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
+    if archive::begins_with(Path::new(named), "").is_some() {
+        return Ok(vec![NodeSource::of_archive(named)?]);
+    }
     let (file, selected) = match named.rsplit_once('#') {
         Some((file, service)) if !Path::new(named).exists() && Path::new(file).is_file() => {
             (file, Some(service))
@@ -77,17 +80,24 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
         text_file::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
     match format_of(&text) {
         Format::Compose => services(file, &text, selected, image),
-        _ if selected.is_some() => Err(Diagnosis::new("only a Compose file has services to select with #").at(named)),
+        _ if selected.is_some() => {
+            Err(Diagnosis::new("only a Compose file has services to select with #").at(named))
+        }
         Format::Properties => Ok(vec![NodeSource::of_properties(file)?]),
         Format::Environment => {
-            let mut service = Service { file: file.to_owned(), ..Service::default() };
+            let mut service = Service {
+                file: file.to_owned(),
+                ..Service::default()
+            };
             env_file::read(file, &text, &process_variable, &mut service.environment)?;
             Ok(vec![NodeSource::of_service(service, image)?])
         }
-        Format::Kubernetes => Err(Diagnosis::new("this is a Kubernetes manifest, not the configuration of a node")
-            .at(file)
-            .expected("a server.properties, an environment file or a Compose file")
-            .advice("copy the properties file from each pod, or give the output of `kubectl exec POD -- env`: see docs/upgrades.md#collecting-the-files")),
+        Format::Kubernetes => Err(Diagnosis::new(
+            "this is a Kubernetes manifest, not the configuration of a node",
+        )
+        .at(file)
+        .expected("a server.properties, an environment file or a Compose file")
+        .advice("run kraftsim collect in each pod: see docs/upgrades.md#collecting-the-files")),
     }
 }
 

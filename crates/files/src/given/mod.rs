@@ -1,10 +1,11 @@
 //! The nodes of a command: their configurations, the places of their directories, and their clocks.
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
-//! and `setting` (the properties in them), `validation`, `directories`, `host_copy` and `metadata_logs` (where the data
+//! and `setting` (the properties in them), `validation`, `directories`, `collect`, `host_copy` and `metadata_logs` (where the data
 //! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data),
 //! [`standing`] (the content of the directories).
 
+pub(crate) mod collect;
 mod conflicts;
 mod container;
 mod directories;
@@ -67,7 +68,7 @@ pub struct NodesArgs {
     /// The id with which a start script or an image runs `kafka-storage format` before each start
     #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = cluster_id)]
     pub cluster_id: Option<String>,
-    /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z [default: today]
+    /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z [default: that of the last archive, or today]
     #[arg(long, value_name = "TIME")]
     pub now: Option<Moment>,
 }
@@ -147,7 +148,17 @@ impl NodesArgs {
         releases: &[Rules],
         console: &mut Console,
     ) -> Result<Vec<Subject>, CommandError> {
-        let (sources, mut known) = self.sources()?;
+        self.read_with_archives(&[], releases, console)
+    }
+
+    /// Like [`NodesArgs::read`], with more nodes from archives of `collect`.
+    pub fn read_with_archives(
+        &self,
+        archives: &[String],
+        releases: &[Rules],
+        console: &mut Console,
+    ) -> Result<Vec<Subject>, CommandError> {
+        let (sources, mut known) = self.sources(archives)?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
         let (mut nodes, mut measured) = (Vec::new(), Budget::default());
         for mut source in sources {
@@ -166,6 +177,7 @@ impl NodesArgs {
         }
         known.extend(nodes.iter().map(|(_, config, _)| config.node_id));
         self.check_named(&known)?;
+        leave_out_incomplete(&mut nodes, console)?;
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
             let each = nodes
@@ -199,9 +211,10 @@ impl NodesArgs {
     }
 
     /// The nodes that take part, and the ids of the services that have no container.
-    fn sources(&self) -> Result<(Vec<NodeSource>, Vec<NodeId>), Diagnosis> {
-        check_count(self.config.len())?;
-        let mut all = Vec::new();
+    fn sources(&self, archives: &[String]) -> Result<(Vec<NodeSource>, Vec<NodeId>), Diagnosis> {
+        check_count(self.config.len() + archives.len())?;
+        let collected = archives.iter().map(|file| NodeSource::of_archive(file));
+        let mut all = collected.collect::<Result<Vec<_>, _>>()?;
         for path in &self.config {
             all.extend(formats::read(path, self.image)?);
             check_count(
@@ -228,7 +241,9 @@ impl NodesArgs {
             !running.contains(&id(broker)) && (self.new_cluster || id(broker).is_some_and(is_named))
         });
         check_count(sources.len())?;
+        let has_archive = sources.iter().any(|source| source.collected.is_some());
         for source in &mut sources {
+            source.is_beside_archive = has_archive;
             source.cluster_id.clone_from(&self.cluster_id);
         }
         Ok((sources, stopped))
@@ -270,6 +285,34 @@ fn check_count(given: usize) -> Result<(), Diagnosis> {
     Ok(())
 }
 
+/// A node of which `collect` could not read an essential file counts as not given, so that its logs stay unknown.
+fn leave_out_incomplete(
+    nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>,
+    console: &mut Console,
+) -> std::io::Result<()> {
+    let unread = |directories: &Directories| directories.collected()?.unread().into_iter().next();
+    // Without any other node, the unread files are an error.
+    let Some(complete) = nodes
+        .iter()
+        .position(|(.., directories)| unread(directories).is_none())
+    else {
+        return Ok(());
+    };
+    let notes = nodes.iter().filter_map(|(_, config, directories)| {
+        Some(format!(
+            "node {} counts as not given, because collect could not read {}",
+            config.node_id,
+            unread(directories)?
+        ))
+    });
+    for note in notes.collect::<Vec<_>>() {
+        writeln!(console.err, "warning: {note}")?;
+        nodes[complete].0.notes.push(note);
+    }
+    nodes.retain(|(.., directories)| unread(directories).is_none());
+    Ok(())
+}
+
 /// An unreadable file is not a missing file, so the command cannot continue.
 fn check_fully_read(each: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
     let incomplete = each.iter().filter(|(_, not_read)| !not_read.is_empty());
@@ -300,7 +343,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
         let missing = &subject.loaded.missing;
         let (id, path) = (subject.id(), subject.config_path.as_str());
         let is_unformatted = unformatted.contains(&subject.node().0);
-        if !missing.is_empty() && !is_unformatted {
+        if !missing.is_empty() && !is_unformatted && !subject.is_collected() {
             let places = missing.iter().map(|dir| NotRead {
                 path: dir.clone(),
                 why: subject.why_missing(dir),

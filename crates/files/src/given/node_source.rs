@@ -1,9 +1,11 @@
 //! The configuration of one node, as the user wrote it.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use releases::is_known_key;
 
+use super::collect::Collected;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::{Service, Start};
@@ -11,6 +13,7 @@ use super::container::{bitnami, properties};
 use super::lines::Lines;
 use super::not_checked::NotChecked;
 use super::setting::Setting;
+use crate::config_file::read_named;
 use crate::misplaced_secret::{has_secret, shown_name};
 use terminal::Diagnosis;
 
@@ -21,6 +24,10 @@ pub(super) struct NodeSource {
     pub(super) file: String,
     pub(super) lines: Lines,
     pub(super) container: Option<Container>,
+    /// The archive from which the lines come.
+    pub(super) collected: Option<Arc<Collected>>,
+    /// Whether its passwords are compared with the checksums in an archive.
+    pub(super) is_beside_archive: bool,
     pub(super) notes: Vec<String>,
     pub(super) not_checked: Vec<NotChecked>,
     /// Why a config provider would fail if the node ran on this machine.
@@ -60,6 +67,27 @@ impl Container {
 }
 
 impl NodeSource {
+    pub(super) fn of_archive(file: &str) -> Result<Self, Diagnosis> {
+        let collected = Collected::open(file)?;
+        Ok(NodeSource {
+            file: file.to_owned(),
+            lines: collected.lines(),
+            collected: Some(Arc::new(collected)),
+            ..NodeSource::default()
+        })
+    }
+
+    /// Whether a line of the node's properties file ends with a backslash.
+    pub(super) fn has_continuations(&self, file: &str) -> bool {
+        match &self.collected {
+            Some(collected) => collected.has_continuations(),
+            None => read_named(file)
+                .unwrap_or_default()
+                .windows(2)
+                .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r'])),
+        }
+    }
+
     pub(super) fn of_properties(file: &str) -> Result<Self, Diagnosis> {
         let lines = Lines::read(file)?;
         let mut notes = lines.notes.clone();

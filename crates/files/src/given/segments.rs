@@ -7,21 +7,52 @@ use std::path::Path;
 use disk::tree::Candidate;
 use disk::{EntryKind, path};
 use raft_log::{FileKind, SegmentOffsets};
+use world::FoundDirectory;
 
 use super::container::mounts::Mount;
 use super::directories::Directories;
 use crate::archive;
-use crate::segment_end::{self, End};
-use crate::topic_data::is_of_partition;
+use crate::segment_end::{self, End, Unread};
+use crate::topic_data::is_partition_file_name;
+
+/// The summaries of a node's partition folders, by path.
+#[derive(Default)]
+pub(super) struct Summaries {
+    pub(super) known: BTreeMap<String, SegmentOffsets>,
+    pub(super) unread: BTreeMap<String, Unread>,
+}
+
+impl Summaries {
+    /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
+    pub(super) fn of(
+        each: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
+        has_segments: bool,
+    ) -> Self {
+        let mut all = Summaries::default();
+        for (folder, summary) in each {
+            let folder = path::clean(&folder);
+            match summary {
+                Ok(offsets) => all.known.extend(has_segments.then_some((folder, offsets))),
+                Err(reason) => all.unread.extend([(folder, reason)]),
+            }
+        }
+        all
+    }
+}
 
 /// The topic files seen during a directory walk, by log directory and partition folder.
 #[derive(Default)]
 pub(super) struct SeenSegments(BTreeMap<(String, String), Seen>);
 
+/// The files of one partition folder. Whole directories and `collect` both get their summaries from it.
 #[derive(Default)]
-struct Seen {
+#[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
+pub(super) struct Seen {
+    has_files: bool,
+    /// Whether the folder, its topic id or its leader epochs could not be read.
+    pub(super) has_unread_file: bool,
     /// By base offset. The end offsets are filled in after the walk.
-    segments: BTreeMap<i64, Option<End>>,
+    segments: BTreeMap<i64, Result<End, Unread>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
     has_side_files: bool,
     /// The offset of the last producer snapshot, and the base offset of the last index.
@@ -35,65 +66,61 @@ struct Seen {
 impl SeenSegments {
     pub(super) fn add(&mut self, dir: &str, found: &Candidate) {
         let folder = path::parent(found.path);
-        if found.name().ends_with(".log.swap")
-            && !folder.is_empty()
-            && !world::is_metadata_log(folder)
+        if found.kind != EntryKind::Directory
+            && let Some(seen) = self.folder(dir, folder)
         {
-            self.0
-                .entry((dir.to_owned(), folder.to_owned()))
-                .or_default()
-                .has_swap_file = true;
-        }
-        // A partition folder may have been renamed.
-        if found.kind == EntryKind::Directory
-            || folder.contains('/')
-            || !is_of_partition(found.path)
-        {
-            return;
-        }
-        let seen = self
-            .0
-            .entry((dir.to_owned(), folder.to_owned()))
-            .or_default();
-        // A broker cannot open a dangling link either.
-        if matches!(found.kind, EntryKind::Special(_)) {
-            return seen.misnamed.push(found.name().to_owned());
-        }
-        seen.has_side_files |= matches!(
-            FileKind::of_name(found.name()),
-            FileKind::Index | FileKind::Producers
-        );
-        seen.misnamed
-            .extend(FileKind::is_misnamed(found.name()).then(|| found.name().to_owned()));
-        let parts = found.name().split_once('.');
-        match parts.map(|(offset, extension)| (offset.parse::<i64>(), extension)) {
-            Some((Ok(base @ 0..), "log")) => drop(seen.segments.insert(base, None)),
-            Some((Ok(offset), "snapshot")) => seen.side_end = seen.side_end.max(offset),
-            Some((Ok(base), "index")) => seen.last_index = seen.last_index.max(Some(base)),
-            _ => {}
+            seen.add(found.name(), matches!(found.kind, EntryKind::File { .. }));
         }
     }
 
-    /// The offsets of each partition folder, by path. A folder without segments counts as empty only if the copy contains
-    /// segments, indexes or producer snapshots at all.
-    pub(super) fn offsets(mut self, directories: &Directories) -> BTreeMap<String, SegmentOffsets> {
-        let mut all = self.0.values();
-        if !all.any(|seen| !seen.segments.is_empty() || seen.has_side_files) {
-            return BTreeMap::new();
+    /// Records the folders in which the walk could not read something.
+    pub(super) fn add_unread(&mut self, found: &FoundDirectory) {
+        for unread in found
+            .reading
+            .iter()
+            .flat_map(|reading| reading.clone().parts().1)
+        {
+            if let Some(seen) = self.folder(
+                &found.dir,
+                unread.path.split('/').next().unwrap_or_default(),
+            ) {
+                seen.has_unread_file = true;
+            }
+        }
+    }
+
+    /// A partition folder may have been renamed, so any name counts.
+    fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut Seen> {
+        let is_partition =
+            !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
+        is_partition.then(|| {
+            self.0
+                .entry((dir.to_owned(), folder.to_owned()))
+                .or_default()
+        })
+    }
+
+    /// Reads the ends of the segments.
+    pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
+        if let Directories::Collected(collected, _) = directories {
+            return collected.summaries();
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
         for ((dir, folder), seen) in &mut self.0 {
             let Some((packed, place)) = location(directories, dir) else {
                 continue;
             };
+            let place = path::join(&place, folder);
+            if packed.is_none() {
+                seen.read_ends(Path::new(&place));
+                continue;
+            }
             for (base, end) in &mut seen.segments {
-                let segment = path::clean(&path::join(&place, &format!("{folder}/{base:020}.log")));
-                if packed.is_some() {
-                    archive = packed;
-                    members.insert(segment, (*base, Cell::from_mut(end)));
-                } else {
-                    *end = segment_end::of_file(Path::new(&segment), *base);
-                }
+                archive = packed;
+                members.insert(
+                    path::clean(&format!("{place}/{base:020}.log")),
+                    (*base, Cell::from_mut(end)),
+                );
             }
         }
         if let Some(archive) = archive {
@@ -106,30 +133,81 @@ impl SeenSegments {
                 },
             );
         }
-        let each = self.0.iter().filter_map(|((dir, folder), seen)| {
-            Some((path::clean(&path::join(dir, folder)), seen.offsets()?))
-        });
-        each.collect()
+        let each = self
+            .0
+            .iter()
+            .filter_map(|((dir, folder), seen)| Some((path::join(dir, folder), seen.summary()?)));
+        Summaries::of(each, self.0.values().any(Seen::has_segments))
     }
 }
 
 impl Seen {
-    /// `None` if the last segment cannot be read or has a wrong index, or if the broker would change the segments at startup.
-    fn offsets(&self) -> Option<SegmentOffsets> {
+    /// Adds an entry that is not a directory.
+    pub(super) fn add(&mut self, name: &str, is_regular: bool) {
+        if !is_partition_file_name(name) {
+            return;
+        }
+        self.has_files = true;
+        self.has_swap_file |= name.ends_with(".log.swap");
+        // A broker cannot open a dangling link either.
+        if !is_regular {
+            return self.misnamed.push(name.to_owned());
+        }
+        self.has_side_files |= matches!(
+            FileKind::of_name(name),
+            FileKind::Index | FileKind::Producers
+        );
+        if FileKind::is_misnamed(name) {
+            return self.misnamed.push(name.to_owned());
+        }
+        match name
+            .split_once('.')
+            .map(|(offset, extension)| (offset.parse::<i64>(), extension))
+        {
+            Some((Ok(base @ 0..), "log")) => {
+                drop(self.segments.insert(base, Err(Unread::Unreadable)))
+            }
+            Some((Ok(offset), "snapshot")) => self.side_end = self.side_end.max(offset),
+            Some((Ok(base), "index")) => self.last_index = self.last_index.max(Some(base)),
+            _ => {}
+        }
+    }
+
+    /// Whether it has a segment, or a file that accompanies one.
+    pub(super) fn has_segments(&self) -> bool {
+        !self.segments.is_empty() || self.has_side_files
+    }
+
+    /// Reads the ends of the segments from a folder on this machine.
+    pub(super) fn read_ends(&mut self, place: &Path) {
+        for (base, end) in &mut self.segments {
+            *end = segment_end::of_file(&place.join(format!("{base:020}.log")), *base);
+        }
+    }
+
+    /// `None` if the folder has no file of a partition.
+    pub(super) fn summary(&self) -> Option<Result<SegmentOffsets, Unread>> {
+        (self.has_files || self.has_unread_file).then(|| self.offsets())
+    }
+
+    fn offsets(&self) -> Result<SegmentOffsets, Unread> {
+        if self.has_unread_file {
+            return Err(Unread::Unreadable);
+        }
         if self.has_swap_file {
-            return None;
+            return Err(Unread::SwapFile);
         }
         let first = self.segments.keys().next().copied().unwrap_or(0);
-        let last = self.segments.values().last().copied().unwrap_or(Some(End {
-            offset: 0,
-            torn: None,
-            excess: 0,
-            has_wrong_index: false,
-        }));
-        let last = last.filter(|last| !last.has_wrong_index)?;
+        let last = self
+            .segments
+            .values()
+            .try_fold(End::default(), |_, end| *end)?;
+        if last.has_wrong_index {
+            return Err(Unread::WrongIndex);
+        }
         let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
-        let gaps = pairs.filter_map(|(end, next)| Some((*end)?.offset..*next));
+        let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
         // The missing segment of an orphaned index may have had records.
         let orphan = self
@@ -148,19 +226,21 @@ impl Seen {
                 .range(base.saturating_add(1)..)
                 .next()
                 .map(|(next, _)| *next);
-            let end = end.filter(|end| {
+            let end = end.ok().filter(|end| {
                 end.excess > 0 && next.map_or(end.torn.is_none(), |next| end.offset >= next)
             })?;
             Some((format!("{base:020}.log"), end.excess, next.is_none()))
         });
         offsets.excess = padded.collect();
         offsets.misnamed.clone_from(&self.misnamed);
-        Some(offsets)
+        offsets.misnamed.sort();
+        Ok(offsets)
     }
 }
 
 fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a Path>, String)> {
     match directories {
+        Directories::Collected(..) => None,
         Directories::Copied(copy, placed) => {
             Some(copy.location(placed.iter().find(|one| one.dir == dir)?))
         }

@@ -9,6 +9,7 @@ use records::NodeId;
 use releases::Rules;
 use world::{LoadedNode, load};
 
+use super::collect::{Collected, Collection};
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
@@ -20,6 +21,7 @@ use super::segments::SeenSegments;
 use super::setting::Setting;
 use super::standing::{StandingFile, files};
 use super::{entry_point, formats, validation};
+use crate::segment_end::Unread;
 use terminal::Diagnosis;
 
 /// A node as it was found.
@@ -28,6 +30,10 @@ pub struct Subject {
     pub loaded: LoadedNode,
     /// The offsets in the segments of each partition folder, by its path, as far as the input contains them.
     pub segments: BTreeMap<String, raft_log::SegmentOffsets>,
+    /// Why `segments` lacks a folder whose segments were there.
+    pub unread_folders: BTreeMap<String, Unread>,
+    /// Set if its directories come from an archive of `collect`.
+    pub collection: Option<Collection>,
     pub found: Vec<StandingFile>,
     /// Whether one of its directories holds a symbolic link.
     pub has_links: bool,
@@ -55,14 +61,18 @@ impl Subject {
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let mut paths = Vec::new();
         let mut loaded = load(config, |_, want| {
-            directories.read(budget, &mut |dir, found| {
+            let found = directories.read(budget, &mut |dir, found| {
                 seen.add(dir, found);
                 if is_broker && crate::topic_data::is_unmodelled(found) {
                     paths.push(disk::path::join(dir, found.path));
                 }
                 has_links |= found.via == Via::Link;
                 want(dir, found)
-            })
+            });
+            for directory in &found {
+                seen.add_unread(directory);
+            }
+            found
         });
         let found = files(
             &mut loaded.disk.clone(),
@@ -75,9 +85,9 @@ impl Subject {
             &mut loaded.disk,
             clock_ms,
         );
-        let segments = seen.offsets(directories);
+        let summaries = seen.summaries(directories);
         // A procedure can move only what is on the simulated disk.
-        for (folder, offsets) in &segments {
+        for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {
                 loaded
                     .disk
@@ -89,7 +99,9 @@ impl Subject {
         Subject {
             config_path: source.file.clone(),
             loaded,
-            segments,
+            segments: summaries.known,
+            unread_folders: summaries.unread,
+            collection: directories.collected().map(Collected::collection),
             found,
             has_links,
             other_directories: directories.paths().split_off(dirs.len()),
@@ -103,6 +115,16 @@ impl Subject {
     /// Where, and under which name, the user's file sets a property.
     pub fn setting(&self, key: &str) -> Setting {
         self.source.setting(key)
+    }
+
+    /// Whether a line ends with a backslash in the file of a [`Subject::setting`].
+    pub fn has_continuations(&self, setting: &Setting) -> bool {
+        self.source.has_continuations(&setting.file)
+    }
+
+    /// Whether its configuration comes from an archive, so that a missing directory is no typo in an argument.
+    pub(super) fn is_collected(&self) -> bool {
+        self.source.collected.is_some() && self.collection.is_some()
     }
 
     /// The variable from which the node's image takes the cluster id.
@@ -169,6 +191,7 @@ impl Subject {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
             return Err(error.at(file).advice("rehearse it on its own with -c"));
         }
+        source.is_beside_archive = self.source.is_beside_archive;
         source.cluster_id.clone_from(&self.source.cluster_id);
         let config = validation::accepted(&mut source, releases)?;
         if config.node_id != self.node() {

@@ -34,7 +34,7 @@ const ESSENTIAL: [&str; 9] = [
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
         match self.place(path) {
-            Mount::Bind(file) => read_named(&file),
+            Mount::Bind(file) if self.collected.is_none() => read_named(&file),
             _ => None,
         }
     }
@@ -46,7 +46,7 @@ impl Sources for &NodeSource {
         let inherited = || {
             RealSources
                 .variable(name)
-                .filter(|_| self.compose_service().is_none())
+                .filter(|_| self.compose_service().is_none() && self.collected.is_none())
         };
         own.map(|one| one.value.clone()).or_else(inherited)
     }
@@ -87,6 +87,9 @@ pub(super) fn accepted(
     check_not_zookeeper(source)?;
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
+    if source.is_beside_archive {
+        super::collect::redact_jaas_entries(&mut lines);
+    }
     let is_unknown = |key: &str| {
         let has_unset = source
             .service()
@@ -132,7 +135,7 @@ pub(super) fn accepted(
                 .advice("rehearse the nodes of a KRaft cluster");
         return Err(with_notes(source, error));
     }
-    if !keys.is_empty() && source.container.is_none() {
+    if !keys.is_empty() && source.container.is_none() && source.collected.is_none() {
         source.local_failure = local_failure(source);
     }
     // `config::preflight` lists the references that remain in the configuration.

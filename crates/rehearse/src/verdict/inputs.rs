@@ -24,6 +24,8 @@ pub struct NodeInput {
     pub unread_folders: BTreeMap<String, crate::UnreadFolder>,
     /// Whether a file that its copy lacks was absent on the node too, as with `kraftsim collect`. A copy with segments implies this.
     pub is_complete: bool,
+    /// Whether it is known that it was not running when it was copied, even if other nodes were.
+    pub was_stopped: bool,
     /// Notes on how its files were interpreted.
     pub notes: Vec<String>,
     /// The inputs that were not used, each with its name in `--json` and a description.

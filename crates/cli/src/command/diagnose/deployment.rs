@@ -1,6 +1,5 @@
 //! The user's files, as the commands of a procedure name them.
 
-use files::config_file::read_named;
 use files::given::Subject;
 use records::NodeId;
 use rehearse::recovery::{Deployment, Setting, Syntax};
@@ -16,13 +15,9 @@ impl Files<'_> {
 impl Deployment for Files<'_> {
     fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
         let setting = self.subject(node)?.setting(key);
-        let content = || read_named(&setting.file).unwrap_or_default();
         let syntax = if !setting.is_property() {
             Syntax::Other
-        } else if content()
-            .windows(2)
-            .any(|pair| matches!(pair, [b'\\', b'\n' | b'\r']))
-        {
+        } else if self.subject(node)?.has_continuations(&setting) {
             Syntax::PropertiesWithContinuations
         } else {
             Syntax::Properties

@@ -27,7 +27,11 @@ docs/limits.md says how much is read at most.";
 
 /// Which nodes are copied, and how their copies run.
 #[derive(Clone, Debug, Args)]
+#[command(mut_arg("config", |config| config.required(false).required_unless_present("archives")))]
 pub struct CopiesArgs {
+    /// An archive of kraftsim collect for each node. It replaces -c, --data, --now and --live-copies
+    #[arg(value_name = "ARCHIVE")]
+    pub archives: Vec<String>,
     /// Their configurations, directories and clocks.
     #[command(flatten)]
     pub nodes: NodesArgs,

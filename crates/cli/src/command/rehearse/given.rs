@@ -1,7 +1,9 @@
 //! Builds the inputs of a verdict from the arguments and the user's files.
 
+use files::collect::Unread;
 use files::given::standing::StandingFile;
-use files::given::{EntryPointExit, NotChecked, Subject};
+use files::given::{EntryPointExit, Moment, NotChecked, Subject};
+use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
 use releases::Rules;
@@ -26,7 +28,10 @@ impl Given {
         console: &mut Console,
     ) -> Result<Self, CommandError> {
         let releases = rules_named(copies, steps)?;
-        let mut subjects = copies.nodes.read(&releases, console)?;
+        let mut subjects = copies
+            .nodes
+            .read_with_archives(&copies.archives, &releases, console)?;
+        let copies = &as_collected(copies, &subjects);
         let plans = plans(copies, steps, &mut subjects, &releases)?;
         let not_checked = subjects.iter().flat_map(|one| &one.not_checked);
         let doubtful = not_checked.filter_map(|one| match one {
@@ -59,10 +64,41 @@ impl Given {
     }
 }
 
+/// The arguments with the time and the state that the archives have recorded.
+fn as_collected(copies: &CopiesArgs, subjects: &[Subject]) -> CopiesArgs {
+    let collections = || subjects.iter().filter_map(|subject| subject.collection);
+    let last_ms = collections().map(|collection| collection.time_ms).max();
+    let mut copies = copies.clone();
+    // `--now` has whole seconds, and must be able to repeat the run.
+    copies.nodes.now = copies
+        .nodes
+        .now
+        .or(last_ms.map(|ms| Moment((ms + 999) / 1000 * 1000)));
+    copies.live_copies |= collections().any(|collection| collection.was_running);
+    copies
+}
+
+fn unread_folder(reason: Unread) -> UnreadFolder {
+    match reason {
+        Unread::SwapFile => UnreadFolder::SwapFile,
+        Unread::OldFormat => UnreadFolder::OldFormat,
+        Unread::WrongIndex => UnreadFolder::WrongIndex,
+        _ => UnreadFolder::Unreadable,
+    }
+}
+
 /// `doubtful` are the services that may not have the host name under which the quorum looks for them.
 fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut subject.segments);
+    let unread = std::mem::take(&mut subject.unread_folders).into_iter();
+    node.unread_folders = unread
+        .map(|(folder, reason)| (folder, unread_folder(reason)))
+        .collect();
+    node.is_complete = subject.collection.is_some();
+    node.was_stopped = subject
+        .collection
+        .is_some_and(|collection| !collection.was_running);
     node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
     let service = subject.setting("node.id").service;
     node.is_vote_assumed =

@@ -1,0 +1,116 @@
+//! `kraftsim collect`: one archive with what `diagnose` and `rehearse` need of a node.
+
+use std::fs;
+use std::io::{self, IsTerminal as _, Write};
+use std::path::{Path, PathBuf};
+
+use clap::Args;
+use files::collect::{Collector, Report};
+use files::new_folder::{Access, check_new_file, not_written};
+use terminal::diagnosis::MAX_LISTED;
+use terminal::{CommandError, Console, Diagnosis, Exit};
+
+/// Progress is printed as lines, because `kubectl exec` and `ssh` give the command no terminal.
+const FOLDERS_PER_LINE: usize = 4000;
+
+const AFTER_HELP: &str = "\
+Run it on each Kafka host, as a user who can read the log directories. The server may be running: collect only reads, and takes \
+no lock. Then: kraftsim diagnose --on RELEASE host-1.tar.gz host-2.tar.gz ...\n\n\
+The archive has the configuration without its passwords, the metadata log, and the offsets and leader epochs of each replica. It has \
+no messages. The metadata log can hold secrets, such as SCRAM keys.\n\n\
+Exit status: 0 the archive is written, and what could not be read is recorded in it as unknown; 2 bad usage or input, or the archive \
+could not be written.";
+
+/// Arguments of `kraftsim collect`.
+#[derive(Clone, Debug, Args)]
+#[command(after_help = AFTER_HELP)]
+#[non_exhaustive]
+pub struct CollectArgs {
+    /// The server.properties with which the node starts
+    #[arg(short, long, value_name = "FILE")]
+    pub config: String,
+    /// The new archive, such as host-1.tar.gz, or - for standard output
+    #[arg(short, long, value_name = "FILE")]
+    pub output: PathBuf,
+}
+
+/// Runs the command. `console.out` must pass binary data unchanged.
+pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let collector = Collector::new(&args.config)?;
+    let mut shown = 0;
+    let mut progress = |done: usize, total: usize| {
+        if done >= shown + FOLDERS_PER_LINE {
+            shown = done;
+            // A closed standard error must not stop the collection.
+            let _ = writeln!(console.err, "read {done} of {total} partition folders");
+        }
+    };
+    let path = args.output.as_path();
+    let report = if path != Path::new("-") {
+        check_outside(path, collector.directories())?;
+        check_new_file(path, "--output")?;
+        let mut file = Access::OwnerOnly.new_file(path, "--output")?;
+        let written = collector.write(&mut file, &mut progress);
+        written
+            .and_then(|report| file.sync_all().map(|()| report))
+            .map_err(|error| {
+                // The error that matters is the first one.
+                let _ = fs::remove_file(path);
+                not_written(path, &error)
+            })?
+    } else if io::stdout().is_terminal() {
+        return Err(Diagnosis::new("an archive cannot be written to a terminal")
+            .at("--output -")
+            .advice("redirect the output to a file, and run docker exec, kubectl exec or ssh without -t")
+            .into());
+    } else {
+        collector.write(console.out, &mut progress)?
+    };
+    print(&report, console.err)?;
+    Ok(Exit::Held)
+}
+
+fn check_outside(path: &Path, dirs: &[String]) -> Result<(), Diagnosis> {
+    let folder = Path::new(".")
+        .join(path)
+        .parent()
+        .and_then(|folder| folder.canonicalize().ok());
+    let mut dirs = dirs.iter().flat_map(fs::canonicalize);
+    if folder.is_some_and(|folder| dirs.any(|dir| folder.starts_with(dir))) {
+        return Err(Diagnosis::new(
+            "the archive would be in a log directory, which collect only reads",
+        )
+        .at(path.display().to_string())
+        .advice("name a file elsewhere"));
+    }
+    Ok(())
+}
+
+fn print(report: &Report, err: &mut dyn Write) -> io::Result<()> {
+    let state = if report.collection.was_running {
+        "running"
+    } else {
+        "not running"
+    };
+    writeln!(
+        err,
+        "collected node {} ({state}); replicas: {}",
+        report.node, report.replicas
+    )?;
+    for dir in &report.missing {
+        writeln!(
+            err,
+            "warning: {dir} does not exist, and is recorded as lost; if the server runs in a container, collect there"
+        )?;
+    }
+    for unknown in report.unknown.iter().take(MAX_LISTED) {
+        writeln!(err, "warning: recorded as unknown: {unknown}")?;
+    }
+    if let more @ 1.. = report.unknown.len().saturating_sub(MAX_LISTED) {
+        writeln!(err, "warning: recorded as unknown: {more} more")?;
+    }
+    writeln!(
+        err,
+        "note: the archive has no messages, but its metadata log can hold secrets, such as SCRAM keys"
+    )
+}

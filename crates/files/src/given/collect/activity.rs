@@ -1,0 +1,49 @@
+//! Finds out whether a server uses the directories, without taking or testing a lock.
+
+use std::fs;
+use std::path::Path;
+use std::time::{Duration, SystemTime};
+
+use raft_log::log::METADATA_LOG_DIR_NAME;
+
+use crate::inspect::in_use::{Lock, lock_state};
+
+/// Three times the default of `metadata.max.idle.interval.ms`, at which a leader appends to the metadata log.
+const MAX_IDLE: Duration = Duration::from_millis(1500);
+
+/// The signs of a server at one moment.
+pub(super) struct Activity {
+    /// A server creates `.lock` at startup, and removes it at a clean shutdown.
+    pub(super) has_lock_file: bool,
+    is_locked: bool,
+    last_write: Option<SystemTime>,
+}
+
+impl Activity {
+    pub(super) fn of(dirs: &[String]) -> Self {
+        let locks = || dirs.iter().map(|dir| Path::new(dir).join(".lock"));
+        let logs = dirs
+            .iter()
+            .flat_map(|dir| fs::read_dir(Path::new(dir).join(METADATA_LOG_DIR_NAME)));
+        Activity {
+            has_lock_file: locks().any(|lock| lock.exists()),
+            is_locked: locks().any(|lock| lock_state(&lock) == Lock::Held),
+            last_write: logs
+                .flatten()
+                .filter_map(|file| file.ok()?.metadata().ok()?.modified().ok())
+                .max(),
+        }
+    }
+
+    /// Whether a server has run since this moment. The locks of another container are invisible, but its writes are not.
+    pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
+        let has_run = || {
+            let now = Activity::of(dirs);
+            self.is_locked || now.is_locked || now.last_write != self.last_write
+        };
+        if let Some(last_write) = self.last_write.filter(|_| self.has_lock_file && !has_run()) {
+            std::thread::sleep(MAX_IDLE.saturating_sub(last_write.elapsed().unwrap_or_default()));
+        }
+        has_run()
+    }
+}

@@ -1,0 +1,287 @@
+//! Reads an archive, and presents it like the directories from which it was made.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use bytes::Bytes;
+use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want};
+use disk::{DiskError, EntryKind, Operation, Via, path};
+use serde::de::DeserializeOwned;
+use terminal::Diagnosis;
+use world::{FoundDirectory, WantIn};
+
+use super::format::{self, Collection, Directory, Folder, Log, Manifest};
+use crate::archive;
+use crate::given::lines::Lines;
+use crate::given::segments::Summaries;
+use crate::given::setting::Setting;
+
+/// The end of the year 9999.
+const MAX_TIME_MS: i64 = 253_402_300_799_999;
+
+/// A complete archive of a supported version.
+#[derive(Debug)]
+pub(in crate::given) struct Collected {
+    manifest: Manifest,
+    /// In the order of the manifest's directories.
+    contents: Vec<Content>,
+}
+
+#[derive(Debug, Default)]
+struct Content {
+    files: Vec<(String, Bytes)>,
+    folders: Vec<Folder>,
+}
+
+struct Members(BTreeMap<String, Bytes>);
+
+impl Members {
+    fn take(&mut self, name: &str) -> Result<Bytes, String> {
+        self.0
+            .remove(name)
+            .ok_or_else(|| format!("{name} is missing"))
+    }
+
+    fn parse<T: DeserializeOwned>(&mut self, name: &str) -> Result<T, String> {
+        serde_json::from_slice(&self.take(name)?).map_err(|error| format!("{name}: {error}"))
+    }
+
+    fn content(&mut self, at: usize, directory: &Directory) -> Result<Content, String> {
+        let mut content = Content::default();
+        for path in &directory.copied {
+            content
+                .files
+                .push((path.clone(), self.take(&format::file_member(at, path))?));
+        }
+        for page in 0..directory.pages {
+            content
+                .folders
+                .extend(self.parse::<Vec<Folder>>(&format::page_member(at, page))?);
+        }
+        let folders = content.folders.iter().flat_map(|folder| {
+            let misnamed = match &folder.log {
+                Some(Log::Known { misnamed, .. }) => misnamed.as_slice(),
+                _ => &[],
+            };
+            folder.files.keys().chain(misnamed).chain([&folder.name])
+        });
+        let mut names = folders
+            .chain(directory.listed.keys())
+            .chain(&directory.metadata_logs);
+        if let Some(name) =
+            names.find(|name| name.split('/').any(|part| matches!(part, "" | "." | "..")))
+        {
+            return Err(format!("`{name}` is not a path in a log directory"));
+        }
+        drop(names);
+        Ok(content)
+    }
+}
+
+impl Collected {
+    /// Whether a file begins like an archive of `collect`.
+    pub(in crate::given) fn is_at(file: &str) -> bool {
+        archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
+    }
+
+    pub(in crate::given) fn open(file: &str) -> Result<Self, Diagnosis> {
+        let damaged = |why: String| {
+            Diagnosis::new(format!("the archive is damaged or incomplete: {why}"))
+                .at(file)
+                .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
+        };
+        let is_collected = Self::is_at(file);
+        let mut want = |_: &Candidate| {
+            if is_collected {
+                Want::Whole
+            } else {
+                Want::Nothing
+            }
+        };
+        let opened = archive::open(Path::new(file), &mut Budget::default(), &mut want);
+        let opened = opened.map_err(|error| {
+            Diagnosis::new(format!("cannot read the archive: {error}")).at(file)
+        })?;
+        let (_, reading) =
+            opened.ok_or_else(|| damaged("it does not begin like a .tar.gz".to_owned()))?;
+        let files = reading
+            .whole()
+            .map_err(|not_read| damaged(not_read[0].to_string()))?;
+        if !is_collected {
+            return Err(Diagnosis::new(
+                "this archive was not written by kraftsim collect, so it has no configuration",
+            )
+            .at(file)
+            .advice("name it with --data ID=TAR, and its server.properties with -c"));
+        }
+        let mut members = Members(
+            files
+                .into_iter()
+                .filter_map(|file| Some((file.path, file.content?)))
+                .collect(),
+        );
+        let version: u64 = members.parse(format::VERSION_MEMBER).map_err(damaged)?;
+        if version != format::VERSION {
+            return Err(Diagnosis::new(format!(
+                "the archive has format version {version}, and this kraftsim reads version {}",
+                format::VERSION
+            ))
+            .at(file)
+            .advice("use the kraftsim that collected it, or a newer one"));
+        }
+        let manifest: Manifest = members.parse(format::MANIFEST_MEMBER).map_err(damaged)?;
+        if !(0..=MAX_TIME_MS).contains(&manifest.collection.time_ms) {
+            return Err(damaged("its time is out of range".to_owned()));
+        }
+        let directories = manifest.directories.iter().enumerate();
+        let contents = directories.map(|(at, directory)| members.content(at, directory));
+        let contents = contents.collect::<Result<_, _>>().map_err(damaged)?;
+        Ok(Collected { manifest, contents })
+    }
+
+    pub(in crate::given) fn collection(&self) -> Collection {
+        self.manifest.collection
+    }
+
+    pub(in crate::given) fn has_continuations(&self) -> bool {
+        self.manifest.configuration.has_continuations
+    }
+
+    /// The files that a server needs, and that could not be read.
+    pub(in crate::given) fn unread(&self) -> Vec<NotRead> {
+        self.manifest.unread()
+    }
+
+    /// The configuration, with the places of its lines on the host.
+    pub(in crate::given) fn lines(&self) -> Lines {
+        let (configuration, mut lines) = (&self.manifest.configuration, Lines::default());
+        lines.file = Some(configuration.file.clone());
+        for property in &configuration.properties {
+            let setting = Setting::property(&property.key, &configuration.file, property.line);
+            lines.set(&property.key, &property.value, Some(setting));
+        }
+        lines
+    }
+
+    fn existing(&self) -> impl Iterator<Item = (&Directory, &Content)> {
+        self.manifest
+            .directories
+            .iter()
+            .zip(&self.contents)
+            .filter(|(directory, _)| !directory.is_missing)
+    }
+
+    /// The `configured` directories, followed by the others in the archive.
+    pub(in crate::given) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
+        for (directory, _) in self.existing() {
+            if configured
+                .iter()
+                .all(|dir| path::clean(dir) != path::clean(&directory.path))
+            {
+                configured.push(directory.path.clone());
+            }
+        }
+        configured
+    }
+
+    /// The paths and sizes of the copied files.
+    pub(in crate::given) fn sizes(&self) -> Vec<(String, u64)> {
+        let files = self.contents.iter().flat_map(|content| &content.files);
+        files
+            .map(|(path, content)| (path.clone(), content.len() as u64))
+            .collect()
+    }
+
+    pub(in crate::given) fn summaries(&self) -> Summaries {
+        let each = self.existing().flat_map(|(directory, content)| {
+            content.folders.iter().filter_map(|folder| {
+                Some((
+                    path::join(&directory.path, &folder.name),
+                    folder.log.clone()?.into(),
+                ))
+            })
+        });
+        Summaries::of(
+            each,
+            self.existing().any(|(directory, _)| directory.has_segments),
+        )
+    }
+
+    /// The wanted entries of a directory. A file whose content was left out is empty.
+    pub(in crate::given) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
+        let found = self
+            .existing()
+            .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));
+        let reading = found
+            .map(|(directory, content)| content.read(directory, &mut |found| want(dir, found)));
+        FoundDirectory {
+            dir: dir.to_owned(),
+            place: dir.to_owned(),
+            reading: reading.ok_or_else(|| DiskError::NotFound {
+                operation: Operation::List,
+                path: dir.to_owned(),
+            }),
+        }
+    }
+}
+
+impl Content {
+    fn read(&self, directory: &Directory, want: &mut dyn FnMut(&Candidate) -> Want) -> Reading {
+        let mut reading = Reading::default();
+        let via = if directory.has_links {
+            Via::Link
+        } else {
+            Via::Name
+        };
+        for path in self
+            .folders
+            .iter()
+            .map(|folder| &folder.name)
+            .chain(&directory.metadata_logs)
+        {
+            match want(&Candidate {
+                path,
+                kind: EntryKind::Directory,
+                via,
+            }) {
+                Want::Whole => reading.add_directory(path),
+                Want::File | Want::Openable => {
+                    reading.leave_out(path, "a directory, not a regular file")
+                }
+                _ => {}
+            }
+        }
+        let small = self.folders.iter().flat_map(|folder| {
+            folder
+                .files
+                .iter()
+                .map(|(name, text)| (path::join(&folder.name, name), Bytes::from(text.clone())))
+        });
+        let copied = self
+            .files
+            .iter()
+            .cloned()
+            .chain(small)
+            .map(|(path, content)| (path, content.len() as u64, content));
+        let listed = directory
+            .listed
+            .iter()
+            .map(|(path, size)| (path.clone(), *size, Bytes::new()));
+        for (path, size, content) in copied.chain(listed) {
+            if let Want::Whole | Want::File = want(&Candidate {
+                path: &path,
+                kind: EntryKind::File { size },
+                via,
+            }) {
+                reading.add(ReadFile {
+                    content: Some(content),
+                    ..ReadFile::named(path, size)
+                });
+            }
+        }
+        for (path, why) in &directory.unread {
+            reading.leave_out(path, why);
+        }
+        reading
+    }
+}

@@ -1,0 +1,343 @@
+//! Writes the archive of a node.
+//!
+//! A running server changes its files, so their order matters. The checkpoints are read before the partitions, so that no
+//! high watermark is ahead of its log. The metadata log is read last, so that it knows every topic and leader epoch.
+
+use std::collections::BTreeSet;
+use std::io::{self, Read, Write};
+use std::{panic, thread};
+
+use config::providers::resolve_available;
+use disk::tree::NotRead;
+use disk::{Disk as _, DiskError, Entry, EntryKind, StdDisk, path};
+use flate2::Compression;
+use flate2::write::GzEncoder;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::NodeId;
+use releases::Release;
+use storage_tool::Draws as _;
+use terminal::Diagnosis;
+
+use super::activity::Activity;
+use super::folder::{self, Scan};
+use super::format::{self, Collection, Configuration, Directory, Log, Manifest, Property};
+use super::open_files::{OpenFiles, is_metadata_log};
+use super::{neighbours, redaction};
+use crate::given::directories::Directories;
+use crate::given::{formats, validation};
+use crate::system_draws::SystemDraws;
+
+const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";
+const FOLDERS_PER_PAGE: usize = 512;
+/// Enough to overlap the waits for a disk, and few enough not to slow a broker down.
+const THREADS: usize = 4;
+
+/// A node on this machine that is about to be collected.
+#[derive(Debug)]
+pub struct Collector {
+    node: NodeId,
+    configuration: Configuration,
+    dirs: Vec<String>,
+}
+
+/// What an archive holds.
+#[derive(Debug)]
+#[non_exhaustive]
+pub struct Report {
+    pub node: NodeId,
+    pub collection: Collection,
+    /// The number of partition folders.
+    pub replicas: usize,
+    /// The configured directories that do not exist.
+    pub missing: Vec<String>,
+    /// The files and folders that are recorded as unknown.
+    pub unknown: Vec<NotRead>,
+}
+
+impl Collector {
+    /// Reads a `server.properties`, and finds the directories of its node.
+    pub fn new(file: &str) -> Result<Self, Diagnosis> {
+        let source = formats::read(file, None)?.pop();
+        let Some(mut source) =
+            source.filter(|source| source.container.is_none() && source.collected.is_none())
+        else {
+            return Err(Diagnosis::new("collect needs the properties file with which the server starts")
+                .at(file)
+                .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
+        };
+        let releases: Vec<_> = Release::ALL.into_iter().rev().map(Release::rules).collect();
+        let config = validation::accepted(&mut source, &releases)?;
+        // This user may not be allowed to read the files of a config provider.
+        source.local_failure = None;
+        let mut dirs = Directories::find(&source, &config, None)?.paths();
+        dirs.extend(neighbours::of(&dirs, config.node_id));
+        let is_unsure = |dir: &String| dir.contains("${") || !dir.starts_with('/');
+        if dirs
+            .iter()
+            .all(|dir| is_unsure(dir) && !std::path::Path::new(dir).exists())
+        {
+            return Err(Diagnosis::new(format!(
+                "none of these log directories exists here: {}",
+                dirs.join(", ")
+            ))
+            .at(file)
+            .advice(
+                "run collect in the working directory and with the environment of the server",
+            ));
+        }
+        let (lines, _) = resolve_available(source.lines.iter(), &mut &source)
+            .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
+        let property = |(key, value): (String, String)| Property {
+            line: source.setting(&key).line,
+            key,
+            value,
+        };
+        let configuration = Configuration {
+            file: std::path::absolute(file)
+                .map_or_else(|_| file.to_owned(), |file| file.display().to_string()),
+            has_continuations: source.has_continuations(file),
+            properties: redaction::redacted(lines)
+                .into_iter()
+                .map(property)
+                .collect(),
+        };
+        Ok(Collector {
+            node: config.node_id,
+            configuration,
+            dirs,
+        })
+    }
+
+    /// The directories that are read.
+    pub fn directories(&self) -> &[String] {
+        &self.dirs
+    }
+
+    /// Writes the archive. `progress` gets the numbers of folders read and found. Only errors of `out` are returned.
+    pub fn write(
+        self,
+        out: &mut dyn Write,
+        progress: &mut dyn FnMut(usize, usize),
+    ) -> io::Result<Report> {
+        let activity = Activity::of(&self.dirs);
+        let mut writer = Writer::new(out, &self.dirs)?;
+        let mut seen = vec![BTreeSet::new(); self.dirs.len()];
+        let mut done = 0;
+        // The second round reads the folders that were created or moved during the first.
+        for round in 0..=usize::from(activity.has_lock_file) {
+            let mut pending = Vec::new();
+            for (at, dir) in self.dirs.iter().enumerate() {
+                let mut entries = writer.list(at);
+                if round == 0 {
+                    writer.copy(at, OpenFiles::of_directory(dir, &entries))?;
+                }
+                entries.retain(|entry| {
+                    entry.kind == EntryKind::Directory && seen[at].insert(entry.name.clone())
+                });
+                pending.push(writer.partition_folders(at, entries));
+            }
+            let total = done + pending.iter().map(Vec::len).sum::<usize>();
+            for (at, names) in pending.iter().enumerate() {
+                for page in names.chunks(FOLDERS_PER_PAGE) {
+                    writer.page(at, scan_all(&self.dirs[at], page, &activity))?;
+                    done += page.len();
+                    progress(done, total);
+                }
+            }
+        }
+        for (at, dir) in self.dirs.iter().enumerate() {
+            for log in writer.directories[at].metadata_logs.clone() {
+                writer.copy(at, OpenFiles::of_metadata_log(dir, &log))?;
+            }
+        }
+        let collection = Collection {
+            was_running: activity.has_run_since(&self.dirs),
+            time_ms: SystemDraws.now_ms(),
+        };
+        writer.finish(self, collection)
+    }
+}
+
+fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
+    let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
+    thread::scope(|scope| {
+        let shares = names.chunks(names.len().div_ceil(THREADS));
+        let workers: Vec<_> = shares
+            .map(|share| scope.spawn(move || share.iter().map(scan).collect::<Vec<_>>()))
+            .collect();
+        workers
+            .into_iter()
+            .flat_map(|worker| {
+                worker
+                    .join()
+                    .unwrap_or_else(|cause| panic::resume_unwind(cause))
+            })
+            .collect()
+    })
+}
+
+/// An unfinished archive. Its methods take the index of a directory.
+struct Writer<'a> {
+    tar: tar::Builder<GzEncoder<&'a mut dyn Write>>,
+    directories: Vec<Directory>,
+    replicas: usize,
+    unknown: Vec<NotRead>,
+}
+
+impl<'a> Writer<'a> {
+    fn new(out: &'a mut dyn Write, dirs: &[String]) -> io::Result<Self> {
+        let directory = |dir: &String| Directory {
+            path: dir.clone(),
+            ..Directory::default()
+        };
+        let mut writer = Writer {
+            tar: tar::Builder::new(GzEncoder::new(out, Compression::fast())),
+            directories: dirs.iter().map(directory).collect(),
+            replicas: 0,
+            unknown: Vec::new(),
+        };
+        writer.append(
+            format::VERSION_MEMBER,
+            format!("{}\n", format::VERSION).as_bytes(),
+        )?;
+        Ok(writer)
+    }
+
+    fn list(&mut self, at: usize) -> Vec<Entry> {
+        let directory = &mut self.directories[at];
+        match StdDisk::new().list(&directory.path) {
+            Ok(entries) => return entries,
+            Err(DiskError::NotFound { .. }) if directory.copied.is_empty() => {
+                directory.is_missing = true
+            }
+            Err(error) => drop(directory.unread.insert(String::new(), error.to_string())),
+        }
+        Vec::new()
+    }
+
+    /// Records the metadata logs among `folders`, and returns the names of the others.
+    fn partition_folders(&mut self, at: usize, folders: Vec<Entry>) -> Vec<String> {
+        let (directory, mut others) = (&mut self.directories[at], Vec::new());
+        for Entry { name, .. } in folders {
+            if is_metadata_log(&directory.path, &name) {
+                directory.metadata_logs.push(name);
+            } else if name == METADATA_LOG_DIR_NAME {
+                directory
+                    .unread
+                    .insert(name, "it holds a partition of another topic".to_owned());
+            } else {
+                others.push(name);
+            }
+        }
+        others
+    }
+
+    fn page(&mut self, at: usize, scans: Vec<Scan>) -> io::Result<()> {
+        let (directory, mut folders) = (&mut self.directories[at], Vec::new());
+        for Scan {
+            folder,
+            has_links,
+            has_segments,
+        } in scans
+        {
+            directory.has_links |= has_links;
+            directory.has_segments |= has_segments;
+            self.replicas += usize::from(folder.log.is_some());
+            if let Some(Log::Unknown(reason)) = folder.log {
+                self.unknown.push(NotRead {
+                    path: path::join(&directory.path, &folder.name),
+                    why: reason.to_string(),
+                });
+            }
+            folders.push(folder);
+        }
+        let member = format::page_member(at, directory.pages);
+        directory.pages += 1;
+        self.append(&member, &serde_json::to_vec(&folders)?)
+    }
+
+    /// Copies each file up to the size that it had when it was opened.
+    fn copy(&mut self, at: usize, mut files: OpenFiles) -> io::Result<()> {
+        for (path, open) in files.copied {
+            let size = open.metadata.len();
+            let mut content = Padded {
+                input: open.file,
+                failure: None,
+            };
+            self.stream(&format::file_member(at, &path), size, &mut content)?;
+            match content.failure {
+                None => self.directories[at].copied.push(path),
+                Some(why) => drop(files.unread.insert(path, why)),
+            }
+        }
+        let directory = &mut self.directories[at];
+        directory.listed.append(&mut files.listed);
+        directory.unread.append(&mut files.unread);
+        directory.has_links |= files.has_links;
+        Ok(())
+    }
+
+    fn append(&mut self, name: &str, mut content: &[u8]) -> io::Result<()> {
+        self.stream(name, content.len() as u64, &mut content)
+    }
+
+    fn stream(&mut self, name: &str, size: u64, content: &mut dyn Read) -> io::Result<()> {
+        let mut header = tar::Header::new_gnu();
+        header.set_size(size);
+        header.set_mode(0o600);
+        header.set_uid(0);
+        header.set_gid(0);
+        header.set_mtime(SystemDraws.now_ms().unsigned_abs() / 1000);
+        self.tar.append_data(&mut header, name, content.take(size))
+    }
+
+    fn finish(mut self, collector: Collector, collection: Collection) -> io::Result<Report> {
+        let manifest = Manifest {
+            notice: NOTICE.to_owned(),
+            collection,
+            configuration: collector.configuration,
+            directories: std::mem::take(&mut self.directories),
+        };
+        self.append(
+            format::MANIFEST_MEMBER,
+            &serde_json::to_vec_pretty(&manifest)?,
+        )?;
+        self.tar.into_inner()?.finish()?.flush()?;
+        let missing = manifest
+            .directories
+            .iter()
+            .filter(|directory| directory.is_missing);
+        Ok(Report {
+            node: collector.node,
+            collection,
+            replicas: self.replicas,
+            missing: missing.map(|directory| directory.path.clone()).collect(),
+            unknown: [manifest.unread(), self.unknown].concat(),
+        })
+    }
+}
+
+/// Continues with zeros after a failure, because the header of the member has promised a size.
+struct Padded<R> {
+    input: R,
+    failure: Option<String>,
+}
+
+impl<R: Read> Read for Padded<R> {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        if self.failure.is_none() {
+            self.failure = self
+                .input
+                .read_exact(into)
+                .err()
+                .map(|error| match error.kind() {
+                    io::ErrorKind::UnexpectedEof => "it was truncated while it was read".to_owned(),
+                    _ => error.to_string(),
+                });
+        }
+        if self.failure.is_some() {
+            into.fill(0);
+        }
+        Ok(into.len())
+    }
+}

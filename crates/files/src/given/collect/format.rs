@@ -1,0 +1,147 @@
+//! The members of an archive, which `docs/formats.md` describes. A change of their meaning needs a new [`VERSION`].
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use disk::path;
+use disk::tree::NotRead;
+use raft_log::SegmentOffsets;
+use serde::{Deserialize, Serialize};
+
+use crate::segment_end::Unread;
+
+pub(super) const VERSION: u64 = 1;
+/// The first member, which holds the version as a decimal number.
+pub(super) const VERSION_MEMBER: &str = "kraftsim-collect-version";
+/// The last member, which holds the [`Manifest`].
+pub(super) const MANIFEST_MEMBER: &str = "manifest.json";
+
+/// The member with a file of the directory that has this index in the manifest.
+pub(super) fn file_member(directory: usize, path: &str) -> String {
+    format!("directories/{directory}/{path}")
+}
+
+/// A member with an array of [`Folder`]s. There are several pages, so that the writer needs little memory.
+pub(super) fn page_member(directory: usize, page: usize) -> String {
+    format!("folders/{directory}/{page}.json")
+}
+
+/// When and how a node was collected.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[non_exhaustive]
+pub struct Collection {
+    /// The host's time at the end, in ms since 1970.
+    pub time_ms: i64,
+    /// Whether a server was seen to use the directories.
+    pub was_running: bool,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Manifest {
+    pub(super) notice: String,
+    pub(super) collection: Collection,
+    pub(super) configuration: Configuration,
+    pub(super) directories: Vec<Directory>,
+}
+
+impl Manifest {
+    /// The unread files of all directories, with their paths on the host.
+    pub(super) fn unread(&self) -> Vec<NotRead> {
+        let each = self.directories.iter().flat_map(|directory| {
+            directory.unread.iter().map(|(file, why)| NotRead {
+                path: path::join(&directory.path, file),
+                why: why.clone(),
+            })
+        });
+        each.collect()
+    }
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Configuration {
+    /// Its path on the host, which the commands of a procedure name.
+    pub(super) file: String,
+    pub(super) has_continuations: bool,
+    pub(super) properties: Vec<Property>,
+}
+
+#[derive(Debug, Serialize, Deserialize)]
+pub(super) struct Property {
+    pub(super) key: String,
+    pub(super) value: String,
+    pub(super) line: Option<usize>,
+}
+
+/// A log directory. All paths but its own are relative to it.
+#[derive(Debug, Default, Serialize, Deserialize)]
+pub(super) struct Directory {
+    pub(super) path: String,
+    pub(super) is_missing: bool,
+    pub(super) has_links: bool,
+    /// Whether a partition folder has a segment, an index or a producer snapshot.
+    pub(super) has_segments: bool,
+    pub(super) pages: usize,
+    pub(super) metadata_logs: Vec<String>,
+    /// The files that have a member.
+    pub(super) copied: Vec<String>,
+    /// The sizes of the files whose content is left out.
+    pub(super) listed: BTreeMap<String, u64>,
+    /// Why a file that a server needs could not be read. The empty path is the directory itself.
+    pub(super) unread: BTreeMap<String, String>,
+}
+
+/// A folder other than a metadata log.
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Folder {
+    pub(super) name: String,
+    /// The content of `partition.metadata` and `leader-epoch-checkpoint`.
+    pub(super) files: BTreeMap<String, String>,
+    /// `None` if it has no file of a partition.
+    pub(super) log: Option<Log>,
+}
+
+/// The stored form of a folder's summary. [`SegmentOffsets`] explains the fields.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Log {
+    Known {
+        offsets: Range<i64>,
+        gaps: Vec<Range<i64>>,
+        torn_end: Option<i64>,
+        misnamed: Vec<String>,
+        excess: Vec<(String, u64, bool)>,
+    },
+    Unknown(Unread),
+}
+
+impl From<Result<SegmentOffsets, Unread>> for Log {
+    fn from(summary: Result<SegmentOffsets, Unread>) -> Self {
+        summary.map_or_else(Log::Unknown, |known| Log::Known {
+            offsets: known.offsets,
+            gaps: known.gaps,
+            torn_end: known.torn_end,
+            misnamed: known.misnamed,
+            excess: known.excess,
+        })
+    }
+}
+
+impl From<Log> for Result<SegmentOffsets, Unread> {
+    fn from(log: Log) -> Self {
+        match log {
+            Log::Unknown(reason) => Err(reason),
+            Log::Known {
+                offsets,
+                gaps,
+                torn_end,
+                misnamed,
+                excess,
+            } => {
+                let mut known = SegmentOffsets::from(offsets);
+                (known.gaps, known.torn_end) = (gaps, torn_end);
+                (known.misnamed, known.excess) = (misnamed, excess);
+                Ok(known)
+            }
+        }
+    }
+}

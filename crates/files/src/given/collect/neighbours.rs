@@ -1,0 +1,66 @@
+//! Finds directories of a node that its configuration no longer names, such as a disk that was dropped from `log.dirs`.
+
+use std::fs;
+use std::path::Path;
+
+use config::meta_properties;
+use config::properties::Properties;
+use disk::{path, regular};
+use records::NodeId;
+
+use crate::limits::MAX_CONFIG_BYTES;
+
+/// The node's directories beside one of `dirs`, and its other disks with paths like `/disk2/kafka` for `/disk1/kafka`.
+pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
+    let known: Vec<Properties> = dirs.iter().filter_map(|dir| identity(dir)).collect();
+    let shares = |other: &Properties, key| known.iter().any(|own| own.get(key) == other.get(key));
+    let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
+    let mut found = Vec::new();
+    for dir in dirs.iter().map(|dir| path::clean(dir)) {
+        let (parent, name) = (path::parent(&dir), path::file_name(&dir));
+        let siblings = children(parent).into_iter().map(|sibling| (sibling, true));
+        let disks = children(path::parent(parent))
+            .into_iter()
+            .map(|disk| (path::join(&disk, name), false));
+        for (candidate, is_sibling) in siblings.chain(disks) {
+            let is_own = identity(&candidate).is_some_and(|other| {
+                let is_of_cluster = shares(&other, "cluster.id");
+                other.get("node.id") == Some(&node.to_string())
+                    && if is_sibling {
+                        is_of_cluster || known.is_empty()
+                    } else {
+                        is_of_cluster && !shares(&other, "directory.id")
+                    }
+            });
+            if is_own
+                && let Ok(real) = fs::canonicalize(&candidate)
+                && !seen.contains(&real)
+            {
+                seen.push(real);
+                found.push(candidate);
+            }
+        }
+    }
+    found
+}
+
+fn identity(dir: &str) -> Option<Properties> {
+    let content = regular::read(
+        &Path::new(dir).join(meta_properties::FILE_NAME),
+        MAX_CONFIG_BYTES,
+    )
+    .ok()?;
+    Properties::parse(meta_properties::FILE_NAME, &content).ok()
+}
+
+fn children(dir: &str) -> Vec<String> {
+    let entries = fs::read_dir(Path::new(".").join(dir))
+        .into_iter()
+        .flatten()
+        .flatten();
+    let mut paths: Vec<String> = entries
+        .filter_map(|entry| Some(path::join(dir, entry.file_name().to_str()?)))
+        .collect();
+    paths.sort();
+    paths
+}

@@ -1,0 +1,147 @@
+//! Chooses the files that are copied, and opens them together. An open file stays readable when a server deletes it.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::path::Path;
+
+use disk::regular::{self, MAX_FILE_BYTES, Regular};
+use disk::{Disk as _, Entry, EntryKind, StdDisk, Via, path};
+use raft_log::FileKind;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+
+use super::folder::ATTEMPTS;
+use crate::limits::MAX_CONFIG_BYTES;
+
+const METADATA_TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
+
+/// The files of one folder, by their paths in the log directory.
+#[derive(Default)]
+pub(super) struct OpenFiles {
+    pub(super) copied: Vec<(String, Regular)>,
+    pub(super) listed: BTreeMap<String, u64>,
+    pub(super) unread: BTreeMap<String, String>,
+    pub(super) has_links: bool,
+}
+
+impl OpenFiles {
+    /// The files among the `entries` of a log directory. Only Kafka's own are copied, because others can hold anything.
+    pub(super) fn of_directory(dir: &str, entries: &[Entry]) -> Self {
+        let mut files = OpenFiles::default();
+        for entry in entries {
+            files.has_links |= entry.via == Via::Link;
+            let name = entry.name.as_str();
+            if entry.kind != EntryKind::Directory {
+                let is_copied = ["meta.properties", "bootstrap.checkpoint"]
+                    .iter()
+                    .any(|own| name.starts_with(own))
+                    || name == METADATA_LOG_DIR_NAME
+                        && !matches!(entry.kind, EntryKind::File { .. })
+                    || FileKind::of_name(name) == FileKind::Text;
+                // A server renames its temporary files at any moment.
+                files.add(
+                    dir,
+                    name.to_owned(),
+                    entry.kind,
+                    is_copied && !is_temporary(name),
+                );
+            }
+        }
+        files
+    }
+
+    /// The files that a metadata log had at one moment.
+    pub(super) fn of_metadata_log(dir: &str, folder: &str) -> Self {
+        Self::of_listings(dir, folder, || {
+            StdDisk::new().list(&path::join(dir, folder))
+        })
+    }
+
+    fn of_listings(
+        dir: &str,
+        folder: &str,
+        mut list: impl FnMut() -> disk::Result<Vec<Entry>>,
+    ) -> Self {
+        let names = |entries: Vec<Entry>| entries.into_iter().map(|entry| entry.name);
+        let mut why = "its files kept changing".to_owned();
+        for attempt in 1..=ATTEMPTS {
+            let entries = match list() {
+                Ok(entries) => entries,
+                Err(error) => {
+                    why = error.to_string();
+                    break;
+                }
+            };
+            let mut files = OpenFiles::default();
+            // `quorum-state` is sorted after the segments, so its epoch is never older than theirs.
+            for entry in entries.iter().filter(|entry| {
+                entry.kind != EntryKind::Directory
+                    || FileKind::of_name(&entry.name) != FileKind::Unknown
+            }) {
+                use FileKind::{Index, Lock, Properties, Unknown};
+                let is_copied = !matches!(
+                    FileKind::of_name(&entry.name),
+                    Index | Lock | Properties | Unknown
+                );
+                files.has_links |= entry.via == Via::Link;
+                files.add(dir, path::join(folder, &entry.name), entry.kind, is_copied);
+            }
+            let is_stable = list().is_ok_and(|after| names(after).eq(names(entries)));
+            if is_stable && (files.unread.is_empty() || attempt == ATTEMPTS) {
+                return files;
+            }
+        }
+        OpenFiles {
+            unread: [(folder.to_owned(), why)].into(),
+            ..OpenFiles::default()
+        }
+    }
+
+    fn add(&mut self, dir: &str, path: String, kind: EntryKind, is_copied: bool) {
+        if !is_copied {
+            let size = if let EntryKind::File { size } = kind {
+                size
+            } else {
+                0
+            };
+            self.listed.insert(path, size);
+            return;
+        }
+        match open(&Path::new(dir).join(&path)) {
+            Ok(file) => self.copied.push((path, file)),
+            Err(error) => drop(self.unread.insert(path, error.to_string())),
+        }
+    }
+}
+
+fn is_temporary(name: &str) -> bool {
+    name.rsplit('.').next() == Some("tmp")
+}
+
+fn open(path: &Path) -> io::Result<Regular> {
+    let file = regular::open(path)?;
+    match file.metadata.len() {
+        ..=MAX_FILE_BYTES => Ok(file),
+        size => Err(regular::too_large(size, MAX_FILE_BYTES)),
+    }
+}
+
+/// Whether a folder is a metadata log. A topic's folder can be given such a name too, and its segments must not be copied.
+pub(super) fn is_metadata_log(dir: &str, folder: &str) -> bool {
+    if !world::is_metadata_log(folder) {
+        return false;
+    }
+    let place = Path::new(dir).join(folder);
+    let content =
+        regular::read(&place.join("partition.metadata"), MAX_CONFIG_BYTES).unwrap_or_default();
+    let content = String::from_utf8_lossy(&content);
+    let id = content.split_once("topic_id:").map(|(_, id)| id.trim());
+    let mut files = place.read_dir().into_iter().flatten().flatten();
+    id.map_or(folder == METADATA_LOG_DIR_NAME, |id| {
+        id == METADATA_TOPIC_ID
+    }) || files.any(|file| {
+        matches!(
+            FileKind::of_name(&file.file_name().to_string_lossy()),
+            FileKind::QuorumState | FileKind::Checkpoint
+        )
+    })
+}

@@ -1,0 +1,129 @@
+//! Removes the secrets of a configuration, and keeps what the checks of `config::preflight` depend on.
+
+use std::collections::BTreeMap;
+use std::fmt::Write as _;
+
+use releases::{may_be_secret, may_name};
+use scenario::{mask_urls, nearest_key};
+
+use crate::misplaced_secret::{has_secret, shown_name};
+
+const REDACTED: &str = "redacted";
+/// The checks conclude nothing from a value with a reference, and say so.
+const UNRESOLVED: &str = "${redacted}";
+const CHECKSUM_PREFIX: &str = "redacted-checksum-";
+const JAAS_CONFIG: &str = "sasl.jaas.config";
+/// Kafka's default for the SCRAM keys that the metadata log holds.
+const CHECKSUM_ITERATIONS: u32 = 4096;
+
+/// The properties that may leave the host.
+pub(super) fn redacted(mut lines: BTreeMap<String, String>) -> BTreeMap<String, String> {
+    let has_secret = has_secret(lines.keys().map(String::as_str));
+    // An unknown key can be the second line of a password, unless it is a misspelt property.
+    lines.retain(|key, _| {
+        shown_name(key) == *key && (may_name(key, has_secret) || nearest_key(key).is_some())
+            || releases::is_known_key(key)
+    });
+    for (key, value) in &mut lines {
+        let limits_provider =
+            key.ends_with(".param.allowed.paths") || key.ends_with(".param.allowlist.pattern");
+        if !may_be_secret(key) || limits_provider {
+            *value = mask_urls(value);
+        } else if !key.ends_with(JAAS_CONFIG) {
+            *value = placeholder(value).to_owned();
+        }
+    }
+    redact_jaas_entries(&mut lines);
+    lines
+}
+
+/// Makes the JAAS entries comparable with those of an archive. A second call changes nothing.
+pub(in crate::given) fn redact_jaas_entries(lines: &mut BTreeMap<String, String>) {
+    for (key, value) in lines
+        .iter_mut()
+        .filter(|(key, _)| key.ends_with(JAAS_CONFIG))
+    {
+        let is_plain = key.ends_with(".plain.sasl.jaas.config");
+        *value =
+            jaas_entry(value.trim(), is_plain).unwrap_or_else(|| placeholder(value).to_owned());
+    }
+}
+
+fn placeholder(secret: &str) -> &'static str {
+    match secret.trim() {
+        "" => "",
+        secret if secret.contains("${") => UNRESOLVED,
+        _ => REDACTED,
+    }
+}
+
+/// Keeps the module, the user names and the final semicolon. `None` if the checks cannot parse the entry either.
+fn jaas_entry(mut text: &str, is_plain: bool) -> Option<String> {
+    if text.contains('\\') {
+        return None;
+    }
+    let (module, _flag) = (token(&mut text)?, token(&mut text)?);
+    let mut options = BTreeMap::new();
+    while !matches!(text, "" | ";") {
+        let name = token(&mut text)?;
+        text = text.strip_prefix('=')?;
+        options.insert(name, token(&mut text)?);
+    }
+    let module = if module.ends_with("LoginModule") {
+        module
+    } else {
+        REDACTED
+    };
+    let mut entry = format!("{module} required");
+    for (&name, &value) in &options {
+        let user = match name {
+            "password" => options.get("username").copied(),
+            _ => name.strip_prefix("user_"),
+        };
+        let value = match user {
+            _ if name == "username" => value.to_owned(),
+            Some(user) if is_plain && !value.contains("${") => checksum(user, value),
+            _ => placeholder(value).to_owned(),
+        };
+        write!(entry, " {}={}", quoted(name), quoted(&value)).ok()?;
+    }
+    Some(entry + text)
+}
+
+fn quoted(token: &str) -> String {
+    let quote = if token.contains('"') { '\'' } else { '"' };
+    format!("{quote}{token}{quote}")
+}
+
+/// Removes a word or a quoted string from the front of `text`.
+fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
+    let start = text.trim_start();
+    let is_in_word = |letter: char| letter.is_alphanumeric() || "._-$".contains(letter);
+    let (token, rest) = match start.chars().next()? {
+        quote @ ('"' | '\'') => start[1..].split_once(quote)?,
+        first if first.is_alphabetic() => {
+            start.split_at(start.len() - start.trim_start_matches(is_in_word).len())
+        }
+        _ => return None,
+    };
+    *text = rest.trim();
+    Some(token)
+}
+
+/// Nodes with different PLAIN passwords cannot connect. 16 bits show such a difference, and do not identify a password.
+fn checksum(user: &str, password: &str) -> String {
+    if password
+        .strip_prefix(CHECKSUM_PREFIX)
+        .is_some_and(|digits| digits.len() == 4)
+    {
+        return password.to_owned();
+    }
+    let (salt, mut bits) = (format!("kraftsim collect {user}"), [0; 2]);
+    pbkdf2::pbkdf2_hmac::<sha2::Sha256>(
+        password.as_bytes(),
+        salt.as_bytes(),
+        CHECKSUM_ITERATIONS,
+        &mut bits,
+    );
+    format!("{CHECKSUM_PREFIX}{:04x}", u16::from_be_bytes(bits))
+}
