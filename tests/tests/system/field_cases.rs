@@ -136,8 +136,8 @@ fn mapped_ports_lead_to_a_leader() {
     }
     let said = rehearse(&configs, "4.1.2");
     assert!(
-        said.starts_with("assuming")
-            && said.contains("a controller is active at the end in each of 32 seeds"),
+        said.contains("; assumed: ")
+            && said.starts_with("a controller is active at the end in each of 32 seeds"),
         "{said}"
     );
 }

@@ -313,7 +313,7 @@ fn a_crash_at_every_point_of_a_restart_loses_nothing() {
         .filter_map(|word| word.parse().ok())
         .collect();
     assert!(
-        count[0] > 100 && first.contains("the metadata is kept"),
+        count[0] > 100 && first.contains("metadata is kept"),
         "{first}"
     );
 }

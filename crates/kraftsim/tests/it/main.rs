@@ -7,6 +7,7 @@ mod compat;
 mod edges;
 mod examples;
 mod first_property;
+mod ground_truth;
 mod incidents;
 mod inputs;
 mod live_nodes;

@@ -6,6 +6,7 @@ use std::fmt;
 use records::NodeId;
 
 use super::comparison::{Proof, image_after, log_after};
+use super::contents::Contents;
 use super::{Entity, Inventory};
 use crate::{Plan, Timings};
 
@@ -124,6 +125,16 @@ impl Inventory {
                 .flat_map(|server| &server.quorum_voters)
                 .map(|(id, _)| *id),
         );
+        for file in self
+            .sources
+            .iter()
+            .flat_map(|log| &log.bootstrap)
+            .filter(|_| self.is_new_cluster())
+        {
+            let mut formatted = Contents::default();
+            formatted.replay(0, &file.batches);
+            voters.extend(formatted.voters.into_keys());
+        }
         // After a restore of all controllers, only the brokers have the later records.
         let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
         let absent = voters

@@ -150,3 +150,16 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
     });
     lines.collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::fitted;
+
+    #[test]
+    fn a_long_first_line_is_replaced_or_cut_and_keeps_its_suffix() {
+        let long = "nœud ".repeat(40);
+        assert_eq!(fitted(&[long.clone(), "short".to_owned()], "!"), "short!");
+        let cut = fitted(&[long], "!");
+        assert!(cut.ends_with("nœud …!") && cut.chars().count() <= 160);
+    }
+}

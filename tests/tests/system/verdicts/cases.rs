@@ -112,7 +112,7 @@ fn removed_topic_configs() {
     assert_says(
         &site.run("rehearse --on 3.9.2 --then 4.1.2"),
         0,
-        &["the metadata is kept"],
+        &["metadata is kept"],
     );
 }
 
@@ -129,7 +129,7 @@ fn live_copies() {
     ];
     assert_says(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &told);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    assert_says(&site.run(live), 0, &["the metadata is kept", "catch up"]);
+    assert_says(&site.run(live), 0, &["metadata is kept", "catch up"]);
     // The option does not excuse logs that are gone.
     site.shell("rm -r node-[12]/data/__cluster_metadata-0");
     assert_says(

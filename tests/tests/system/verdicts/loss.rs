@@ -173,7 +173,7 @@ fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
     assert_says(
         &site.run(&format!("{lucky} --start-order 1,2,+20s,3")),
         0,
-        &["the metadata is kept"],
+        &["metadata is kept"],
     );
 }
 
@@ -446,6 +446,6 @@ fn a_log_from_before_the_oldest_snapshot_is_compared_and_never_copied_over_it() 
     );
     let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
     assert_eq!(diagnosis["verdict"]["lossless"], false);
-    assert!(each(&diagnosis["verdict"]["not_checked"], "kind").contains(&"gap-between-logs"));
+    assert_eq!(diagnosis["verdict"]["metadata"]["state"], "lost");
     assert!(!each(&diagnosis["procedures"], "kind").contains(&"copy-log"));
 }

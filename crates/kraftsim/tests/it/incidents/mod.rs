@@ -32,6 +32,25 @@ fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
         .collect()
 }
 
+/// Checks the result of every recorded input: the first line is short without being cut, and no line below it is repeated.
+fn assert_is_brief(output: &str) {
+    let document: Value = serde_json::from_str(output).unwrap_or_default();
+    let headline = document["verdict"]["headline"].as_str();
+    let mut lines = headline.unwrap_or(output).lines();
+    if headline.is_some() || output.contains("\n  not checked: ") {
+        let first = lines.next().unwrap();
+        assert!(
+            first.chars().count() <= 160 && !first.contains(" …"),
+            "{first}"
+        );
+        assert!(!first.starts_with("assum"), "{first}");
+        let mut seen = std::collections::BTreeSet::new();
+        for detail in lines.take_while(|line| line.starts_with("  ")) {
+            assert!(detail.starts_with("   ") || seen.insert(detail), "{output}");
+        }
+    }
+}
+
 /// The unpacked files of an incident.
 struct Incident(TempDir);
 
@@ -61,7 +80,9 @@ impl Incident {
         {
             command.args(["-c", &name]);
         }
-        command.output().unwrap()
+        let output = command.output().unwrap();
+        assert_is_brief(&String::from_utf8_lossy(&output.stdout));
+        output
     }
 
     fn text(&self, line: &str) -> String {

@@ -230,11 +230,11 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
         );
         let screen = incident.text(&format!("diagnose --on {release}"));
         assert!(
-            screen
-                .lines()
-                .next()
-                .unwrap()
-                .contains(each(&verdict["assumptions"], "text")[0]),
+            screen.lines().next().unwrap().ends_with(kind)
+                && screen
+                    .matches(each(&verdict["assumptions"], "text")[0])
+                    .count()
+                    == 1,
             "{screen}"
         );
         assert_eq!(
@@ -327,4 +327,20 @@ fn collected_files_show_a_loss_and_never_that_nothing_is_lost() {
             .contains("the metadata is kept; messages were not checked")
     );
     assert_eq!(healthy.run(&checked).status.code(), Some(1));
+}
+
+/// The logs begin at different offsets, and end in different epochs. Real 3.9.2 becomes healthy on them.
+#[test]
+fn a_catch_up_does_not_change_the_evidence() {
+    let incident = Incident::new("logs-with-different-starts");
+    let [stopped, live] = ["", " --live-copies"].map(|option| {
+        incident.json(&format!(
+            "diagnose --on 3.9.2 --now 2026-12-29 --seeds 1{option}"
+        ))
+    });
+    for key in ["nodes", "findings", "majority_holds_up_to"] {
+        assert_eq!(stopped[key], live[key], "{key}");
+    }
+    assert_eq!(live["verdict"]["exit_status"], 0);
+    assert_eq!(live["verdict"]["metadata"]["state"], "kept");
 }

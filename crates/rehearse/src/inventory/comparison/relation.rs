@@ -167,7 +167,15 @@ fn prefix(log: &Source, other: &Source, end: i64) -> Prefix {
             .zip(to)
             .filter(|(from, to)| from < to)
         {
-            return across_gap(earlier, from, later, to);
+            return match across_gap(earlier, from, later, to) {
+                // The records after the damage in the earlier log were not compared.
+                Prefix::Shared(Witness::EqualAcrossGap | Witness::ExtendedAcrossGap)
+                    if from < end =>
+                {
+                    Prefix::Unknown(BTreeSet::new())
+                }
+                prefix => prefix,
+            };
         }
     }
     match [log, other].map(|log| Some(state_at(log, last_state(log, log.end)?))) {

@@ -1,0 +1,272 @@
+//! The verdict on the metadata, against simulated histories in which every acknowledged change is known.
+#![cfg(feature = "cli")]
+
+mod history;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::process::{Command, Output};
+
+use determinism::Rng;
+use serde_json::{Value, json};
+use tempfile::TempDir;
+
+use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
+
+/// The disks at the end of a history.
+struct Site<'a> {
+    history: &'a History,
+    folder: TempDir,
+}
+
+impl<'a> Site<'a> {
+    fn after(history: &'a History) -> Self {
+        let folder = TempDir::new().unwrap();
+        let text = history.lines.join("\n");
+        std::fs::write(folder.path().join("past.scenario"), &text).unwrap();
+        let site = Site { history, folder };
+        let output = site.run("run past.scenario --keep kept");
+        assert!(output.status.success(), "{text}\n{output:?}");
+        site
+    }
+
+    fn run(&self, line: &str) -> Output {
+        let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
+        command
+            .args(line.split_whitespace())
+            .current_dir(&self.folder)
+            .output()
+            .unwrap()
+    }
+
+    fn json(&self, command: &str, nodes: &[u64]) -> Value {
+        let inputs = nodes
+            .iter()
+            .map(|id| format!("-c kept/past/node-{id}/server.properties"));
+        let inputs = inputs.collect::<Vec<_>>().join(" ");
+        let output = self.run(&format!(
+            "{command} {inputs} --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
+        ));
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"))
+    }
+
+    /// Rehearses the start of these nodes, asserts that no log is falsely kept, and returns the state of the metadata.
+    fn state(&self, nodes: &[u64]) -> String {
+        let document = self.json("rehearse --require metadata", nodes);
+        let (verdict, leader) = (&document["verdict"], &document["phases"][0]["leader"]);
+        let context = format!("{}\n{nodes:?} {verdict}", self.history.lines.join("\n"));
+        for log in verdict["metadata"]["obligations"].as_array().unwrap() {
+            if let Some(node) = log["node"].as_u64().filter(|_| log["state"] == "kept") {
+                let undone = self.history.undone(node, leader.as_u64().unwrap());
+                assert!(undone.is_empty(), "node {node} loses {undone:?}: {context}");
+            }
+        }
+        let state = verdict["metadata"]["state"].as_str().unwrap();
+        assert!(state == "kept" || verdict["exit_status"] == 1, "{context}");
+        assert!(state != "lost" || verdict["lossless"] == false, "{context}");
+        state.to_owned()
+    }
+
+    fn state_without(&self, index: usize) -> String {
+        let mut nodes = self.history.nodes();
+        nodes.remove(index % nodes.len());
+        self.state(&nodes)
+    }
+}
+
+fn seeds(quick: u8) -> std::ops::Range<u8> {
+    0..std::env::var_os("KRAFTSIM_LONG").map_or(quick, |_| 200)
+}
+
+struct Dice(Rng);
+
+impl Dice {
+    fn new(seed: u8) -> Self {
+        Dice(Rng::from_seed(seed.into()))
+    }
+
+    fn below(&mut self, limit: usize) -> usize {
+        self.0.below(limit as u64) as usize
+    }
+
+    /// Changes, restarts, new disks, and time for the retention, which runs once a minute.
+    fn live(&mut self, history: &mut History, seed: u8) {
+        for _ in 0..=self.below(5) {
+            match self.below(10) {
+                0 => history.restart(),
+                1 if !is_dynamic(seed) => {
+                    history.add(format!("kill all\nformat {} again", 1 + self.below(3)));
+                    history.start();
+                }
+                1..4 => history.add(format!("run {}s", 55 + self.below(30))),
+                _ => history.change(KINDS[self.below(KINDS.len())]),
+            }
+        }
+    }
+}
+
+fn is_dynamic(seed: u8) -> bool {
+    seed.is_multiple_of(3)
+}
+
+/// A running cluster with about half of the entities.
+fn cluster(seed: u8, dice: &mut Dice) -> History {
+    let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
+    let settings = settings[..=dice.below(8).min(2)].join("\n");
+    let format = if is_dynamic(seed) {
+        "format 1 2 3 initial-controllers\nformat 11 12"
+    } else {
+        "format all"
+    };
+    let mut history = History::new(seed.into(), &settings, format);
+    history.add("create-topic orders on 11 12\nrun 1s");
+    for kind in KINDS.into_iter().filter(|_| dice.below(2) == 0) {
+        history.change(kind);
+    }
+    dice.live(&mut history, seed);
+    history
+}
+
+#[test]
+fn a_healthy_history_is_kept_and_unknown_without_a_node() {
+    for seed in seeds(16) {
+        let mut dice = Dice::new(seed);
+        let mut history = cluster(seed, &mut dice);
+        dice.live(&mut history, seed);
+        // This broker has no disk that could be given.
+        if history.value(Kind::Broker).is_some() {
+            history.change(Kind::Broker);
+        }
+        history.stop_early([2, 3, 12][dice.below(3)]);
+        // A change within a gap is unknown, so the node misses either a change or a run of the retention.
+        if dice.below(2) == 0 {
+            history.change(KINDS[dice.below(5)]);
+        } else {
+            history.add("run 90s");
+        }
+        history.add("try kill all");
+        let (site, text) = (Site::after(&history), history.lines.join("\n"));
+        assert_eq!(site.state(&history.nodes()), "kept", "{text}");
+        assert_eq!(site.state_without(seed.into()), "unknown", "{text}");
+    }
+}
+
+#[test]
+fn a_kept_log_loses_no_acknowledged_change() {
+    let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
+    for seed in seeds(33) {
+        let mut dice = Dice::new(seed);
+        let mut history = cluster(seed, &mut dice);
+        let first = history.back_up();
+        history.start();
+        history.change(KINDS[usize::from(seed) % KINDS.len()]);
+        dice.live(&mut history, seed);
+        history.back_up();
+        if dice.below(4) > 0 {
+            history.restore_all(first);
+        }
+        history.start();
+        dice.live(&mut history, seed);
+        history.back_up();
+        for node in history.nodes() {
+            match dice.below(12) {
+                0 if node <= 3 && !is_dynamic(seed) => {
+                    history.add(format!("format {node} again"));
+                    history.disks.insert(node, Vec::new());
+                }
+                draw @ 0..6 => history.restore(usize::from(draw > 1), node),
+                _ => {}
+            }
+        }
+        for node in history.nodes() {
+            kinds.extend(history.undone(node, 1).iter().map(|change| change.kind));
+        }
+        let site = Site::after(&history);
+        *states.entry(site.state(&history.nodes())).or_default() += 1;
+        assert_ne!(site.state_without(seed.into()), "kept", "seed {seed}");
+    }
+    assert_eq!((states.len(), kinds.len()), (3, KINDS.len()), "{states:?}");
+}
+
+/// What is left of the two branches of a fork.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Shape {
+    Whole,
+    Overlapping,
+    EndsBeforeTheOthers,
+    BeginsAfterTheOthers,
+}
+
+/// Only node 3 has the last of `changes` changes: the others were restored from a backup, and have run on.
+fn fork(kind: Kind, changes: usize, shape: Shape, restarts: usize) -> History {
+    let (own, theirs) = match shape {
+        Shape::Whole => (1, 1),
+        Shape::Overlapping => (125, 125 - 5 * restarts),
+        Shape::EndsBeforeTheOthers => (1, 125),
+        Shape::BeginsAfterTheOthers => (125, 1),
+    };
+    let mut history = History::new(0, &format!("{SNAPSHOTS}\n{RETENTION}"), "format all");
+    (1..changes).for_each(|_| history.change(kind));
+    let older = history.back_up();
+    history.start();
+    history.change(kind);
+    history.add(format!("run {own}s"));
+    let newer = history.back_up();
+    history.restore_all(older);
+    history.start();
+    (0..restarts).for_each(|_| history.restart());
+    history.change(Kind::Quota);
+    history.add(format!("run {theirs}s\nkill all"));
+    history.restore(newer, 3);
+    history
+}
+
+#[test]
+fn no_fork_is_kept() {
+    for shape in [
+        Shape::Whole,
+        Shape::Overlapping,
+        Shape::EndsBeforeTheOthers,
+        Shape::BeginsAfterTheOthers,
+    ] {
+        for kind in [Kind::User, Kind::Acl, Kind::Config] {
+            for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
+                let state = Site::after(&fork(kind, changes, shape, restarts)).state(&[1, 2, 3]);
+                let has_gap = !matches!(shape, Shape::Whole | Shape::Overlapping);
+                assert!(
+                    state == "lost" || has_gap && state == "unknown",
+                    "{state}: {shape:?} {kind:?} {changes} {restarts}"
+                );
+            }
+        }
+    }
+}
+
+#[test]
+fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
+    let history = fork(Kind::User, 1, Shape::EndsBeforeTheOthers, 2);
+    let site = Site::after(&history);
+    for command in [
+        "rehearse --require no-loss",
+        "diagnose",
+        "diagnose --live-copies",
+    ] {
+        let verdict = &site.json(command, &[1, 2, 3])["verdict"];
+        let log = &verdict["metadata"]["obligations"][2];
+        assert_eq!(
+            json!([
+                verdict["exit_status"],
+                verdict["status"],
+                log["reason"],
+                log["differences"]
+            ]),
+            json!([0, "warning", "gap", [{ "kind": "scram-user", "name": "alice" }]])
+        );
+        assert!(
+            verdict["headline"]
+                .as_str()
+                .unwrap()
+                .contains("a loss cannot be ruled out")
+        );
+    }
+    assert_eq!(site.state(&[1, 2, 3]), "unknown");
+}
