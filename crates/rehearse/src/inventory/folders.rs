@@ -10,6 +10,7 @@ use super::contents::Contents;
 use super::entity::Entity;
 use super::salvage::{DamageKind, FileDamage};
 use super::source::Source;
+use crate::messages::Partitions;
 use crate::plan::PlannedNode;
 use world::is_metadata_log;
 use world::{Machine, World};
@@ -51,6 +52,19 @@ pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
         }));
     }
     folders
+}
+
+/// The node and the name of each folder whose partition the metadata does not have.
+pub(super) fn unlisted(folders: &[Folder], partitions: &Partitions) -> Vec<(NodeId, String)> {
+    let keys = partitions.keys();
+    let unlisted = folders.iter().filter(|folder| {
+        folder
+            .topic_id
+            .is_some_and(|id| !keys.contains(&(id, folder.partition)))
+    });
+    unlisted
+        .map(|folder| (folder.node, folder.name()))
+        .collect()
 }
 
 /// The node, if its broker has given up a partition that the metadata did not know.
@@ -148,9 +162,13 @@ impl Folder {
         self.topic_id.is_some() && same.any(is_kept)
     }
 
+    fn name(&self) -> String {
+        format!("{}-{}", self.topic, self.partition)
+    }
+
     pub(super) fn entity(&self) -> Entity {
         Entity::PartitionFolder {
-            name: format!("{}-{}", self.topic, self.partition),
+            name: self.name(),
             node: self.node,
         }
     }

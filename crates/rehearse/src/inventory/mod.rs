@@ -152,6 +152,7 @@ impl Inventory {
         for (history, contents) in histories.iter().zip(contents) {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
         }
+        partitions.unlisted = folders::unlisted(&folders, &partitions);
         partitions.not_given = registered_brokers(&expected);
         for node in &plan.nodes {
             partitions.not_given.remove(&node.config.node_id());

@@ -280,6 +280,22 @@ mod tests {
     }
 
     #[test]
+    fn a_tail_is_replaced_only_above_the_high_watermark_and_by_a_later_epoch() {
+        let is_replaced = |high_watermark, leader: &[i32]| {
+            let own = Log {
+                high_watermark,
+                ..summary(&[0, 0, 2, 2], 0)
+            };
+            own.has_tail_replaced_in(&summary(leader, 0))
+        };
+        assert!(is_replaced(3, &[0, 0, 2, 3]));
+        assert!(!is_replaced(4, &[0, 0, 2, 3]));
+        for leader in [&[0, 0, 2][..], &[0, 0, 1, 1], &[0, 0, 2, 2, 3], &[3, 3]] {
+            assert!(!is_replaced(0, leader), "{leader:?}");
+        }
+    }
+
+    #[test]
     fn deleted_segments_are_missed_and_unknown_ends_are_not_guessed() {
         let whole = summary(&[0; 10], 0);
         let with = |segments: Option<Range<i64>>, high_watermark| {

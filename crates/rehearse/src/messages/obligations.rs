@@ -27,6 +27,8 @@ pub(super) struct Comparison<'a> {
     pub(super) logs: Vec<(NodeId, Origin)>,
     /// Whether a replica in its ISR was renamed as stray.
     pub(super) is_at_risk: bool,
+    /// The replicas that another timing could have elected, although they lack committed records.
+    pub(super) behind: &'a [NodeId],
     /// Whether eligible leader replicas are enabled.
     pub(super) has_elr: bool,
 }
@@ -47,10 +49,19 @@ impl Messages {
     ) -> Self {
         // A recovery procedure can give a node its registered id back.
         let is_absent = |id| !placement.brokers.contains_key(id);
+        // Without a broker, the partitions of the metadata are only counted.
+        let unlisted = given.unlisted.iter().filter(|_| given.without_brokers == 0);
+        let names: BTreeSet<&String> = unlisted.clone().map(|(_, name)| name).collect();
+        let unknown = unlisted.map(|(node, name)| UnknownReplica {
+            partition: name.clone(),
+            node: *node,
+            reason: UnknownReason::NotInMetadata,
+        });
         let mut messages = Messages {
-            unchecked: given.without_brokers,
+            unchecked: given.without_brokers + names.len(),
+            unknown: unknown.collect(),
             lacks_broker: given.not_given.iter().any(is_absent),
-            is_compared: true,
+            is_compared: !given.lacks_metadata,
             ..Messages::default()
         };
         for comparison in partitions {
@@ -101,6 +112,13 @@ impl Comparison<'_> {
             !is_lacking || !losses.is_empty() || !unknown.is_empty(),
             "records that a leader lacks are reported"
         );
+        if losses.is_empty() && unknown.is_empty() {
+            unknown.extend(
+                self.behind
+                    .iter()
+                    .map(|id| (*id, UnknownReason::ReplicaBehind)),
+            );
+        }
         messages.losses.extend(losses);
         messages.unchecked += usize::from(!unknown.is_empty());
         messages

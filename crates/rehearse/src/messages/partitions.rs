@@ -26,6 +26,8 @@ pub(crate) struct Copies {
     pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
     /// The nodes whose copies are declared to omit no file.
     pub(crate) complete: BTreeSet<NodeId>,
+    /// The nodes that are declared not to have been running.
+    pub(crate) stopped: BTreeSet<NodeId>,
 }
 
 impl Copies {
@@ -83,6 +85,12 @@ pub(crate) struct Partitions {
     /// Those of them whose metadata logs end before their own registrations.
     before_registration: BTreeSet<NodeId>,
     shutdowns: BTreeMap<NodeId, Shutdown>,
+    /// The nodes that were not running when they were copied, by their shutdown markers or their archives.
+    stopped: BTreeSet<NodeId>,
+    /// The folders of partitions that the metadata neither has nor has deleted.
+    pub(crate) unlisted: Vec<(NodeId, String)>,
+    /// Whether no given log has content, and a voter that may know of partitions is not given.
+    pub(crate) lacks_metadata: bool,
     is_live: bool,
 }
 
@@ -140,7 +148,15 @@ impl Partitions {
                 .get(id)
                 .is_some_and(|end| (1..=*epoch).contains(end))
         });
+        let clean = shutdowns
+            .iter()
+            .filter(|(_, shutdown)| **shutdown == Shutdown::Clean);
         let mut partitions = Partitions {
+            stopped: clean
+                .map(|(id, _)| id)
+                .chain(&copies.stopped)
+                .copied()
+                .collect(),
             displaced: displaced(&metadata.addresses, &metadata.directories, dirs),
             only_metadata: without_traces.clone().filter(has_log).collect(),
             not_copied: without_traces.filter(|_| with_traces.is_empty()).collect(),
@@ -153,6 +169,14 @@ impl Partitions {
         };
         partitions.find_restored();
         partitions
+    }
+
+    /// The topic id and the number of each partition.
+    pub(crate) fn keys(&self) -> BTreeSet<(Uuid, i32)> {
+        let records = self.all.iter().map(|partition| &partition.record);
+        records
+            .map(|record| (record.topic_id, record.partition_id))
+            .collect()
     }
 
     fn find_restored(&mut self) {
@@ -174,11 +198,11 @@ impl Partitions {
         }
     }
 
-    /// For copies of running brokers. A broker with a shutdown marker was not running, whatever the operator says.
+    /// For copies of running brokers. Those that are known to have been stopped stay as they are.
     pub(crate) fn catch_up(&mut self) {
         self.is_live = true;
         for partition in &mut self.all {
-            partition.catch_up(|node| self.shutdowns.get(&node) != Some(&Shutdown::Clean));
+            partition.catch_up(|node| !self.stopped.contains(&node));
         }
         self.find_restored();
     }
@@ -224,7 +248,7 @@ impl Partitions {
         };
         // A running broker may have been copied just before the partition was created.
         let is_too_new = self.is_live
-            && self.shutdown(*node) != Shutdown::Clean
+            && !self.stopped.contains(node)
             && partition.record.partition_epoch == 0
             && partition.traces.iter().all(|trace| trace.node != *node);
         match partition.traces.iter().position(is_loaded) {

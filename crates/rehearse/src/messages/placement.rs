@@ -25,6 +25,8 @@ pub(crate) struct Placement {
     pub(super) removed: BTreeSet<(NodeId, String)>,
     /// Brokers whose disks were replaced, or that are given up.
     pub(crate) emptied: BTreeSet<NodeId>,
+    /// Whether a procedure holds back the brokers that must not lead.
+    pub(crate) has_start_order: bool,
 }
 
 impl Placement {

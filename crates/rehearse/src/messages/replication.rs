@@ -33,13 +33,24 @@ pub(crate) struct Replication {
     first_images: FirstImages,
     /// The partitions of which a replica in the ISR was renamed. Whether it then leads depends on the order in which sessions expire.
     at_risk: BTreeSet<usize>,
+    /// By the name of the partition, the replicas that lack committed records, and that nothing keeps from being elected.
+    behind: BTreeMap<String, Vec<NodeId>>,
 }
 
 impl Replication {
     pub(crate) fn new(given: Arc<Partitions>, placement: Placement) -> Self {
+        let mut behind = BTreeMap::<_, Vec<_>>::new();
+        if !placement.has_start_order {
+            for ((id, _), names) in given.wrongly_electable(&placement) {
+                for name in names {
+                    behind.entry(name).or_default().push(id);
+                }
+            }
+        }
         let mut replication = Replication {
             given,
             placement,
+            behind,
             ..Replication::default()
         };
         replication.find_differing();
@@ -158,6 +169,10 @@ impl Replication {
                     .map(|id| (id, self.origin(at, id)))
                     .collect(),
                 is_at_risk: self.at_risk.contains(&at),
+                behind: self
+                    .behind
+                    .get(&partition.name())
+                    .map_or(&[], Vec::as_slice),
                 has_elr,
             }
         });

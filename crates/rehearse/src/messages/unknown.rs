@@ -40,6 +40,9 @@ pub enum UnknownReason {
     StrayFolder,
     /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.
     DeletedInGap,
+    NotInMetadata,
+    /// A run has elected a complete replica, but this incomplete one could have won.
+    ReplicaBehind,
     RestoredDisks,
     RetentionChanges,
     RemoteStorageDisabled,
@@ -73,6 +76,8 @@ impl fmt::Display for UnknownReason {
             Self::NoHighWatermarks => "replication-offset-checkpoint is missing, or is older than the topic",
             Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
             Self::SupersededRecords => "a former leader will truncate records that a later leader has replaced; they were uncommitted unless that election was unclean",
+            Self::NotInMetadata => "the given metadata does not have the partition",
+            Self::ReplicaBehind => "timing decides whether a replica that lacks records is elected",
             Self::StrayFolder => "a -stray folder may hold records that the leader lacks",
             Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
             Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",

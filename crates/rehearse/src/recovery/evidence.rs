@@ -38,6 +38,11 @@ pub(super) fn withhold(
             lossy.contains(name)
         });
     }
+    if partitions.lacks_metadata {
+        // Newly formatted voters would outvote the one that may have the only log.
+        let is_format = |edit: &Edit| matches!(edit, Edit::Format(_));
+        procedures.retain(|verified| !verified.procedure.edits.iter().any(is_format));
+    }
     procedures.retain(|VerifiedProcedure { schedule, .. }| {
         let concerned = Concerned::by(schedule);
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {

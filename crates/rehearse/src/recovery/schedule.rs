@@ -62,6 +62,7 @@ impl Schedule {
                 partitions.on_new_disks(&placement),
             ),
         };
+        placement.has_start_order = !stages.is_empty();
         for id in stages.iter_mut().flat_map(|stage| &mut stage.brokers) {
             *id = placement.given_id(*id);
         }

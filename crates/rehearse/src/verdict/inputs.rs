@@ -1,13 +1,14 @@
 //! The inputs of a verdict.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use config::ProcessRole;
 use engine::describe::nodes;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
-use crate::diagnose::{Assumption, Cause, CrossCheck, Finding};
+use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts};
 use crate::messages::Copies;
 use crate::{Inventory, Plan, catch_up};
 
@@ -108,9 +109,16 @@ impl Inputs {
             copies
                 .unread
                 .insert(*id, std::mem::take(&mut node.unread_folders));
+            copies.stopped.extend(node.was_stopped.then_some(*id));
             copies.complete.extend(node.is_complete.then_some(*id));
         }
         let mut inventory = Inventory::of_copies(&plans[0], &copies);
+        if inventory.is_new_cluster() {
+            let given = || plans[0].nodes.iter();
+            let mut voters = given().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
+            Arc::make_mut(&mut inventory.partitions).lacks_metadata =
+                voters.any(|id| given().all(|node| node.config.node_id() != id));
+        }
         for plan in &mut plans {
             inventory.partitions.assume_clean_shutdowns(plan);
         }

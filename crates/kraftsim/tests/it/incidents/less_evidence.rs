@@ -8,9 +8,9 @@ use clap::Parser;
 use files::given::NodesArgs;
 use kraftsim::{NodeId, Release};
 use rehearse::diagnose::{ProcedureKind, Trial};
-use rehearse::recovery::{Diagnosis, Procedure, ProcedureStep, Sequential, replay};
+use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
-use rehearse::{MessageState, Plan, PlannedNode, Timings, rehearse_against};
+use rehearse::{Edit, Entity, MessageState, Plan, PlannedNode, Timings, rehearse_against};
 use serde_json::Value;
 use terminal::{Console, Style};
 
@@ -18,11 +18,17 @@ use super::evidence::as_old_archive;
 use super::{Incident, list, root};
 
 const SEEDS: u64 = 2;
-/// The incidents without a `result.json`, all of Kafka 4.3.1.
-const NAMED: [&str; 6] = [
+/// These have violated the property. The other recordings are left to the long tests.
+const REGRESSIONS: [&str; 5] = [
     "disk-lost-while-node-down",
-    "jbod-disk-replaced",
     "empty-partitions",
+    "seed-1004",
+    "seed-1006",
+    "seed-1023",
+];
+/// Further incidents without a `result.json`, all of Kafka 4.3.1.
+const NAMED: [&str; 4] = [
+    "jbod-disk-replaced",
     "eligible-replica-without-disk",
     "deleted-segments",
     "topic-deleted-while-broker-down",
@@ -198,7 +204,13 @@ fn destroyed(trial: &Trial) -> BTreeSet<String> {
         .losses
         .iter()
         .filter(|loss| !loss.held_by.is_empty());
-    let entities = trial.missing.iter().map(|entity| format!("{entity:?}"));
+    // A node that does not start keeps its folders.
+    let is_untouched = |entity: &Entity| matches!(entity, Entity::PartitionFolder { node, .. } if trial.left_out.contains(node));
+    let entities = trial
+        .missing
+        .iter()
+        .filter(|entity| !is_untouched(entity))
+        .map(|entity| format!("{entity:?}"));
     held.map(|loss| loss.partition.clone())
         .chain(entities)
         .collect()
@@ -215,15 +227,13 @@ fn less_evidence_never_gives_more_confidence() {
         .unwrap()
         .map(Result::unwrap);
     let recorded = folders.filter(|folder| folder.path().join("result.json").exists());
-    let recorded: BTreeSet<String> = recorded
-        .map(|folder| folder.file_name().into_string().unwrap())
-        .collect();
-    let step = std::env::var_os("KRAFTSIM_LONG").map_or(12, |_| 1);
+    let mut names = BTreeSet::from(REGRESSIONS.map(str::to_owned));
+    if std::env::var_os("KRAFTSIM_LONG").is_some() {
+        names.extend(NAMED.map(str::to_owned));
+        names.extend(recorded.map(|folder| folder.file_name().into_string().unwrap()));
+    }
     let (mut found, mut reductions, mut procedures) = (Vec::new(), 0, 0);
-    for name in NAMED
-        .into_iter()
-        .chain(recorded.iter().map(String::as_str).step_by(step))
-    {
+    for name in &names {
         let Some(evidence) = Evidence::of(name) else {
             continue;
         };
@@ -245,7 +255,7 @@ fn less_evidence_never_gives_more_confidence() {
     }
     println!("{reductions} reductions, {procedures} procedures");
     assert!(found.is_empty(), "{found:#?}");
-    assert!(reductions >= 80 && procedures >= 5);
+    assert!(reductions >= 30 && procedures >= 2);
 }
 
 #[test]
@@ -264,11 +274,21 @@ fn each_part_of_the_property_can_fail() {
 
     // On real Kafka, an election while the stale broker 3 ran destroyed 30 messages of orders-2.
     assert_eq!(stale.violations(&whole, &careless), []);
-    careless.procedures[0].steps.retain(|step| match step {
-        ProcedureStep::Edit(rehearse::Edit::Set { .. }) => false,
-        ProcedureStep::Wait(rehearse::recovery::Condition::Fenced, _) => false,
-        _ => true,
+    let steps = &mut careless.procedures[0].steps;
+    steps.retain(|step| {
+        !matches!(
+            step,
+            ProcedureStep::Edit(Edit::Set {
+                node: NodeId(3),
+                ..
+            })
+        )
     });
+    for step in steps {
+        if let ProcedureStep::Wait(Condition::Fenced, brokers) = step {
+            brokers.retain(|id| *id != NodeId(3));
+        }
+    }
     let found = stale.violations(&whole, &careless);
     assert!(
         matches!(&found[..], [Violation::UnsafeProcedure(_, lost)] if lost.contains("orders-2")),

@@ -116,12 +116,15 @@ fn a_missing_folder_is_no_loss_if_a_shutdown_recorded_it_as_empty() {
 /// Real Kafka served all messages of the first cluster, and lost 399 of the second. Old archives cannot tell them apart.
 #[test]
 fn an_old_archive_does_not_show_how_a_broker_stopped() {
-    for (name, on, state) in [
-        ("unclean-replica-without-folder", ON_4_4, "kept"),
-        ("eligible-replica-without-disk", ON_4_3, "lost"),
+    for (name, on, is_lost) in [
+        ("unclean-replica-without-folder", ON_4_4, false),
+        ("eligible-replica-without-disk", ON_4_3, true),
     ] {
         let (incident, line) = (Incident::new(name), format!("rehearse {on}"));
-        assert_eq!(incident.json(&line)["verdict"]["messages"]["state"], state);
+        assert_eq!(
+            incident.json(&line)["verdict"]["messages"]["losses"] != json!([]),
+            is_lost
+        );
         as_old_archive(&incident, ".");
         let verdict = &incident.json(&line)["verdict"];
         assert_eq!(
