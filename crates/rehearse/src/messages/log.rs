@@ -22,6 +22,8 @@ pub(super) struct Log {
     torn_end: Option<i64>,
     /// Whether it was copied while its broker wrote to it, so that a torn end is no sign of a loss.
     pub(super) is_growing: bool,
+    /// Whether the metadata says that it has every committed record, and no file contradicts that.
+    pub(super) is_in_sync: bool,
     evidence: Result<(), UnknownReason>,
     /// The checkpointed high watermark, which is a lower bound of the real one.
     pub(super) high_watermark: i64,
@@ -34,6 +36,7 @@ pub(super) static EMPTY: Log = Log {
     gaps: Vec::new(),
     torn_end: None,
     is_growing: false,
+    is_in_sync: false,
     evidence: Ok(()),
     high_watermark: 0,
 };
@@ -45,6 +48,7 @@ pub(super) static UNKNOWN: Log = Log {
     gaps: Vec::new(),
     torn_end: None,
     is_growing: false,
+    is_in_sync: false,
     evidence: Err(UnknownReason::BrokerNotGiven),
     high_watermark: 0,
 };
@@ -91,6 +95,7 @@ impl Log {
             gaps,
             torn_end,
             is_growing: false,
+            is_in_sync: false,
             evidence,
             high_watermark,
         }
@@ -204,6 +209,11 @@ impl Log {
         let mut offsets: Vec<_> = missing.chain(std::iter::once(cut..reach)).collect();
         offsets.retain(|range| !range.is_empty());
         offsets
+    }
+
+    /// Whether its segments have everything that its own files mention.
+    pub(super) fn is_undamaged(&self) -> bool {
+        self.holes().next().is_none() && self.lacking_in(self).is_empty()
     }
 
     /// Whether `leader` lacks only records above the high watermark, and has begun a later epoch in their place.

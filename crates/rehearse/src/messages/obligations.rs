@@ -182,9 +182,9 @@ impl Comparison<'_> {
             Err(UnknownReason::Gap)
         } else if self
             .leader
-            .is_some_and(|leader| partition.is_superseded(trace, partition.log(leader)))
+            .is_some_and(|leader| partition.has_uncommitted_tail(trace, partition.log(leader)))
         {
-            Err(UnknownReason::SupersededRecords)
+            Err(UnknownReason::UncommittedRecords)
         } else if self.is_gone() && self.given.shutdown(trace.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)
         } else {
@@ -305,7 +305,7 @@ fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
         .iter()
         .map(|trace| (trace, trace.log.lacking_in(leader)));
     let lacks: Vec<_> = lacks
-        .filter(|(trace, lack)| !lack.is_empty() && !partition.is_superseded(trace, leader))
+        .filter(|(trace, lack)| !lack.is_empty() && !partition.has_uncommitted_tail(trace, leader))
         .collect();
     let mut bounds: Vec<i64> = Vec::new();
     for (trace, lack) in &lacks {

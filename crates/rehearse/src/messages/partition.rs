@@ -1,5 +1,6 @@
 //! One partition, with the traces of its replicas on the given disks.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use records::NodeId;
@@ -72,10 +73,30 @@ impl Partition {
         self.record.isr.contains(&broker.0) || self.is_in_elr(broker)
     }
 
-    /// Whether `leader` lacks only the tail of a former leader, which a later epoch has replaced. That is normal after a crash, but an
-    /// unclean election leaves the same files if the high watermark was not checkpointed in time.
-    pub(super) fn is_superseded(&self, trace: &Trace, leader: &Log) -> bool {
-        !self.is_electable(trace.node) && trace.log.has_tail_replaced_in(leader)
+    /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and an in-sync
+    /// replica never got them or a later epoch has replaced them. Only a producer with `acks=1` can have seen them acknowledged, unless
+    /// a fault has left no trace.
+    pub(super) fn has_uncommitted_tail(&self, trace: &Trace, leader: &Log) -> bool {
+        let log = &trace.log;
+        let is_above = log
+            .lacking_in(leader)
+            .first()
+            .is_some_and(|offsets| offsets.start >= log.high_watermark);
+        is_above
+            && (leader.is_in_sync
+                || (!self.is_electable(trace.node) && log.has_tail_replaced_in(leader)))
+    }
+
+    /// Finds the replicas that have every committed record, except on the `distrusted` nodes.
+    pub(super) fn find_in_sync(&mut self, distrusted: &BTreeSet<NodeId>) {
+        for at in 0..self.traces.len() {
+            let trace = &self.traces[at];
+            self.traces[at].log.is_in_sync = trace.folder == Folder::Present
+                && trace.has_high_watermarks
+                && self.is_electable(trace.node)
+                && !distrusted.contains(&trace.node)
+                && trace.log.is_undamaged();
+        }
     }
 
     /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.
@@ -116,10 +137,10 @@ impl Partition {
         };
         for trace in self.traces.iter_mut().filter(|trace| is_in_sync(trace)) {
             let log = &trace.log;
-            let is_undamaged = log.holes().next().is_none() && log.lacking_in(log).is_empty();
             let is_prefix =
                 log.position() < longest.position() && log.lacking_in(&longest).is_empty();
-            trace.catches_up_with = (log.is_growing && is_undamaged && is_prefix).then_some(at);
+            trace.catches_up_with =
+                (log.is_growing && log.is_undamaged() && is_prefix).then_some(at);
         }
     }
 

@@ -180,8 +180,21 @@ impl Partitions {
     }
 
     fn find_restored(&mut self) {
-        self.restored = self.all.iter().flat_map(Partition::older_copies).collect();
-        self.restored.extend(&self.before_registration);
+        let (mut distrusted, mut older) = (self.before_registration.clone(), BTreeSet::new());
+        for partition in &self.all {
+            for node in partition.older_copies() {
+                if partition.is_electable(node) {
+                    distrusted.insert(node);
+                } else if self.shutdown(node) != Shutdown::Clean {
+                    // A marker of its last registration would show that the broker was only stopped early.
+                    older.insert(node);
+                }
+            }
+        }
+        for partition in &mut self.all {
+            partition.find_in_sync(&distrusted);
+        }
+        self.restored = &distrusted | &older;
     }
 
     pub(super) fn shutdown(&self, node: NodeId) -> Shutdown {

@@ -35,8 +35,8 @@ pub enum UnknownReason {
     NoHighWatermarks,
     /// Offsets are missing between segments, and nothing shows whether compaction has removed them.
     Gap,
-    /// A former leader has records above its checkpointed high watermark, which a later leader has replaced.
-    SupersededRecords,
+    /// The leader lacks records that, by all files, were never committed.
+    UncommittedRecords,
     StrayFolder,
     /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.
     DeletedInGap,
@@ -75,7 +75,7 @@ impl fmt::Display for UnknownReason {
             Self::WrongLogStart => "log-start-offset-checkpoint contradicts the segments",
             Self::NoHighWatermarks => "replication-offset-checkpoint is missing, or is older than the topic",
             Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
-            Self::SupersededRecords => "a former leader will truncate records that a later leader has replaced; they were uncommitted unless that election was unclean",
+            Self::UncommittedRecords => "records that were in flight at the stop can be truncated; nothing shows that they were committed",
             Self::NotInMetadata => "the given metadata does not have the partition",
             Self::ReplicaBehind => "timing decides whether a replica that lacks records is elected",
             Self::StrayFolder => "a -stray folder may hold records that the leader lacks",

@@ -14,9 +14,9 @@ use super::schedule::Schedule;
 use super::search::VerifiedProcedure;
 use super::step::ProcedureStep;
 use crate::diagnose::Trial;
-use crate::messages::Placement;
+use crate::messages::{Placement, UnknownReason};
 use crate::plan::{Edit, PlannedNode};
-use crate::verdict::Inputs;
+use crate::verdict::{Inputs, named_brokers};
 
 /// Removes each procedure that concerns a partition with an unread replica, and returns those replicas by node. This runs after the
 /// search has chosen the least destructive procedures, so that no worse one takes the place of a withheld one.
@@ -59,6 +59,27 @@ pub(super) fn withhold(
         by_node.entry(node).or_default().insert(partition);
     }
     by_node
+}
+
+/// What the operator must check first. Once a controller is active again, it can elect a damaged replica on a broker that is not given.
+pub(super) fn condition(verified: &VerifiedProcedure, now: &Trial) -> Option<String> {
+    let unknown = verified.trial.messages.unknown.iter();
+    let absent = unknown
+        .filter(|replica| replica.reason == UnknownReason::BrokerNotGiven && !now.always_leads());
+    let brokers: BTreeSet<NodeId> = absent.map(|replica| replica.node).collect();
+    let undamaged = (!brokers.is_empty()).then(|| {
+        format!(
+            "the partitions of {} (not given) are undamaged, or stay offline",
+            named_brokers(&Vec::from_iter(brokers))
+        )
+    });
+    let all = verified
+        .procedure
+        .only_if
+        .clone()
+        .into_iter()
+        .chain(undamaged);
+    all.reduce(|first, second| format!("{first}, and {second}"))
 }
 
 /// The partitions whose leaders or files a procedure decides. A repair of the metadata log alone concerns none.

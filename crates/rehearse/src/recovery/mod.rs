@@ -123,7 +123,7 @@ impl<'a> Diagnosis<'a> {
                     .chain(schedule.elections())
                     .collect::<Vec<_>>()
                     .join("; "),
-                only_if: procedure.only_if.clone(),
+                only_if: evidence::condition(candidate, &now),
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),

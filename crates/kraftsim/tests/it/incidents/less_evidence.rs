@@ -10,7 +10,9 @@ use kraftsim::{NodeId, Release};
 use rehearse::diagnose::{ProcedureKind, Trial};
 use rehearse::recovery::{Condition, Diagnosis, Procedure, ProcedureStep, Sequential, replay};
 use rehearse::verdict::{Inputs, NodeInput, Status};
-use rehearse::{Edit, Entity, MessageState, Plan, PlannedNode, Timings, rehearse_against};
+use rehearse::{
+    Edit, Entity, MessageState, Plan, PlannedNode, Timings, UnknownReason, rehearse_against,
+};
 use serde_json::Value;
 use terminal::{Console, Style};
 
@@ -19,12 +21,13 @@ use super::{Incident, list, root};
 
 const SEEDS: u64 = 2;
 /// These have violated the property. The other recordings are left to the long tests.
-const REGRESSIONS: [&str; 5] = [
+const REGRESSIONS: [&str; 6] = [
     "disk-lost-while-node-down",
     "empty-partitions",
     "seed-1004",
     "seed-1006",
     "seed-1023",
+    "seed-1041",
 ];
 /// Further incidents without a `result.json`, all of Kafka 4.3.1.
 const NAMED: [&str; 4] = [
@@ -189,8 +192,13 @@ impl Evidence {
             // What a plain start destroys too is not the procedure's doing.
             let unnamed =
                 &(&destroyed(&trial) - &destroyed(&procedure.trial)) - &destroyed(&whole.now);
-            if !unnamed.is_empty() {
+            if unnamed
+                .iter()
+                .any(|name| !is_left_to_operator(procedure, name))
+            {
                 violations.push(Violation::UnsafeProcedure(procedure.title.clone(), unnamed));
+            } else if !unnamed.is_empty() {
+                println!("excused by its condition: {}: {unnamed:?}", procedure.title);
             }
         }
         violations
@@ -214,6 +222,20 @@ fn destroyed(trial: &Trial) -> BTreeSet<String> {
     held.map(|loss| loss.partition.clone())
         .chain(entities)
         .collect()
+}
+
+/// No repair of the quorum can rule out damage on a broker that is not given. It must then choose no leader, have a condition, and name
+/// the partition as unknown.
+fn is_left_to_operator(procedure: &Procedure, partition: &str) -> bool {
+    let mut unknown = procedure.trial.messages.unknown.iter();
+    procedure.only_if.is_some()
+        && !procedure
+            .steps
+            .iter()
+            .any(|step| matches!(step, ProcedureStep::Elect(_)))
+        && unknown.any(|replica| {
+            replica.partition == partition && replica.reason == UnknownReason::BrokerNotGiven
+        })
 }
 
 /// Such a procedure tells the operator that it applies only if the nodes that are not given are gone for good.

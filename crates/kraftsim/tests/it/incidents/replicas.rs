@@ -201,3 +201,23 @@ fn live_copies_do_not_repair_a_replica() {
         assert_eq!(messages(&incident, " --live-copies"), stopped);
     }
 }
+
+/// The nodes were killed in turn under load. Only node 1 has its last batches, which no producer saw acknowledged.
+#[test]
+fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged() {
+    let (incident, line) = (
+        Incident::new("killed-under-load"),
+        "diagnose --on 4.4.0 --now 2026-12-30 --seeds 8",
+    );
+    let document = incident.json(line);
+    assert_eq!(
+        (&document["verdict"]["exit_status"], &document["procedures"]),
+        (&json!(0), &json!([]))
+    );
+    assert!(reasons(&document["verdict"]["messages"]).contains("uncommitted-records"));
+    incident.shell("find . -name replication-offset-checkpoint -delete");
+    assert_eq!(
+        incident.json(line)["verdict"]["messages"]["state"],
+        "possibly-lost"
+    );
+}
