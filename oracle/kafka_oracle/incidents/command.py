@@ -102,7 +102,8 @@ def examine(recording: Json, args: Namespace, work: Path) -> Judgement:
         if recording["plain"]["nodes"].get(error.refused_node) == "exited":
             return Judgement(True, judge.REFUSED, explained=["configuration" in mistake["causes"] for mistake in mistakes])
         return Judgement(judge.is_broken(recording), failures=[(judge.NO_VERDICT, str(error))], explained=[False] * len(mistakes))
-    if not args.verdicts_only:
+    # The cluster of live copies has run on, so no directories match a procedure for them.
+    if not args.verdicts_only and not recording.get("live_copies"):
         way_out = next(iter(report["ways_out"]), None)
         run = judge.stored_run(recording, way_out) if way_out and not args.again else None
         if way_out and not run:
