@@ -2,7 +2,7 @@
 //!
 //! The codes and their exceptions are those of `4.4:clients/…/protocol/Errors.java`. The messages are from `MetaPropertiesEnsemble`,
 //! `KafkaRaftServer`, `MetadataVersion`, `FeatureControlManager`, `BrokerLifecycleManager`, `LogManager`, `MetadataLoader`, `KafkaConfig`,
-//! `KafkaRaftClient`, `ClusterControlManager`, `PartitionMetadataReadBuffer` and `UnifiedLog`.
+//! `KafkaRaftClient`, `ControllerApis`, `ClusterControlManager`, `PartitionMetadataReadBuffer` and `UnifiedLog`.
 
 /// Something that a server or a tool prints.
 #[derive(Debug, PartialEq, Eq)]
@@ -35,8 +35,9 @@ macro_rules! symptoms {
 const SYMPTOMS: &[Symptom] = symptoms! {
     ["INCONSISTENT_CLUSTER_ID", "InconsistentClusterIdException", "Invalid cluster.id"] 104 => ["other-cluster-id"]
         "the cluster ids differ: two nodes or two directories were formatted with different ids, or a start script formats with another id than the stored one";
-    ["INVALID_VOTER_KEY", "InvalidVoterKeyException"] 125 => ["other-directory-id", "other-address", "voters-share-an-address"]
-        "a request for one voter reached another node, or a node whose directory was formatted again";
+    ["INVALID_VOTER_KEY", "InvalidVoterKeyException", "receiver's replica key", "sent a voter key"] 125
+        => ["other-directory-id", "other-address", "voters-share-an-address"]
+        "a request for one voter reached another node, or a node whose directory was formatted again: the stored address or directory id is wrong";
     ["INCONSISTENT_VOTER_SET", "InconsistentVoterSetException"] 94 => ["voter-sets-differ", "other-voters"]
         "the nodes have different ids in controller.quorum.voters; only releases up to 3.7 send this error";
     ["must be included in the set of voters"] => ["other-voters", "configuration"]
@@ -107,6 +108,10 @@ const SYMPTOMS: &[Symptom] = symptoms! {
         "no active controller accepted the broker within initial.broker.registration.timeout.ms; an earlier error says why";
     ["OFFSET_OUT_OF_RANGE", "OffsetOutOfRangeException"] 1 => ["replica-behind", "partitions-elsewhere"]
         "the leader's log does not have this offset: retention deleted it, or the leader has an older or an empty copy of the partition";
+    ["Direct-to-controller communication"] => ["too-few-voters", "no-voter-known", "other-address", "no-metadata-version"]
+        "the controller knows no metadata.version yet, usually because the quorum has no leader; or the level is below 3.7-IV0, too old for controller registrations";
+    ["because there are no records"] => []
+        "the controller resigns after a write of an exact multiple of 10,000 records: see the finding ten-thousand-records";
     ["NOT_CONTROLLER", "NotControllerException"] 41 => ["too-few-voters", "no-voter-known"]
         "this node is not the active controller; that is normal during an election";
     ["NOT_LEADER_OR_FOLLOWER", "NotLeaderOrFollowerException"] 6 => ["too-few-voters", "no-voter-known"]
@@ -123,14 +128,28 @@ impl Symptom {
         SYMPTOMS
     }
 
-    /// The first of its names that a text contains as whole words.
+    /// The first of its names that a text contains as whole words. An exception does not count in a line with the message of
+    /// another symptom, because Kafka uses one exception for unrelated causes.
     pub fn name_in(&self, text: &str) -> Option<&'static str> {
-        let in_word = |ch: char| ch.is_alphanumeric() || ch == '_';
-        self.names.iter().copied().find(|name| {
-            let mut places = text.match_indices(name).map(|(at, _)| at);
-            places.any(|at| {
-                !text[..at].ends_with(in_word) && !text[at + name.len()..].starts_with(in_word)
+        let has_other_message = |line: &str| {
+            let mut names = SYMPTOMS.iter().flat_map(|other| other.names);
+            names.any(|name| {
+                name.contains(' ') && !self.names.contains(name) && has_words(line, name)
             })
+        };
+        self.names.iter().copied().find(|name| {
+            text.contains(name)
+                && text.lines().any(|line| {
+                    has_words(line, name)
+                        && !(name.ends_with("Exception") && has_other_message(line))
+                })
         })
     }
+}
+
+fn has_words(line: &str, words: &str) -> bool {
+    let in_word = |ch: char| ch.is_alphanumeric() || ch == '_';
+    line.match_indices(words).any(|(at, _)| {
+        !line[..at].ends_with(in_word) && !line[at + words.len()..].starts_with(in_word)
+    })
 }

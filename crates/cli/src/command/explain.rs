@@ -149,6 +149,12 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
 }
 
 fn unknown_name(name: &str) -> Diagnosis {
+    // The name that is nearest to a whole sentence has nothing to do with it.
+    if name.split_whitespace().count() > 3 {
+        return Diagnosis::new("this line contains no known error")
+            .found(name)
+            .advice("`kraftsim explain errors` lists the known ones");
+    }
     let mut names: Vec<String> = any_rules().rows().iter().map(RuleRow::full_name).collect();
     names.extend(any_rules().rows().iter().map(|row| row.name.to_owned()));
     names.extend(Release::ALL.map(|release| release.name().to_owned()));

@@ -45,3 +45,29 @@ fn an_error_is_explained_by_its_name_code_exception_line_or_cause() {
         &["INCONSISTENT_CLUSTER_ID"],
     );
 }
+
+#[test]
+fn a_known_message_overrides_its_exception() {
+    let case = Case::empty();
+    for (line, cause) in [
+        (
+            "UnsupportedVersionException: Direct-to-controller communication is not supported",
+            "too-few-voters",
+        ),
+        (
+            "UnsupportedVersionException: something else",
+            "unsupported-metadata-version",
+        ),
+        (
+            "request didn't match the receiver's replica key",
+            "other-directory-id",
+        ),
+    ] {
+        let output = case.sh(&format!("kraftsim explain --json \"{line}\""));
+        let errors = &serde_json::from_str::<Value>(&output).unwrap()["errors"];
+        assert_eq!(errors.as_array().unwrap().len(), 1, "{line}");
+        assert_eq!(errors[0]["causes"][0], cause, "{line}");
+    }
+    let unknown = case.expect("kraftsim explain 'a line that nobody logs'", 2, &[]);
+    assert!(!unknown.contains("such as"), "{unknown}");
+}
