@@ -161,10 +161,10 @@ impl NodesArgs {
         let (sources, mut known) = self.sources(archives)?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
         let (mut nodes, mut measured) = (Vec::new(), Budget::default());
+        for warning in validation::typos(&sources) {
+            writeln!(console.err, "warning: {warning}")?;
+        }
         for mut source in sources {
-            for warning in validation::typos(&source) {
-                writeln!(console.err, "warning: {warning}")?;
-            }
             let config = validation::accepted(&mut source, releases)?;
             let copy = self.data.iter().find(|data| data.node == config.node_id);
             let directories = if self.new_cluster {

@@ -275,16 +275,14 @@ fn add_image(service: &mut Service, image: Image) {
     let mounted = image
         .mounted_file()
         .and_then(|file| Some((file, service.locate(file)?)));
-    if let Some((file, Mount::Volume { name, .. })) = mounted {
+    if let Some((file, Mount::Volume { .. })) = mounted {
         // Bitnami's usual data volume contains this path, and hardly ever the file.
         if service
             .mounts
             .target(file)
             .is_some_and(|target| target.contains("config"))
         {
-            service
-                .unread
-                .push(format!("{file} in the Docker volume {name}"));
+            service.unread.push(format!("{file} in a Docker volume"));
         }
     }
     if image == Image::Bitnami {

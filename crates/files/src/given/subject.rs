@@ -204,7 +204,7 @@ impl Subject {
             let error = Diagnosis::new(format!("the configuration cannot be used: {exit}"));
             return Err(error.at(file).advice(exit.advice()));
         }
-        self.notes.extend(validation::typos(&source));
+        self.notes.extend(validation::typos([&source]));
         self.notes.extend(notes);
         self.not_checked.append(&mut source.not_checked);
         let is_service = source.compose_service().is_some();

@@ -30,6 +30,15 @@ const ESSENTIAL: [&str; 9] = [
     "controller.quorum.bootstrap.servers",
 ];
 
+/// Common properties of producers, consumers and admin clients. A similar property of servers means something else.
+const CLIENT_PROPERTIES: &str = "acks allow.auto.create.topics auto.commit.interval.ms auto.offset.reset batch.size bootstrap.controllers \
+    bootstrap.servers buffer.memory client.dns.lookup client.id client.rack default.api.timeout.ms delivery.timeout.ms enable.auto.commit \
+    enable.idempotence fetch.max.wait.ms fetch.min.bytes group.id group.instance.id group.protocol heartbeat.interval.ms isolation.level \
+    key.deserializer key.serializer linger.ms max.block.ms max.in.flight.requests.per.connection max.partition.fetch.bytes \
+    max.poll.interval.ms max.poll.records max.request.size metadata.max.age.ms receive.buffer.bytes reconnect.backoff.max.ms \
+    reconnect.backoff.ms retries retry.backoff.ms sasl.mechanism security.protocol send.buffer.bytes session.timeout.ms \
+    transaction.timeout.ms transactional.id value.deserializer value.serializer";
+
 /// Config providers see the files and variables of the node's container.
 impl Sources for &NodeSource {
     fn file(&mut self, path: &str) -> Option<Vec<u8>> {
@@ -214,25 +223,44 @@ fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotC
     (!is_known).then_some(NotChecked::HostName { host, service })
 }
 
-/// Warnings about properties that no release has, but that are similar to existing ones. Kafka and the rehearsal ignore
-/// them.
-pub(super) fn typos(source: &NodeSource) -> Vec<String> {
+/// Warnings about properties of clients, and about unknown ones that are similar to existing ones. Kafka and the rehearsal ignore
+/// them. Each warning appears once, with all its places.
+pub(super) fn typos<'a>(sources: impl IntoIterator<Item = &'a NodeSource>) -> Vec<String> {
+    let mut warnings: Vec<(Vec<String>, String)> = Vec::new();
+    for (place, text) in sources.into_iter().flat_map(ignored_properties) {
+        match warnings.iter_mut().find(|(_, known)| *known == text) {
+            Some((places, _)) if places.contains(&place) => {}
+            Some((places, _)) => places.push(place),
+            None => warnings.push((vec![place], text)),
+        }
+    }
+    warnings
+        .iter()
+        .map(|(places, text)| format!("{}: {text}", places.join(", ")))
+        .collect()
+}
+
+/// The place and the text of each warning about one node.
+fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, String)> {
     let mut unknown: Vec<_> = source
         .lines
         .settings()
         .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_of_vendor(key))
         .collect();
     unknown.sort_by_key(|(_, setting)| setting.line);
-    let warnings = unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
+    unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
+        let name = shown_name(&setting.name);
+        if CLIENT_PROPERTIES.split(' ').any(|known| known == key) {
+            return Some((setting.place(), format!("a server ignores `{name}`: {key} is a client property")));
+        }
         let near = nearest_key(key)?;
         let near = match &source.container {
             Some(container) if !setting.is_property() => container.image.variable(&near),
             _ => near,
         };
-        let (place, name) = (setting.place(), shown_name(&setting.name));
-        Some(format!("{place}: Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?"))
-    });
-    warnings.collect()
+        let text = format!("Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?");
+        Some((setting.place(), text))
+    })
 }
 
 /// Whether a key is meant for Confluent's server or for the scripts of an image.
