@@ -173,6 +173,11 @@ fn phase(
         ..auditor.compare(runner.run(), &mut outcome.losses)
     };
     auditor.add_doubtful_folders(&mut outcome.audit.messages);
+    if outcome.leader.is_none() || !outcome.audit.brokers.not_serving.is_empty() {
+        outcome
+            .findings
+            .extend(crate::diagnose::resigning(runner.run().world()));
+    }
     past_releases.add_running(runner.run());
     if let Some(audit) = &mut runner.audit {
         audit.after(&mut runner.cluster, at == runner.plan.steps.len());

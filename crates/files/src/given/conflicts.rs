@@ -28,7 +28,44 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
         }
         nodes[at].0.not_checked.extend(unverified);
     }
+    if nodes.iter().all(|node| is_self_contained(node, nodes)) {
+        for (source, ..) in nodes {
+            mark_unknown_hosts(source);
+        }
+    }
     Ok(())
+}
+
+/// Whether a node and its whole quorum are ordinary services of one project. Otherwise a host name can be that of another machine.
+fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
+    let (source, config, _) = node;
+    let is_given = |id| nodes.iter().any(|other| other.1.node_id == id);
+    isolated(node).is_some()
+        && source.file == nodes[0].0.file
+        && config.quorum_voters.iter().all(|(id, _)| is_given(*id))
+        && !source.not_checked.iter().any(|part| {
+            matches!(
+                part,
+                NotChecked::CustomCommand { .. } | NotChecked::UnsetVariables { .. }
+            )
+        })
+}
+
+/// An address or a qualified name can lead to a published port, and another service can be a proxy, so those remain assumptions.
+fn mark_unknown_hosts(source: &mut NodeSource) {
+    let known = source
+        .service()
+        .map(|service| service.project_hosts.clone())
+        .unwrap_or_default();
+    for part in &mut source.not_checked {
+        if let NotChecked::HostName { host, service } = part.clone()
+            && !host.contains(['.', ':', '$'])
+            && !is_loopback(&host)
+            && !known.contains(&host.to_lowercase())
+        {
+            *part = NotChecked::UnknownHost { host, service };
+        }
+    }
 }
 
 /// Rejects two nodes that share a directory, because a procedure for one would change the files of the other.

@@ -122,6 +122,20 @@ fn may_run_kafka(service: &Service) -> bool {
             .any(|word| word.contains("kafka-server-start"))
 }
 
+/// All services of a Compose file, each with the host names of the whole project.
+fn read_project(
+    file: &str,
+    text: &str,
+) -> Result<impl Iterator<Item = (Service, Result<(), Diagnosis>)>, Diagnosis> {
+    let mut services = compose::read(file, text, &process_variable)?;
+    let names = services.iter().flat_map(|(service, _)| service.names());
+    let hosts = std::sync::Arc::new(names.map(|name| name.to_lowercase()).collect());
+    for (service, _) in &mut services {
+        service.project_hosts.clone_from(&hosts);
+    }
+    Ok(services.into_iter())
+}
+
 /// The KRaft services of a Compose file, beginning with those that run. All others are reported in the result.
 fn services(
     file: &str,
@@ -131,7 +145,7 @@ fn services(
 ) -> Result<Vec<NodeSource>, Diagnosis> {
     let (mut nodes, mut with_zookeeper, mut others, mut unreadable) =
         (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-    for (service, result) in compose::read(file, text, &process_variable)? {
+    for (service, result) in read_project(file, text)? {
         let name = service.name.clone().unwrap_or_default();
         if selected.is_some_and(|selected| selected != name) {
             others.push(name);

@@ -47,6 +47,8 @@ pub enum NotChecked {
     /// Entries of a broker's log directory on which a real start can fail: directories of unfinished replica moves, and
     /// entries that have the name of a partition but are not directories.
     LogDirEntries { paths: Vec<String> },
+    /// Like [`Self::HostName`], for a plain name that nothing in a self-contained project has. It is almost certainly a mistake.
+    UnknownHost { host: String, service: String },
 }
 
 impl NotChecked {
@@ -62,7 +64,9 @@ impl NotChecked {
             NotChecked::ImageChecks { .. } => "image-checks",
             NotChecked::ComposeParts { .. } => "compose-parts",
             NotChecked::ClusterId { .. } => "container-cluster-id",
-            NotChecked::HostName { .. } | NotChecked::BrokerHostName { .. } => "service-host-name",
+            NotChecked::HostName { .. }
+            | NotChecked::UnknownHost { .. }
+            | NotChecked::BrokerHostName { .. } => "service-host-name",
             NotChecked::BindAddress { .. } => "bind-address",
             NotChecked::NoVolume { .. } => "directory-without-volume",
             NotChecked::AnonymousVolume { .. } => "anonymous-volume",
@@ -91,6 +95,7 @@ impl NotChecked {
             | NotChecked::BrokerServices { .. }
             | NotChecked::ImageVariables { .. }
             | NotChecked::ImageChecks { .. }
+            | NotChecked::UnknownHost { .. }
             | NotChecked::NoVolume { .. } => false,
         }
     }
@@ -114,6 +119,7 @@ impl fmt::Display for NotChecked {
                 );
             }
             NotChecked::HostName { host, service }
+            | NotChecked::UnknownHost { host, service }
             | NotChecked::BrokerHostName { host, service } => {
                 return write!(f, "that the host name {host} reaches service {service}");
             }

@@ -39,13 +39,15 @@ pub enum Assumption {
 }
 
 impl Assumption {
-    /// The names of all kinds.
+    /// The names of all kinds. The last two are unlikely, so they are findings unless the operator confirms them.
     pub const NAMES: &[&str] = &[
         "voter-addresses",
         "machine-names",
         "deployment",
         "broker-addresses",
         "low-limits",
+        super::host_names::ASSUMPTION,
+        super::observers::ASSUMPTION,
     ];
 
     /// Its name in `--json` and for `--assume`.

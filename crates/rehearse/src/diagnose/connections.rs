@@ -10,7 +10,9 @@ use records::NodeId;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::finding::Finding;
+use super::created::moved;
+use super::directories::set;
+use super::finding::{Finding, RecoveryProcedure};
 
 /// The `isolated` nodes have a loopback interface of their own.
 pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
@@ -23,7 +25,63 @@ pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding>
         })?;
         Some(Finding::of(Cause::Configuration, from.node_id, &fact))
     });
-    each.collect()
+    each.chain(
+        all.iter()
+            .filter_map(|server| advertised_loopback(server, all, isolated)),
+    )
+    .collect()
+}
+
+/// A leader announces its advertised address, and followers use that instead of the one in `controller.quorum.voters`.
+fn advertised_loopback(
+    server: &ServerConfig,
+    all: &[&ServerConfig],
+    isolated: &[NodeId],
+) -> Option<Finding> {
+    const KEY: &str = "advertised.listeners";
+    let (id, name) = (server.node_id, server.controller_listener_names.first()?);
+    let voter = server
+        .quorum_voter(id)
+        .filter(|voter| !is_loopback(&voter.host))?;
+    let advertised = server
+        .advertised_listeners
+        .iter()
+        .flatten()
+        .find(|listener| listener.name == *name)?;
+    let host = advertised
+        .host
+        .as_deref()
+        .filter(|host| is_loopback(host))?;
+    // Two controllers with one port cannot both be at the loopback address of one machine.
+    let is_elsewhere = |other: &ServerConfig| {
+        isolated.contains(&other.node_id)
+            || are_apart(server, other)
+            || other
+                .controller_listeners()
+                .any(|listener| listener.port == advertised.port)
+    };
+    all.iter().find(|other| {
+        other.node_id != id && other.has_role(ProcessRole::Controller) && is_elsewhere(other)
+    })?;
+    let fact = format!(
+        "advertises {name}://{host}, so its followers connect to themselves when it leads: advertise its host name from controller.quorum.voters"
+    );
+    let address = if voter.host.contains(':') {
+        format!("[{}]:{}", voter.host, voter.port)
+    } else {
+        format!("{}:{}", voter.host, voter.port)
+    };
+    let procedure = moved(server, KEY, &address).map(|value| {
+        RecoveryProcedure::new(
+            format!("advertise {name}://{address} on node {id}"),
+            vec![set(id, KEY, Some(value))],
+        )
+    });
+    Some(
+        Finding::of(Cause::Configuration, id, &fact)
+            .with_headline("a controller advertises a loopback address to other hosts".to_owned())
+            .with_procedures(procedure),
+    )
 }
 
 /// A connection failure that no ACL or credential in the metadata can fix. The preflight check reports the same between controllers.

@@ -222,6 +222,26 @@ fn small_index(machine: &world::Machine) -> Option<Finding> {
         .then(|| Finding::of(Cause::Configuration, machine.id(), &fact))
 }
 
+/// A stored voter may be a broker that was added by mistake. The quorum can need its vote to remove it.
+fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
+    let port = || {
+        let (_, voters) = quorum
+            .longest()
+            .filter(|facts| facts.kraft_version > 0)?
+            .voters
+            .as_ref()?;
+        let voter = voters.iter().find(|voter| voter.voter_id == id.0)?;
+        Some(voter.endpoints.first()?.port)
+    };
+    match port() {
+        Some(port) => format!(
+            "give it that role and a controller listener on port {port}; if it should be only a broker, then remove the voter \
+             (kafka-metadata-quorum.sh remove-controller), and restore its configuration"
+        ),
+        None => "add that role and its listener again".to_owned(),
+    }
+}
+
 fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     let (voters, brokers) = (
         quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids),
@@ -230,8 +250,8 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     let each = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();
         if voters.contains(&id) && !machine.has_role(ProcessRole::Controller) {
-            let fact = "is a voter, but process.roles does not contain controller: add that role and its listener again";
-            return Some(Finding::of(Cause::OtherVoters, id, fact));
+            let fact = format!("is a voter, but process.roles does not contain controller: {}", role_advice(quorum, id));
+            return Some(Finding::of(Cause::OtherVoters, id, &fact));
         }
         let was_broker = brokers.contains(&id) && !inventory.partition_dirs(id).is_empty();
         let fact = "has partition folders, but process.roles does not contain broker: add that role and its listeners again";

@@ -23,6 +23,8 @@ use scenario::action::{Format, FormatVoters, Formatted};
 use world::Machine;
 
 pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
+const NEVER_FORMATTED: &str =
+    "no given node was ever formatted: kafka-storage.sh random-uuid makes a cluster id";
 pub(super) const VOTERS: &str = "controller.quorum.voters";
 pub(super) const LOG_DIRS: &str = "log.dirs";
 
@@ -199,7 +201,12 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
     }
     let named = new.join(" and ");
     let mut procedures: Vec<RecoveryProcedure> = without_dirs(machine, &new).into_iter().collect();
-    let title = format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
+    let mut title =
+        format!("format {named} of node {id} with kafka-storage format --ignore-formatted");
+    // The procedures of several nodes are joined, so only the first says this.
+    if is_new_cluster(quorum) && quorum.ids().first() == Some(&id) {
+        title = format!("{title} ({NEVER_FORMATTED})");
+    }
     let mut format = RecoveryProcedure::new(title, vec![Edit::Format(format_of(quorum, machine))]);
     let others_have_a_log = quorum
         .facts
@@ -291,10 +298,12 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
         );
         edits.push(Edit::Format(format));
     }
-    let title = format!(
-        "move the metadata files of {} aside, and format a new, empty cluster",
-        nodes(&ids)
-    );
+    let named = nodes(&ids);
+    let title = if is_new_cluster(quorum) {
+        format!("format {named} as a new cluster ({NEVER_FORMATTED})")
+    } else {
+        format!("move the metadata files of {named} aside, and format a new, empty cluster")
+    };
     let condition = format!("no backup, broker or other directory has a copy of {LOG}");
     Some(RecoveryProcedure {
         steps,
@@ -345,4 +354,17 @@ pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProce
         .map(|file| Edit::Remove { node: id, file })
         .collect();
     (!edits.is_empty()).then(|| RecoveryProcedure::new(title, edits))
+}
+
+/// Whether a disk has no files except hidden ones, such as the `.lock` of a failed start.
+pub(crate) fn is_blank(disk: &world::SimDisk) -> bool {
+    disk.files_in("")
+        .all(|file| path::file_name(file.name).starts_with('.'))
+}
+
+fn is_new_cluster(quorum: &Quorum<'_>) -> bool {
+    quorum
+        .world
+        .machines()
+        .all(|machine| is_blank(machine.disk()))
 }

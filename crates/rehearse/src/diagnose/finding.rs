@@ -17,6 +17,8 @@ pub struct Finding {
     pub(super) subject: Option<NodeId>,
     /// A node and the name of a kind, which distinguish it from other findings with the same cause and evidence.
     about: (Option<NodeId>, &'static str),
+    /// Replaces the general description of the cause in a first line.
+    headline: Option<String>,
     pub cause: Cause,
     /// The description: the node, the fact and its consequence.
     pub sentence: String,
@@ -31,6 +33,7 @@ impl Finding {
         Finding {
             cause,
             subject: None,
+            headline: None,
             about: (None, ""),
             sentence: with_short_zero_runs(sentence.into()),
             evidence: None,
@@ -50,6 +53,21 @@ impl Finding {
     pub(super) fn about(mut self, node: Option<NodeId>, kind: &'static str) -> Self {
         self.about = (node, kind);
         self
+    }
+
+    pub(super) fn with_headline(mut self, headline: String) -> Self {
+        self.headline = Some(headline);
+        self
+    }
+
+    /// The finding in a few words.
+    pub(crate) fn headline(&self) -> &str {
+        self.headline.as_deref().unwrap_or(self.cause.meaning())
+    }
+
+    /// Whether `--assume` with this name dismisses it.
+    pub(crate) fn is_dismissed_by(&self, name: &str) -> bool {
+        super::Assumption::NAMES.contains(&name) && self.about.1 == name
     }
 
     /// Whether both have the same cause, node and location, regardless of their descriptions.

@@ -1,5 +1,7 @@
 //! A leader that cannot do its work.
 
+use listener::AppendError;
+
 use super::cause::Cause;
 use super::facts::NodeFacts;
 use super::finding::Finding;
@@ -31,4 +33,20 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
             .seen_at(Some(facts.log_place()))
             .with_procedures(procedures),
     )
+}
+
+/// A controller that has resigned over the empty last part of a write (KAFKA-21129). This matters only if the cluster has not recovered.
+pub(crate) fn resigning(world: &World) -> Option<Finding> {
+    // A counted fault keeps only the text of its error.
+    let empty_append = AppendError::NoRecords.to_string();
+    let controllers = world
+        .machines()
+        .filter_map(|machine| machine.last_node()?.controller());
+    let mut faults = controllers.flat_map(|controller| controller.faults().iter());
+    let description = "the controller resigns when a write has an exact multiple of 10,000 records, as for the partitions of one broker \
+        (kraftsim explain ten-thousand-records). The simulation repeats this, but the loop is not confirmed on real Kafka, \
+        which resigned once; if it does repeat, change that broker's number of partitions";
+    faults
+        .any(|fault| fault.text.ends_with(&empty_append))
+        .then(|| Finding::new(Cause::OwnWords, description))
 }

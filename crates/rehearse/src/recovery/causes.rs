@@ -43,6 +43,10 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
     found.extend(
         stray_folders(now).filter(|_| found.iter().all(|one| one.cause == Cause::LogsApart)),
     );
+    // Adding voters repairs nothing else, so it must not pass for the procedure of a broken cluster.
+    if verdict.status() < Status::Unhealthy {
+        found.extend(inputs.observers(plan, verdict.timings));
+    }
     (found, logs_agree)
 }
 
@@ -76,7 +80,7 @@ fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));
     plan.nodes.iter().filter(|_| !inventory.is_new_cluster()).filter_map(move |node| {
         let id = node.config.node_id();
-        if node.disk.files_in("").all(|file| disk::path::file_name(file.name).starts_with('.')) {
+        if diagnose::is_blank(&node.disk) {
             return Some(Finding::of(Cause::NotFormatted, id, "has only empty directories: its disk is new, or not mounted"));
         }
         let fact = "has no partition, and another directory.id than its broker has registered: its disk was formatted again";

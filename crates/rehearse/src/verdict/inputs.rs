@@ -8,7 +8,7 @@ use engine::describe::nodes;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
-use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts};
+use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts, host_names, observers};
 use crate::messages::Copies;
 use crate::{Inventory, Plan, catch_up};
 
@@ -35,6 +35,8 @@ pub struct NodeInput {
     pub assumed: Vec<String>,
     /// Whether it takes part in elections only if those parts work.
     pub is_vote_assumed: bool,
+    /// Host names of controllers that no service of its Compose project has, each with the service that is meant.
+    pub unknown_hosts: Vec<(String, String)>,
     /// Set if its container or start script exits before Kafka starts.
     pub exit: Option<EarlyExit>,
     /// Whether it is a service of a Compose project.
@@ -147,6 +149,22 @@ impl Inputs {
     /// Records that the operator confirmed the assumptions with this name, one of [`Assumption::NAMES`].
     pub fn confirm(&mut self, name: &str) {
         self.confirmed.push(name.to_owned());
+        self.check
+            .faults
+            .retain(|fault| !fault.is_dismissed_by(name));
+    }
+
+    fn is_open(&self, finding: &Finding) -> bool {
+        !self
+            .confirmed
+            .iter()
+            .any(|name| finding.is_dismissed_by(name))
+    }
+
+    /// The controllers that are not voters, unless the operator has confirmed that they are intended.
+    pub(crate) fn observers(&self, plan: &Plan, results: &crate::Timings) -> Option<Finding> {
+        observers::finding(plan, results)
+            .filter(|finding| self.check.faults.is_empty() && self.is_open(finding))
     }
 
     /// The plans to run. Copies of running nodes have caught up in them.
@@ -180,6 +198,10 @@ impl Inputs {
         // A part that is not read may put a container on the network of its host.
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
+        let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
+        check
+            .faults
+            .extend(host_names::finding(unknown_hosts).filter(|fault| self.is_open(fault)));
         let parts: BTreeSet<&str> = self
             .nodes
             .values()

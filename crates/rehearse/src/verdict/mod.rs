@@ -76,6 +76,8 @@ impl<'a> Verdict<'a> {
         verdict.add((!unknown.is_empty()).then(|| ProblemKind::UnknownLogs(unknown).into()));
         verdict.add(detection::of_runs(plan, timings));
         verdict.add(detection::of_input(given, plan));
+        let observers = given.observers(plan, timings);
+        verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {
             verdict.add(detection::majority_behind(given, timings).map(Problem::from));
         }

@@ -249,7 +249,7 @@ impl ProblemKind {
             ProblemKind::Outage(ids) => {
                 let who = if ids.len() == 1 { "" } else { "any one of " };
                 vec![format!(
-                    "there is no quorum while {who}{} is down: the other voters are not a majority",
+                    "there is no quorum while {who}{} is down: no majority of the voters is left",
                     nodes(ids)
                 )]
             }
@@ -360,9 +360,7 @@ impl Problem {
             Kind::Loss { .. } => format!("LOSS{}", times_of_loss(results)),
             Kind::Messages(losses) => format!("{}{times}", partitions_lost(losses)),
             Kind::NoVolume { node, .. } => without_volume(*node, step),
-            Kind::Fault(finding) | Kind::Irregularity(finding) => {
-                finding.cause.meaning().to_owned()
-            }
+            Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
             Kind::Assumption(one) => format!("it is assumed that {one}"),
             Kind::Damage(one) if one.kind == DamageKind::TornTail => {
                 format!("the log of node {} ends in an incomplete batch", one.node)

@@ -110,6 +110,9 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
         if let NotChecked::NoVolume { dir } = one {
             node.without_volume.push(dir.clone());
         }
+        if let NotChecked::UnknownHost { host, service } = one {
+            node.unknown_hosts.push((host.clone(), service.clone()));
+        }
         // The controller of a combined node exits with its broker.
         node.is_vote_assumed |= matches!(one, NotChecked::LogDirEntries { .. });
     }

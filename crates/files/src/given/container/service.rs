@@ -1,6 +1,7 @@
 //! The description of one container.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use disk::path;
 
@@ -30,6 +31,8 @@ pub(crate) struct Service {
     pub(crate) is_disabled: bool,
     /// The names under which other containers reach it on each of its networks.
     pub(crate) host_names: Vec<String>,
+    /// The names and aliases of all services of its project, including those that do not run Kafka.
+    pub(crate) project_hosts: Arc<BTreeSet<String>>,
     /// Its networks by their names in Docker, each with the aliases and addresses that it has only there.
     pub(crate) networks: BTreeMap<String, Vec<String>>,
     /// Whether keys such as `network_mode` and `extra_hosts` change how host names resolve.
@@ -135,11 +138,14 @@ impl Service {
 
     /// Whether `host` is one of its names on any network.
     pub(crate) fn is_named(&self, host: &str) -> bool {
-        let mut names = self
-            .host_names
+        self.names().any(|name| name.eq_ignore_ascii_case(host))
+    }
+
+    /// Its names on all networks.
+    pub(crate) fn names(&self) -> impl Iterator<Item = &String> {
+        self.host_names
             .iter()
-            .chain(self.networks.values().flatten());
-        names.any(|name| name.eq_ignore_ascii_case(host))
+            .chain(self.networks.values().flatten())
     }
 
     /// Whether `host` is one of its names on a network that it shares with `client`.

@@ -280,7 +280,7 @@ fn what_decides_the_leader_or_the_replication_is_not_assumed_silently() {
             .contains("kafka2")
     );
     for case in [
-        project("kafka", "kN:919N", ""),
+        project("kafka.example", "kN:919N", ""),
         project("k", "kN:919N", "    command: sleep infinity\n"),
     ] {
         case.report(options, 1);

@@ -10,4 +10,5 @@ mod configurations;
 mod data;
 mod errors;
 mod formatting;
+mod mistakes;
 mod step_effects;

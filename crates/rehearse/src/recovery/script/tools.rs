@@ -5,12 +5,13 @@ use records::feature::METADATA_VERSION;
 use scenario::action::{Format, FormatVoters};
 
 use super::{Action, Script, Syntax, operand, quoted};
-use crate::diagnose::voter_directory;
+use crate::diagnose::{is_blank, voter_directory};
 use crate::{Step, level_name};
 
 /// The shell refuses the command until the operator has set the variable.
 pub(super) const CLUSTER_ID_VARIABLE: &str =
     "\"${CLUSTER_ID:?set it to the cluster.id of a broker}\"";
+const NEW_CLUSTER_ID_VARIABLE: &str = "\"${CLUSTER_ID:?for a new cluster, run kafka-storage.sh random-uuid once, and use that id on all nodes}\"";
 const BROKER_VARIABLE: &str = "\"${BOOTSTRAP_SERVER:?set it to a running broker}\"";
 const PROPERTIES_VARIABLE: &str =
     "\"${SERVER_PROPERTIES:?set it to the file that Kafka starts with}\"";
@@ -36,10 +37,16 @@ impl Script<'_> {
     }
 
     pub(super) fn format(&mut self, id: NodeId, format: &Format) {
+        let is_new = self.plan.nodes.iter().all(|node| is_blank(&node.disk));
+        let variable = if is_new {
+            NEW_CLUSTER_ID_VARIABLE
+        } else {
+            CLUSTER_ID_VARIABLE
+        };
         let cluster = format
             .cluster_id
             .as_deref()
-            .map_or_else(|| CLUSTER_ID_VARIABLE.to_owned(), quoted);
+            .map_or_else(|| variable.to_owned(), quoted);
         // Joined by `=`, an id may begin with a dash.
         let mut words = vec![format!(
             "kafka-storage.sh format --ignore-formatted -c {} --cluster-id={cluster}",

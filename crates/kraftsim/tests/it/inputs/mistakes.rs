@@ -1,0 +1,240 @@
+//! Common mistakes of operators, each with a healthy counterpart.
+
+use std::fmt::Write as _;
+
+use serde_json::Value;
+
+use crate::inputs::case::Case;
+
+const DIAGNOSE: &str = "kraftsim diagnose --seeds 2";
+const THREE: &str = "-c 1.properties -c 2.properties -c 3.properties";
+
+/// Checks the status of the verdict, and returns the text of the diagnosis.
+#[track_caller]
+fn diagnose(case: &Case, options: &str, status: &str, parts: &[&str]) -> String {
+    let exit = i32::from(!["passed", "warning"].contains(&status));
+    let text = case.expect(&format!("{DIAGNOSE} {options}"), exit, parts);
+    let json = case.expect(
+        &format!("{DIAGNOSE} {options} --json 2>/dev/null"),
+        exit,
+        &[],
+    );
+    let document: Value = serde_json::from_str(&json).unwrap();
+    assert_eq!(document["verdict"]["status"], status, "{text}");
+    text
+}
+
+/// The services `c1` to `c3`. In the arguments, `#` stands for the node id.
+fn project(voter: &str, more: &str) -> Case {
+    let voters = [1, 2, 3]
+        .map(|id| format!("#@{voter}:9093").replace('#', &id.to_string()))
+        .join(",");
+    let service = format!(
+        "  c#:
+    image: apache/kafka:4.4.0
+    environment:
+      KAFKA_NODE_ID: #
+      KAFKA_PROCESS_ROLES: broker,controller
+      KAFKA_LISTENERS: PLAINTEXT://:9092,CONTROLLER://:9093
+      KAFKA_CONTROLLER_LISTENER_NAMES: CONTROLLER
+      KAFKA_CONTROLLER_QUORUM_VOTERS: {voters}
+{more}\n"
+    );
+    let case = Case::empty();
+    let services = ["1", "2", "3"].map(|id| service.replace('#', id));
+    case.write("compose.yml", format!("services:\n{}", services.concat()));
+    case
+}
+
+fn controllers(quorum: &str) -> Case {
+    let case = Case::empty();
+    for id in 1..=3 {
+        let properties = format!(
+            "process.roles=controller\nnode.id={id}\nlisteners=CONTROLLER://c{id}:9093\nlog.dirs=data-{id}\n\
+             controller.listener.names=CONTROLLER\ncontroller.quorum.{quorum}\n"
+        );
+        case.write(&format!("{id}.properties"), properties);
+    }
+    case
+}
+
+#[test]
+fn an_advertised_loopback_address_is_named_and_repaired() {
+    for release in ["3.9.0", "4.4.0"] {
+        let options = format!("--on {release} --new-cluster -c compose.yml");
+        let with = |host| {
+            project(
+                "c#",
+                &format!(
+                    "      KAFKA_ADVERTISED_LISTENERS: PLAINTEXT://c#:9092,CONTROLLER://{host}:9093"
+                ),
+            )
+        };
+        for host in ["localhost", "127.0.0.1"] {
+            diagnose(
+                &with(host),
+                &options,
+                "unhealthy",
+                &["connect to themselves", "advertise CONTROLLER://c3:9093"],
+            );
+        }
+        diagnose(&with("c#"), &options, "passed", &[]);
+    }
+}
+
+#[test]
+fn a_host_name_of_no_service_needs_its_own_confirmation() {
+    let (options, case) = (
+        "--on 4.4.0 --new-cluster -c compose.yml",
+        project("kafka-#", ""),
+    );
+    let text = diagnose(
+        &case,
+        &format!("{options} --assume deployment"),
+        "unhealthy",
+        &["c2 for kafka-2"],
+    );
+    assert!(text.starts_with("no service is named kafka-1"), "{text}");
+    diagnose(
+        &case,
+        &format!("{options} --assume host-names"),
+        "passed",
+        &[],
+    );
+    for (voter, more, status) in [
+        ("kafka-#", "    hostname: kafka-#", "passed"),
+        (
+            "kafka-#",
+            "    networks: {default: {aliases: [kafka-#]}}",
+            "passed",
+        ),
+        (
+            "kafka-#",
+            "    extra_hosts: ['kafka-1:192.0.2.1']",
+            "warning",
+        ),
+        ("proxy-#", "  proxy-#: {image: haproxy}", "warning"),
+        ("kafka-#.example.org", "", "warning"),
+    ] {
+        diagnose(&project(voter, more), options, status, &[]);
+    }
+}
+
+#[test]
+fn an_ignored_property_gets_one_warning_for_all_services() {
+    for (variable, client, typo) in [
+        ("SECURITY_PROTOCOL", 1, 0),
+        ("FETCH_MIN_BYTES", 1, 0),
+        ("NUM_PARTITION", 0, 1),
+        ("NUM_PARTITIONS", 0, 0),
+    ] {
+        let case = project("c#", &format!("      KAFKA_{variable}: 1"));
+        let text = case.rehearse("--new-cluster -c compose.yml", 0, &[]);
+        let counts =
+            ["is a client property", "did you mean"].map(|part| text.matches(part).count());
+        assert_eq!(counts, [client, typo], "{text}");
+    }
+}
+
+#[test]
+fn controllers_that_nobody_adds_are_a_warning() {
+    let case = controllers("bootstrap.servers=c1:9093,c2:9093,c3:9093");
+    for (id, flag) in (1..).zip([
+        "standalone",
+        "no-initial-controllers",
+        "no-initial-controllers",
+    ]) {
+        case.sh(&format!(
+            "kraftsim format --kafka 4.1.1 -t a3JhZnRzaW0tb3JhY2xlMQ -c {id}.properties --{flag}"
+        ));
+    }
+    let options = format!("--on 4.1.1 {THREE}");
+    diagnose(
+        &case,
+        &options,
+        "warning",
+        &[
+            "2 and 3 are not voters, so the quorum stops with node 1",
+            "1. add nodes 2 and 3",
+        ],
+    );
+    diagnose(
+        &case,
+        &format!("{options} --assume observers"),
+        "passed",
+        &[],
+    );
+    for (steps, is_reported) in [
+        ("", true),
+        ("--add-voter 3", false),
+        ("--add-voter 3 --remove-voter 3", false),
+    ] {
+        let report = case.report(&format!("{THREE} --add-voter 2 {steps}"), 0);
+        assert_ne!(
+            report.listed("problems", "irregularity").is_empty(),
+            is_reported,
+            "{steps}"
+        );
+    }
+    case.sh("for n in 2 3; do echo controller.quorum.auto.join.enable=true >> $n.properties; done");
+    diagnose(&case, &format!("--on 4.4.0 {THREE}"), "passed", &[]);
+    diagnose(&case, &options, "warning", &["are not voters"]);
+}
+
+#[test]
+fn only_the_first_format_asks_for_a_new_cluster_id() {
+    for quorum in ["bootstrap.servers=c1:9093", "voters=1@c1:9093"] {
+        let command =
+            format!("{DIAGNOSE} --on 4.0.0 -c 1.properties --unformatted 1 --procedure 1");
+        let text =
+            controllers(quorum).expect(&command, 1, &["was ever formatted", "random-uuid once"]);
+        assert!(
+            !text.contains("aside") && !text.contains("of a broker"),
+            "{text}"
+        );
+    }
+    let case = controllers("voters=1@c1:9093,2@c2:9093,3@c3:9093");
+    case.sh("for n in 1 2; do kraftsim format --kafka 4.0.0 -t a3JhZnRzaW0tb3JhY2xlMQ -c $n.properties; done");
+    let text = diagnose(
+        &case,
+        &format!("--on 4.0.0 {THREE} --unformatted 3 --verbose"),
+        "unhealthy",
+        &["--cluster-id=a3Jh"],
+    );
+    assert!(!text.contains("random-uuid"), "{text}");
+}
+
+#[test]
+fn the_advice_for_a_broker_among_the_voters_works() {
+    let case = Case::new("broker-among-voters");
+    let nodes = "-c 1.properties -c 11.properties";
+    diagnose(
+        &case,
+        &format!("--on 4.4.0 {nodes}"),
+        "unhealthy",
+        &["controller listener on port 32011", "remove-controller"],
+    );
+    case.sh("sed 's/=broker/=broker,controller/; s|:32011|:32012,CONTROLLER://127.0.0.1:32011|' 11.properties > both.properties");
+    case.report("-c 1.properties -c both.properties --remove-voter 11 --then-config 11=11.properties --require healthy", 0);
+}
+
+#[test]
+#[ignore = "a minute in a debug build"]
+fn a_loop_over_ten_thousand_records_names_its_finding() {
+    for (topics, loops) in [(10, true), (9, false)] {
+        let case = Case::empty();
+        let mut scenario = "version 2\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n".to_owned();
+        for topic in 0..topics {
+            writeln!(
+                scenario,
+                "create-topic t{topic} partitions 1000 replication-factor 1\nrun 200ms"
+            )
+            .unwrap();
+        }
+        case.write("big.scenario", scenario + "run 2s\n");
+        case.sh("kraftsim run big.scenario --keep kept");
+        let command = "cd kept/big; kraftsim diagnose --seeds 1 --on 4.4.0 -c node-1/server.properties -c node-11/server.properties";
+        let text = case.expect(command, i32::from(loops), &[]);
+        assert_eq!(text.contains("ten-thousand-records"), loops, "{text}");
+    }
+}

@@ -1,0 +1,30 @@
+//! Host names of controllers that no service of a Compose project has.
+
+use std::collections::BTreeSet;
+
+use super::cause::Cause;
+use super::finding::Finding;
+
+pub(super) const ASSUMPTION: &str = "host-names";
+/// Keeps the first line short. The advice names all hosts.
+const MAX_NAMED: usize = 3;
+
+/// Each pair is an unknown host name, and the service that it is meant for.
+pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -> Option<Finding> {
+    let unknown: BTreeSet<_> = unknown.collect();
+    let hosts: Vec<&str> = unknown.iter().map(|(host, _)| host.as_str()).collect();
+    let fixes: Vec<String> = unknown
+        .iter()
+        .map(|(host, service)| format!("{service} for {host}"))
+        .collect();
+    let headline = format!(
+        "no service is named {}",
+        hosts[..hosts.len().min(MAX_NAMED)].join(" or ")
+    );
+    let description = format!(
+        "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUMPTION}",
+        fixes.join(", ")
+    );
+    let finding = Finding::new(Cause::OtherAddress, description).about(None, ASSUMPTION);
+    (!hosts.is_empty()).then(|| finding.with_headline(headline))
+}

@@ -1,0 +1,65 @@
+//! Controllers that follow the leader without being voters, so that the quorum tolerates fewer failures than it seems to.
+
+use config::ProcessRole;
+use engine::describe::nodes;
+use records::NodeId;
+use releases::raft::AutoJoin;
+
+use super::cause::Cause;
+use super::finding::{Finding, RecoveryProcedure};
+use crate::{PhaseOutcome, Plan, Step, Timings};
+
+pub(super) const ASSUMPTION: &str = "observers";
+
+/// The controllers that are observers at the end of the plan. `None` if the quorum has other findings, which come first.
+pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
+    let end = results.endings.first()?.example.phases.last()?;
+    let voters = &end
+        .facts
+        .as_ref()
+        .filter(|_| end.findings.is_empty())?
+        .voters;
+    let mut observers: Vec<NodeId> = end.nodes.keys().copied().collect();
+    observers.retain(|id| !voters.contains(id) && is_forgotten(plan, end, *id));
+    let subject = match observers.as_slice() {
+        [] => return None,
+        [id] => format!("controller {id} is not a voter"),
+        ids => format!("controller {} are not voters", nodes(ids)),
+    };
+    let headline = match voters.as_slice() {
+        [only] => format!("{subject}, so the quorum stops with node {only}"),
+        _ => subject.clone(),
+    };
+    let description = format!(
+        "{subject}, and only {} can lead: run kafka-metadata-quorum.sh add-controller; if observers are intended, add --assume {ASSUMPTION}",
+        nodes(voters)
+    );
+    let procedure = RecoveryProcedure {
+        steps: observers.iter().copied().map(Step::AddVoter).collect(),
+        ..RecoveryProcedure::new(
+            format!("add {} to the voters", nodes(&observers)),
+            Vec::new(),
+        )
+    };
+    let finding = Finding::new(Cause::OtherVoters, description).about(None, ASSUMPTION);
+    Some(finding.with_headline(headline).with_procedures(
+        (end.facts.as_ref()?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure),
+    ))
+}
+
+/// Whether it is a running controller that neither a step nor the node itself adds or removes.
+fn is_forgotten(plan: &Plan, end: &PhaseOutcome, id: NodeId) -> bool {
+    let node = &end.nodes[&id];
+    let is_planned = [Step::AddVoter(id), Step::RemoveVoter(id)]
+        .iter()
+        .any(|step| plan.steps.contains(step));
+    let config = plan
+        .all_configs()
+        .filter(|config| config.node_id() == id)
+        .last();
+    config.map(node::NodeConfig::server).is_some_and(|server| {
+        let joins = server.quorum.auto_join == config::AutoJoin::Enabled
+            && node.release.rules().raft.auto_join == AutoJoin::Configurable;
+        server.has_role(ProcessRole::Controller) && node.leader.is_some() && !joins && !is_planned
+    })
+}
