@@ -11,8 +11,6 @@ use crate::symptom::Symptom;
 use crate::text_file;
 use terminal::Diagnosis;
 
-/// The command from `docs/upgrades.md`.
-const COLLECT: &str = r"find -L /var/lib/kafka/data -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name leader-epoch-checkpoint -o -name '*-offset-checkpoint' -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
 /// Number of bytes searched at each end of a file.
 const SEARCHED_BYTES: u64 = 1 << 20;
 const MAX_SYMPTOMS: usize = 4;
@@ -89,9 +87,7 @@ pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
         .filter_map(|one| Some(format!("{}: {}", one.name_in(&problems)?, one.meaning)));
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
         .at(file.display().to_string())
-        .advice(format!(
-            "give `kraftsim diagnose` the server.properties of each node (-c), and the archive (--data) that this command writes there, with the node's log directories as paths: {COLLECT}"
-        ));
+        .advice("run `kraftsim collect -c server.properties -o host-1.tar.gz` on each node, and give the archives to `kraftsim diagnose`");
     Err(found.take(MAX_SYMPTOMS).fold(error, Diagnosis::found))
 }
 
@@ -120,11 +116,5 @@ mod tests {
         ] {
             assert!(!is_server_log(other.as_bytes()), "{other}");
         }
-    }
-
-    #[test]
-    fn the_hint_has_the_command_of_the_manual() {
-        let manual = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/upgrades.md");
-        assert!(std::fs::read_to_string(manual).unwrap().contains(COLLECT));
     }
 }

@@ -100,7 +100,7 @@ fn print(report: &Report, err: &mut dyn Write) -> io::Result<()> {
     for dir in &report.missing {
         writeln!(
             err,
-            "warning: {dir} does not exist, and is recorded as lost; if the server runs in a container, collect there"
+            "warning: {dir} does not exist, and is recorded as lost; if it is not, collect in the container and the working directory of the server"
         )?;
     }
     for unknown in report.unknown.iter().take(MAX_LISTED) {

@@ -165,7 +165,7 @@ impl Seen {
             .map(|(offset, extension)| (offset.parse::<i64>(), extension))
         {
             Some((Ok(base @ 0..), "log")) => {
-                drop(self.segments.insert(base, Err(Unread::Unreadable)))
+                self.segments.insert(base, Err(Unread::Unreadable));
             }
             Some((Ok(offset), "snapshot")) => self.side_end = self.side_end.max(offset),
             Some((Ok(base), "index")) => self.last_index = self.last_index.max(Some(base)),

@@ -199,7 +199,7 @@ fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
     let partitions: BTreeSet<&String> = unread.values().flatten().collect();
     let example = visible(partitions.first()?);
     Some(format!(
-        "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and give their whole directories or archives of `kraftsim collect`, without --live-copies",
+        "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and run `kraftsim collect` on them",
         counted(partitions.len() as u64, "partition"),
         descriptions::nodes(&unread.keys().copied().collect::<Vec<_>>()),
     ))

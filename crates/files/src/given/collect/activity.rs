@@ -47,3 +47,27 @@ impl Activity {
         has_run()
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_write_shows_a_server_whose_lock_is_invisible() {
+        let temp = tempfile::tempdir().unwrap();
+        let (dirs, log) = (
+            [temp.path().display().to_string()],
+            temp.path().join(METADATA_LOG_DIR_NAME),
+        );
+        fs::create_dir(&log).unwrap();
+        fs::write(temp.path().join(".lock"), "").unwrap();
+        fs::File::create(log.join("0.log"))
+            .unwrap()
+            .set_modified(SystemTime::UNIX_EPOCH)
+            .unwrap();
+        let before = Activity::of(&dirs);
+        assert!(!before.has_run_since(&dirs));
+        fs::write(log.join("0.log"), "batch").unwrap();
+        assert!(before.has_run_since(&dirs));
+    }
+}

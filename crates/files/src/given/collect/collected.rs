@@ -104,9 +104,13 @@ impl Collected {
         })?;
         let (_, reading) =
             opened.ok_or_else(|| damaged("it does not begin like a .tar.gz".to_owned()))?;
-        let files = reading
-            .whole()
-            .map_err(|not_read| damaged(not_read[0].to_string()))?;
+        let (files, not_read) = reading.parts();
+        if let Some(damage) = not_read
+            .iter()
+            .find(|member| is_collected || member.path.is_empty())
+        {
+            return Err(damaged(damage.to_string()));
+        }
         if !is_collected {
             return Err(Diagnosis::new(
                 "this archive was not written by kraftsim collect, so it has no configuration",

@@ -71,19 +71,12 @@ impl Collector {
         source.local_failure = None;
         let mut dirs = Directories::find(&source, &config, None)?.paths();
         dirs.extend(neighbours::of(&dirs, config.node_id));
-        let is_unsure = |dir: &String| dir.contains("${") || !dir.starts_with('/');
-        if dirs
-            .iter()
-            .all(|dir| is_unsure(dir) && !std::path::Path::new(dir).exists())
-        {
-            return Err(Diagnosis::new(format!(
-                "none of these log directories exists here: {}",
-                dirs.join(", ")
-            ))
-            .at(file)
-            .advice(
-                "run collect in the working directory and with the environment of the server",
-            ));
+        if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
+            return Err(
+                Diagnosis::new(format!("the log directory {dir} cannot be resolved"))
+                    .at(file)
+                    .advice("run collect as the user and with the environment of the server"),
+            );
         }
         let (lines, _) = resolve_available(source.lines.iter(), &mut &source)
             .map_err(|error| Diagnosis::new(error.to_string()).at(file))?;
@@ -339,5 +332,29 @@ impl<R: Read> Read for Padded<R> {
             into.fill(0);
         }
         Ok(into.len())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_open_file_is_copied_if_it_grows_and_unknown_if_it_shrinks() {
+        for (later, expected) in [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))] {
+            let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
+            let (dirs, file) = (
+                [temp.path().display().to_string()],
+                temp.path().join("meta.properties"),
+            );
+            std::fs::write(&file, "node.id=1").unwrap();
+            let mut writer = Writer::new(&mut out, &dirs).unwrap();
+            let files = OpenFiles::of_directory(&dirs[0], &writer.list(0));
+            std::fs::write(&file, later).unwrap();
+            std::fs::remove_file(&file).unwrap();
+            writer.copy(0, files).unwrap();
+            let directory = &writer.directories[0];
+            assert_eq!((directory.copied.len(), directory.unread.len()), expected);
+        }
     }
 }

@@ -116,3 +116,81 @@ fn text(content: &[u8]) -> String {
         .unwrap_or_default()
         .to_owned()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
+    fn write_segment(place: &Path, base: i64, size: usize) {
+        let batch = |offset: i64| {
+            [
+                &offset.to_be_bytes()[..],
+                &[0, 0, 0, 88, 0, 0, 0, 0, 2],
+                &[0; 83],
+            ]
+            .concat()
+        };
+        let bytes: Vec<u8> = (base..base + 100).flat_map(batch).take(size).collect();
+        fs::write(place.join(format!("{base:020}.log")), bytes).unwrap();
+    }
+
+    /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
+    fn scanned(change: impl Fn(&Path, usize)) -> Result<(i64, i64, Option<i64>), Unread> {
+        let (temp, mut listings) = (tempfile::tempdir().unwrap(), 0);
+        write_segment(temp.path(), 0, 200);
+        let scan = scan_with(temp.path(), "orders-0", true, || {
+            let listing = Listing::of(temp.path())?;
+            listings += 1;
+            change(temp.path(), listings);
+            Ok(listing)
+        });
+        assert_eq!(scan.folder.name, "orders-0");
+        match scan.folder.log.unwrap() {
+            Log::Known {
+                offsets, torn_end, ..
+            } => Ok((offsets.start, offsets.end, torn_end)),
+            Log::Unknown(reason) => Err(reason),
+        }
+    }
+
+    #[test]
+    fn an_append_in_progress_is_not_a_torn_batch() {
+        let completed =
+            scanned(|place, listing| write_segment(place, 0, if listing == 1 { 250 } else { 300 }));
+        assert_eq!(completed, Ok((0, 3, None)));
+        assert_eq!(
+            scanned(|place, _| write_segment(place, 0, 250)),
+            Ok((0, 2, Some(3)))
+        );
+        assert_eq!(
+            scanned(|place, listing| write_segment(place, 0, 250 + 100 * listing)),
+            Err(Unread::Unreadable)
+        );
+    }
+
+    #[test]
+    fn a_rolled_or_deleted_segment_is_read_again() {
+        assert_eq!(
+            scanned(|place, _| write_segment(place, 2, 100)),
+            Ok((0, 3, None))
+        );
+        let after_retention = scanned(|place, listing| {
+            if listing == 1 {
+                write_segment(place, 2, 100);
+                fs::remove_file(place.join(format!("{:020}.log", 0))).unwrap();
+            }
+        });
+        assert_eq!(after_retention, Ok((2, 3, None)));
+    }
+
+    #[test]
+    fn a_folder_that_vanishes_or_keeps_changing_is_unknown() {
+        let changes: [fn(&Path, usize); 3] = [
+            |place, _| fs::remove_dir_all(place).unwrap(),
+            |place, listing| write_segment(place, 1 + listing as i64, 100),
+            |place, listing| fs::write(place.join(SMALL_FILES[0]), listing.to_string()).unwrap(),
+        ];
+        assert_eq!(changes.map(scanned), [Err(Unread::Unreadable); 3]);
+    }
+}

@@ -14,6 +14,11 @@ use crate::limits::MAX_CONFIG_BYTES;
 pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
     let known: Vec<Properties> = dirs.iter().filter_map(|dir| identity(dir)).collect();
     let shares = |other: &Properties, key| known.iter().any(|own| own.get(key) == other.get(key));
+    let is_of_node = |other: &Properties| other.get("node.id") == Some(&node.to_string());
+    // With swapped disks on one machine, a neighbour is the directory of another server.
+    if !known.iter().all(is_of_node) {
+        return Vec::new();
+    }
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
     let mut found = Vec::new();
     for dir in dirs.iter().map(|dir| path::clean(dir)) {
@@ -24,13 +29,10 @@ pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
             .map(|disk| (path::join(&disk, name), false));
         for (candidate, is_sibling) in siblings.chain(disks) {
             let is_own = identity(&candidate).is_some_and(|other| {
-                let is_of_cluster = shares(&other, "cluster.id");
-                other.get("node.id") == Some(&node.to_string())
-                    && if is_sibling {
-                        is_of_cluster || known.is_empty()
-                    } else {
-                        is_of_cluster && !shares(&other, "directory.id")
-                    }
+                // A backup has the directory id of its original.
+                is_of_node(&other)
+                    && !shares(&other, "directory.id")
+                    && (shares(&other, "cluster.id") || is_sibling && known.is_empty())
             });
             if is_own
                 && let Ok(real) = fs::canonicalize(&candidate)

@@ -145,3 +145,31 @@ pub(super) fn is_metadata_log(dir: &str, folder: &str) -> bool {
         )
     })
 }
+
+#[cfg(test)]
+mod tests {
+    use std::fs;
+
+    use super::*;
+
+    #[test]
+    fn a_metadata_log_is_opened_between_two_changes_or_is_unknown() {
+        for (changes, copied, unread) in [(1, vec!["log/1.log"], 0), (99, vec![], 1)] {
+            let temp = tempfile::tempdir().unwrap();
+            let (dir, mut base) = (temp.path().to_str().unwrap(), 0);
+            let segment = |base: i32| format!("{dir}/log/{base}.log");
+            fs::create_dir(format!("{dir}/log")).unwrap();
+            fs::write(segment(0), "").unwrap();
+            let files = OpenFiles::of_listings(dir, "log", || {
+                let entries = StdDisk::new().list(&format!("{dir}/log"));
+                if base < changes {
+                    fs::rename(segment(base), segment(base + 1)).unwrap();
+                    base += 1;
+                }
+                entries
+            });
+            let paths: Vec<&str> = files.copied.iter().map(|(path, _)| path.as_str()).collect();
+            assert_eq!((paths, files.unread.len()), (copied, unread));
+        }
+    }
+}

@@ -40,11 +40,7 @@ fn elections_need_the_segments_of_every_replica() {
         for line in [DIAGNOSE, &format!("{DIAGNOSE} --live-copies")] {
             assert!(requested_nodes(&incident.json(line)).len() > 1, "{name}");
         }
-        assert!(
-            incident
-                .text(DIAGNOSE)
-                .contains("give their whole directories")
-        );
+        assert!(incident.text(DIAGNOSE).contains("kraftsim collect"));
     }
 }
 

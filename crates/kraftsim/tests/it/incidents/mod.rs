@@ -2,6 +2,8 @@
 #![cfg(feature = "cli")]
 
 mod brokers;
+mod collect;
+mod collected_equals_whole;
 mod evidence;
 mod less_evidence;
 mod library;

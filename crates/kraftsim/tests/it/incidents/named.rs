@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Incident, each, list, root};
+use super::{Incident, each, list};
 
 /// Diagnoses an incident, and checks what holds for all of them.
 #[track_caller]
@@ -288,14 +288,9 @@ fn only_a_touched_node_is_stopped() {
     );
 }
 
-/// Replaces each log directory by what the command of the manual collects of it.
+/// Replaces each log directory by what the command in the manual of earlier releases collects of it.
 fn collect(incident: &Incident) {
-    let manual = std::fs::read_to_string(root().join("docs/upgrades.md")).unwrap();
-    let command = manual
-        .lines()
-        .find(|line| line.starts_with("find -L "))
-        .unwrap()
-        .replace("/var/lib/kafka/data", "data-*");
+    let command = r"find -L data-* -maxdepth 2 -type f \( -path '*/__cluster_metadata-0*/*' -o -name meta.properties -o -name bootstrap.checkpoint -o -name partition.metadata -o -name leader-epoch-checkpoint -o -name '*-offset-checkpoint' -o -name .lock \) -print -o -type d -name lost+found -prune -o -type d -print | tar --no-recursion -czhf host-1.tar.gz -T -";
     incident.shell(&format!("{command}; rm -r data-*; tar -xzf host-1.tar.gz"));
 }
 

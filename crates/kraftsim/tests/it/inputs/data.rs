@@ -58,30 +58,17 @@ fn the_documented_commands_collect_what_is_needed() {
     let page = fs::read_to_string(root().join("docs/upgrades.md")).unwrap();
     let line = |start: &str| page.lines().find(|line| line.starts_with(start)).unwrap();
     let case = combined();
-    case.sh(&line("find ").replace("/var/lib/kafka/data", "data-1"));
-    case.sh(&line("kubectl ")
-        .replace("kubectl exec POD -- ", "")
-        .replace("/var/lib/kafka/data*/kafka-log*", "data-1"));
     let report = |data: &str| case.report(&format!("-c c --data 1={data}"), 0).0;
-    for archive in ["host-1.tar.gz", "host-1.tar"] {
-        let members = case.expect(
-            &format!("tar -tf {archive}"),
-            0,
-            &[
-                "orders-0/partition.metadata",
-                "orders-0/leader-epoch-checkpoint",
-                "replication-offset-checkpoint",
-                "quorum-state",
-            ],
-        );
-        assert!(!members.contains("orders-0/0"), "{members}");
-        let (collected, whole) = (report(archive), report("data-1"));
-        assert_eq!(
-            collected["outcomes"][0]["phases"],
-            whole["outcomes"][0]["phases"]
-        );
-        let states = [collected, whole].map(|one| one["verdict"]["messages"]["state"].clone());
-        assert_eq!(states, ["unchecked", "kept"]);
+    let whole = report("data-1");
+    for start in ["kraftsim collect ", "kubectl exec ", "docker exec "] {
+        let (_, arguments) = line(start).split_once("kraftsim collect -c ").unwrap();
+        let (_config, output) = arguments.split_once(' ').unwrap();
+        let program = env!("CARGO_BIN_EXE_kraftsim");
+        case.sh(&format!("'{program}' collect -c c {output}"));
+        let collected = report("host-1.tar.gz");
+        assert_eq!(collected["verdict"], whole["verdict"]);
+        assert_eq!(collected["verdict"]["messages"]["state"], "kept");
+        case.sh("rm host-1.tar.gz");
     }
 }
 

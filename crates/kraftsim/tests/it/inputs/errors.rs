@@ -17,7 +17,11 @@ fn a_server_log_gets_its_errors_and_the_collection_command() {
         "rehearse --on 3.9.2 -c",
         "inspect",
     ] {
-        let parts = ["log of a server", "INCONSISTENT_CLUSTER_ID", "find -L"];
+        let parts = [
+            "log of a server",
+            "INCONSISTENT_CLUSTER_ID",
+            "kraftsim collect",
+        ];
         let output = case.expect(&format!("kraftsim {command} server.log"), 2, &parts);
         assert!(!output.contains("hunter2"), "{output}");
     }

@@ -1,0 +1,260 @@
+//! `kraftsim collect`: what an archive holds and leaves out, and how it is read.
+
+use std::fs;
+use std::io::Read as _;
+use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::process::CommandExt as _;
+use std::path::Path;
+use std::process::{Command, Output};
+
+use serde_json::{Value, json};
+
+use super::{Incident, list, root};
+
+const REHEARSE: &str = "rehearse --on 4.3.1 --seeds 1 --json";
+const ARCHIVES: &str = "host-1.tar.gz host-2.tar.gz host-3.tar.gz host-11.tar.gz";
+const NOBODY: u32 = 65534;
+
+pub(super) fn kraftsim(folder: &Path, line: &str) -> Output {
+    Command::new(env!("CARGO_BIN_EXE_kraftsim"))
+        .args(line.split(' '))
+        .current_dir(folder)
+        .output()
+        .unwrap()
+}
+
+fn verdict(folder: &Path, nodes: &str) -> Value {
+    let output = kraftsim(folder, &format!("{REHEARSE} {nodes}"));
+    let mut document: Value =
+        serde_json::from_slice(&output.stdout).unwrap_or_else(|_| panic!("{output:?}"));
+    document["verdict"].take()
+}
+
+/// The healthy controllers 1 to 3 and broker 11, collected after a script.
+fn collected(script: &str) -> Incident {
+    let incident = Incident::new("tiered-storage-without-plugin");
+    incident.shell(script);
+    for id in [1, 2, 3, 11] {
+        let output = kraftsim(
+            incident.0.path(),
+            &format!("collect -c {id}.properties -o host-{id}.tar.gz"),
+        );
+        assert!(
+            output.status.success() && output.stdout.is_empty(),
+            "{output:?}"
+        );
+    }
+    incident
+}
+
+fn contains(incident: &Incident, id: i32, text: &str) -> bool {
+    let (file, mut bytes) = (
+        incident.0.path().join(format!("host-{id}.tar.gz")),
+        Vec::new(),
+    );
+    flate2::read::GzDecoder::new(fs::File::open(file).unwrap())
+        .read_to_end(&mut bytes)
+        .unwrap();
+    String::from_utf8_lossy(&bytes).contains(text)
+}
+
+/// The manifest of a new archive on standard output.
+fn manifest(incident: &Incident, id: i32) -> Value {
+    let output = kraftsim(
+        incident.0.path(),
+        &format!("collect -c {id}.properties -o -"),
+    );
+    let mut archive = tar::Archive::new(flate2::read::GzDecoder::new(output.stdout.as_slice()));
+    let member = archive
+        .entries()
+        .unwrap()
+        .flatten()
+        .find(|member| member.path().unwrap().ends_with("manifest.json"));
+    serde_json::from_reader(member.unwrap()).unwrap()
+}
+
+#[test]
+fn stored_archives_of_version_1_open_with_their_time() {
+    let (fixtures, temp) = (
+        root().join("tests/fixtures/collect-1"),
+        tempfile::tempdir().unwrap(),
+    );
+    let verdict = verdict(
+        &fixtures,
+        &format!("{ARCHIVES} --write {}/runs", temp.path().display()),
+    );
+    assert_eq!(
+        [&verdict["status"], &verdict["messages"]["state"]],
+        ["passed", "kept"]
+    );
+    Incident(temp).shell("grep -rq 'clock.*2026-12-29T13:' runs");
+}
+
+#[test]
+fn an_archive_is_private_and_replaces_nothing() {
+    let incident = collected("");
+    let (folder, archive) = (incident.0.path(), incident.0.path().join("host-1.tar.gz"));
+    let before = fs::read(&archive).unwrap();
+    assert_eq!(archive.metadata().unwrap().mode() & 0o777, 0o600);
+    for target in ["host-1.tar.gz", "data-2/new.tar.gz", "nowhere/new.tar.gz"] {
+        assert_eq!(
+            kraftsim(folder, &format!("collect -c 2.properties -o {target}"))
+                .status
+                .code(),
+            Some(2)
+        );
+    }
+    assert_eq!(fs::read(&archive).unwrap(), before);
+    assert!(!folder.join("data-2/new.tar.gz").exists());
+}
+
+#[test]
+fn no_message_is_collected_wherever_its_segment_is() {
+    let incident = collected(
+        "cd data-11; set -- [a-z]*-0; for file in $1/*.log $1/*.snapshot; do echo PAYLOAD >> $file; done
+         for name in $1.0f-stray $1.0f-delete $1.0f-future saved __cluster_metadata_x-0 __cluster_metadata-0-0 __cluster_metadata-0.bak __cluster_metadata-0/inner; do cp -r $1 $name; done
+         cp $1/*.log .; echo PAYLOAD | tee dump.txt server.properties __cluster_metadata-0/dump.txt",
+    );
+    assert!(contains(&incident, 11, "0f-stray") && !contains(&incident, 11, "PAYLOAD"));
+}
+
+#[test]
+fn passwords_are_left_out_and_still_compared() {
+    let verdicts = ["hunter2", "hunter$id"].map(|password| {
+        let incident = collected(&format!(
+            r#"echo key=hunter4 > secrets; for id in 1 2 3; do cat >> $id.properties <<END
+# hunter5
+listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT
+sasl.enabled.mechanisms=PLAIN
+sasl.mechanism.controller.protocol=PLAIN
+super.users=User:admin
+listener.name.controller.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required username="admin" password="{password}" user_admin='{password}';
+config.providers=file
+config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider
+ssl.key.password=\${{file:secrets:key}}
+ssl.keystore.password=hunter6
+hunter7.continued
+rsm.config.s3.key=hunter8
+sasl.oauthbearer.token.endpoint.url=https://user:hunter9@example.invalid/token
+END
+done"#
+        ));
+        assert!(contains(&incident, 1, "ssl.key.password") && !contains(&incident, 1, "hunter"));
+        let whole = verdict(incident.0.path(), "-c 1.properties -c 2.properties -c 3.properties");
+        for nodes in ["host-1.tar.gz host-2.tar.gz host-3.tar.gz", "host-1.tar.gz -c 2.properties -c 3.properties --data 3=host-3.tar.gz"] {
+            assert_eq!(verdict(incident.0.path(), nodes), whole);
+        }
+        whole
+    });
+    assert_ne!(verdicts[0]["status"], verdicts[1]["status"]);
+}
+
+#[test]
+#[cfg(target_os = "linux")]
+fn a_node_runs_while_its_lock_is_held() {
+    let incident = collected("touch data-1/.lock");
+    assert_eq!(manifest(&incident, 1)["collection"]["was_running"], false);
+    let lock = fs::File::open(incident.0.path().join("data-1/.lock")).unwrap();
+    lock.lock().unwrap();
+    assert_eq!(manifest(&incident, 1)["collection"]["was_running"], true);
+}
+
+#[test]
+fn a_disk_that_the_configuration_lacks_is_collected_and_a_backup_is_not() {
+    let incident = collected(
+        "cp -r data-11 backup; mkdir disk; grep -v directory.id data-11/meta.properties > disk/meta.properties",
+    );
+    assert_eq!(
+        super::each(&manifest(&incident, 11)["directories"], "path"),
+        ["data-11", "disk"]
+    );
+}
+
+#[test]
+fn unreadable_files_are_unknown() {
+    let incident = collected("");
+    let folder = incident.0.path();
+    // Root can read everything, and another user may not reach the build directory.
+    incident.shell(&format!("cp '{}' kraftsim", env!("CARGO_BIN_EXE_kraftsim")));
+    for files in [
+        "$1",
+        "$1/*.log",
+        "$1/partition.metadata",
+        "$1/leader-epoch-checkpoint",
+        "replication-offset-checkpoint",
+        "__cluster_metadata-0/*.log",
+        ".",
+    ] {
+        incident.shell(&format!(
+            "chmod -R a+rX .; cd data-11; set -- [a-z]*-0; chmod a-r {files}"
+        ));
+        let mut command = Command::new(folder.join("kraftsim"));
+        if folder.metadata().unwrap().uid() == 0 {
+            command.uid(NOBODY);
+        }
+        let output = command
+            .args(["collect", "-c", "11.properties", "-o", "-"])
+            .current_dir(folder)
+            .output()
+            .unwrap();
+        incident.shell("chmod -R a+rX .");
+        assert!(output.status.success(), "{files}: {output:?}");
+        fs::write(folder.join("host-11.tar.gz"), output.stdout).unwrap();
+        let verdict = verdict(folder, ARCHIVES);
+        assert_eq!(
+            [&verdict["messages"]["state"], &verdict["exit_status"]],
+            [&json!("unchecked"), &json!(0)],
+            "{files}: {verdict}"
+        );
+        assert!(list(&verdict["messages"]["losses"]).is_empty(), "{files}");
+    }
+}
+
+#[test]
+fn a_damaged_truncated_or_newer_archive_is_refused() {
+    let incident = collected("");
+    let folder = incident.0.path();
+    let refused = |expected: &str| {
+        let output = kraftsim(folder, "diagnose --on 4.3.1 host-1.tar.gz bad.tar.gz");
+        let error = String::from_utf8(output.stderr).unwrap();
+        assert!(
+            output.status.code() == Some(2)
+                && error.contains(expected)
+                && error.contains("bad.tar.gz"),
+            "{expected}: {error}"
+        );
+    };
+    let bytes = fs::read(folder.join("host-11.tar.gz")).unwrap();
+    for at in (0..bytes.len())
+        .step_by(499)
+        .chain([bytes.len() - 6, bytes.len() - 1])
+    {
+        let mut flipped = bytes.clone();
+        flipped[at] ^= 0xff;
+        for damaged in [&bytes[..at], &flipped] {
+            fs::write(folder.join("bad.tar.gz"), damaged).unwrap();
+            refused("damaged or incomplete");
+        }
+    }
+    for (edit, expected) in [
+        ("echo 2 > kraftsim-collect-version", "format version 2"),
+        ("rm folders/0/0.json", "0.json is missing"),
+        (
+            "rm directories/0/meta.properties",
+            "meta.properties is missing",
+        ),
+        ("echo {} > manifest.json", "manifest.json: missing field"),
+        ("mv kraftsim-collect-version kraftsim", "--data ID=TAR"),
+    ] {
+        incident.shell(&format!("rm -rf edited; mkdir edited; cd edited; tar -xzf ../host-11.tar.gz; {edit}; tar -czf ../bad.tar.gz kraftsim* directories folders manifest.json"));
+        refused(expected);
+    }
+}
+
+#[test]
+fn many_folders_show_progress() {
+    let incident = collected("");
+    incident.shell("cd data-11; seq -f wide-%g 4100 | xargs mkdir");
+    let output = kraftsim(incident.0.path(), "collect -c 11.properties -o -");
+    assert!(output.stderr.starts_with(b"read 4096 of 41"));
+}
