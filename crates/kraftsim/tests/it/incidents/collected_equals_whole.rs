@@ -52,6 +52,9 @@ fn results(name: &str, script: &str) -> [Value; 2] {
             write!(collected, " {option} {value}").unwrap();
         }
     }
+    // A directory without segments looks like a copy that omits the shutdown marker, so only its archive would show the
+    // crash. It gets the lock file that a killed server leaves.
+    incident.shell("for dir in data*; do ls $dir/[a-z]*/*.log || [ -e $dir/.kafka_cleanshutdown ] || [ ! -e $dir/replication-offset-checkpoint ] || touch $dir/.lock; done");
     let mut is_refused = false;
     for config in configs {
         // Each node gets a host with only the directories that the other run is given.
