@@ -33,7 +33,7 @@ impl Inventory {
             let relation = Relation::of(log, longest);
             let common_end = relation.fork.unwrap_or(log.end);
             let hidden = relation.fork.filter(|_| relation.is_forked_in_snapshot());
-            if let Some(own) = hidden.or_else(|| first_that_matters(log, common_end)) {
+            if let Some(own) = hidden.or_else(|| self.first_that_matters(log, common_end)) {
                 let both = nodes(&[longest.node, log.node]);
                 let place = if hidden.is_some() {
                     "at or before"
@@ -41,7 +41,7 @@ impl Inventory {
                     "at"
                 };
                 differences.push(format!("the logs of {both} diverge {place} offset {own}"));
-            } else if first_that_matters(longest, common_end).is_some() {
+            } else if self.first_that_matters(longest, common_end).is_some() {
                 // A broker wins no election, and fetches what it lacks.
                 if log.is_of_controller {
                     behind.entry(common_end).or_default().push(log.node);
@@ -76,12 +76,22 @@ impl Inventory {
             return Vec::new();
         };
         let lacks = |log: &&Source| {
-            first_that_matters(best, Relation::of(log, best).fork.unwrap_or(log.end)).is_some()
+            self.first_that_matters(best, Relation::of(log, best).fork.unwrap_or(log.end))
+                .is_some()
         };
         self.configured()
             .filter(lacks)
             .map(|log| log.node)
             .collect()
+    }
+
+    fn first_that_matters(&self, log: &Source, from: i64) -> Option<i64> {
+        if from < log.start() {
+            return Some(from);
+        }
+        let mut tail = log.content.range(from..);
+        let found = tail.find(|(_, batch)| matters(batch) && !self.uncommitted.has(batch));
+        found.map(|(offset, _)| *offset)
     }
 }
 
@@ -91,12 +101,4 @@ fn content_end(log: &Source) -> i64 {
         .values()
         .next_back()
         .map_or(log.start(), Batch::next_offset)
-}
-
-fn first_that_matters(log: &Source, from: i64) -> Option<i64> {
-    if from < log.start() {
-        return Some(from);
-    }
-    let found = log.content.range(from..).find(|(_, batch)| matters(batch));
-    found.map(|(offset, _)| *offset)
 }

@@ -7,7 +7,7 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use crate::inventory::lost_span;
+use crate::inventory::{Inventory, lost_span};
 use engine::observer::LogBatches;
 use engine::run::Run;
 use invariants::records;
@@ -40,7 +40,12 @@ pub enum LossCause {
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
 /// The losses since `before`.
-pub(super) fn losses(before: &LogsByNode, run: &Run, leader: Option<NodeId>) -> Vec<Loss> {
+pub(super) fn losses(
+    before: &LogsByNode,
+    run: &Run,
+    leader: Option<NodeId>,
+    given: &Inventory,
+) -> Vec<Loss> {
     let logs = run.observer().invariants().logs();
     let mut losses: Vec<Loss> = Vec::new();
     for (node, batches) in before {
@@ -59,7 +64,7 @@ pub(super) fn losses(before: &LogsByNode, run: &Run, leader: Option<NodeId>) -> 
             .without_no_ops()
             .rev()
             .take_while(|batch| batch.base_offset() >= first.base_offset());
-        let Some(offsets) = lost_span(tail, None) else {
+        let Some(offsets) = lost_span(tail, None, &given.uncommitted) else {
             continue;
         };
         let epoch = first.leader_epoch();

@@ -88,7 +88,7 @@ fn barred_by(
     if !missing.is_empty() {
         return Some(format!("it loses {}", entity_list(&missing)));
     }
-    let is_lost = !losses(&before, run, Some(active)).is_empty()
+    let is_lost = !losses(&before, run, Some(active), auditor.inventory).is_empty()
         || !trial
             .replication
             .compare(&trial.cluster.run)

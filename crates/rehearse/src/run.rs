@@ -155,7 +155,7 @@ fn phase(
     if has_fired {
         quiet = runner.settle();
     }
-    let mut outcome = observe_phase(runner, &before, quiet);
+    let mut outcome = observe_phase(runner, &before, quiet, auditor.inventory);
     crate::feature_update::name_level(step, &mut outcome.answers);
     // A new disk has no armed crash either, although none has happened.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
@@ -206,7 +206,12 @@ fn without_directory_ids(text: &str) -> String {
     shown
 }
 
-fn observe_phase(runner: &PlanRunner<'_>, before: &Before, quiet: bool) -> PhaseOutcome {
+fn observe_phase(
+    runner: &PlanRunner<'_>,
+    before: &Before,
+    quiet: bool,
+    given: &Inventory,
+) -> PhaseOutcome {
     let run = runner.run();
     let (world, leader) = (run.world(), run.active());
     let lives =
@@ -237,7 +242,7 @@ fn observe_phase(runner: &PlanRunner<'_>, before: &Before, quiet: bool) -> Phase
         findings: findings(world),
         facts: QuorumFacts::of(run),
         replaced: replaced(run),
-        losses: losses(&before.logs, run, leader),
+        losses: losses(&before.logs, run, leader, given),
         answers: responses,
         codes,
         stopped_after: runner.stopped_after,

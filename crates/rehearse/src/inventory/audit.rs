@@ -47,7 +47,7 @@ pub struct Audit {
 /// The comparisons of one run.
 #[derive(Clone, Debug)]
 pub(crate) struct Auditor<'a> {
-    inventory: &'a Inventory,
+    pub(crate) inventory: &'a Inventory,
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
     settled: BTreeSet<Entity>,

@@ -70,7 +70,11 @@ impl Inventory {
         let ahead = sound()
             .max_by_key(|log| log.end)
             .filter(|_| self.histories.len() == 1)?;
-        let lags = |log: &&Source| ahead.has(log.end) && Relation::of(log, ahead).is_prefix();
+        let lags = |log: &&Source| {
+            !self.stopped.contains(&log.node)
+                && ahead.has(log.end)
+                && Relation::of(log, ahead).is_prefix()
+        };
         Some((ahead, sound().filter(lags).collect()))
     }
 }

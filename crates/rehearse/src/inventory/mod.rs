@@ -30,7 +30,7 @@ use records::{NodeId, Uuid};
 
 pub use self::audit::Audit;
 pub(super) use self::audit::Auditor;
-pub(crate) use self::comparison::{Relation, lost_span};
+pub(crate) use self::comparison::{Relation, Uncommitted, lost_span};
 use self::contents::{Contents, Expected};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
@@ -50,6 +50,9 @@ pub struct Inventory {
     sources: Vec<Source>,
     histories: Vec<History>,
     expected: Vec<(Entity, Expected)>,
+    pub(crate) uncommitted: Uncommitted,
+    /// The nodes that are known to have been stopped, so that the moment of a copy does not explain their logs.
+    pub(crate) stopped: BTreeSet<NodeId>,
     obligations: Vec<Obligation>,
     folders: Vec<Folder>,
     /// The folders of topics that disappear within a gap between two logs.
@@ -125,10 +128,7 @@ impl Inventory {
             .map(|one| one.contents(&sources, has_broker))
             .collect();
         let doubtful_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
-        let voters = contents
-            .iter()
-            .flat_map(|held| held.voters.keys().copied())
-            .collect();
+        let voters = obligation::voters(plan, &sources, &contents);
         let deleted = contents
             .iter()
             .flat_map(|held| held.deleted_topics.clone())
@@ -160,7 +160,7 @@ impl Inventory {
         let damage = sources.iter().flat_map(|log| log.damage.clone());
         let damage = damage.chain(unread).collect();
         let mut inventory = Inventory {
-            obligations: Vec::new(),
+            uncommitted: Uncommitted::of(&sources, &voters),
             doubtful_folders,
             damage,
             strays,
@@ -170,8 +170,9 @@ impl Inventory {
             folders,
             partitions: Arc::new(partitions),
             registered_directories,
+            ..Inventory::default()
         };
-        inventory.obligations = inventory.list_obligations(plan, voters);
+        inventory.obligations = inventory.list_obligations(plan, &voters);
         inventory
     }
 

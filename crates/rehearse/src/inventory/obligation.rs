@@ -7,7 +7,7 @@ use records::NodeId;
 
 use super::comparison::{Proof, image_after, log_after};
 use super::contents::Contents;
-use super::{Entity, Inventory};
+use super::{Entity, Inventory, Source};
 use crate::{Plan, Timings};
 
 /// One part of the metadata, and what is known of it.
@@ -100,12 +100,29 @@ impl Obligation {
     }
 }
 
+/// The voters that the configurations and the logs name, or the bootstrap files if no log has `contents`.
+pub(super) fn voters(plan: &Plan, sources: &[Source], contents: &[Contents]) -> BTreeSet<NodeId> {
+    let listed = plan
+        .nodes
+        .iter()
+        .flat_map(|node| &node.config.server().quorum_voters);
+    let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
+    voters.extend(contents.iter().flat_map(|held| held.voters.keys()));
+    let files = sources.iter().flat_map(|log| &log.bootstrap);
+    for file in files.filter(|_| contents.is_empty()) {
+        let mut formatted = Contents::default();
+        formatted.replay(0, &file.batches);
+        voters.extend(formatted.voters.into_keys());
+    }
+    voters
+}
+
 impl Inventory {
     /// Lists the obligations from the input alone. All are unknown.
     pub(super) fn list_obligations(
         &self,
         plan: &Plan,
-        mut voters: BTreeSet<NodeId>,
+        voters: &BTreeSet<NodeId>,
     ) -> Vec<Obligation> {
         let logs = self
             .sources
@@ -120,21 +137,6 @@ impl Inventory {
             .chain([Subject::Image])
             .map(|subject| Obligation::unknown(subject, Doubt::NotCompared));
         let configs = || plan.nodes.iter().map(|node| node.config.server());
-        voters.extend(
-            configs()
-                .flat_map(|server| &server.quorum_voters)
-                .map(|(id, _)| *id),
-        );
-        for file in self
-            .sources
-            .iter()
-            .flat_map(|log| &log.bootstrap)
-            .filter(|_| self.is_new_cluster())
-        {
-            let mut formatted = Contents::default();
-            formatted.replay(0, &file.batches);
-            voters.extend(formatted.voters.into_keys());
-        }
         // After a restore of all controllers, only the brokers have the later records.
         let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
         let absent = voters

@@ -19,7 +19,8 @@ use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timin
 
 pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
     let damage = given.inventory.damage().iter();
-    let damage = damage.filter(|one| !given.is_live || one.kind != DamageKind::TornTail);
+    let damage =
+        damage.filter(|file| !given.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
     let exits = given
         .nodes
         .iter()

@@ -124,6 +124,8 @@ impl Inputs {
         for plan in &mut plans {
             inventory.partitions.assume_clean_shutdowns(plan);
         }
+        let stopped = nodes.iter().filter(|(_, node)| node.was_stopped);
+        inventory.stopped = stopped.map(|(id, _)| *id).collect();
         // Findings are about the files as they were copied. Only the runs begin with logs that have caught up.
         let as_found = plans[0].clone();
         if let (true, [first, others @ ..]) = (is_live, plans.as_mut_slice()) {
@@ -178,6 +180,11 @@ impl Inputs {
 
     pub(crate) fn is_confirmed(&self, assumption: &Assumption) -> bool {
         self.confirmed.iter().any(|name| name == assumption.name())
+    }
+
+    /// Whether the node may have been running while it was copied.
+    pub(crate) fn is_live_copy(&self, id: NodeId) -> bool {
+        self.is_live && !self.inventory.stopped.contains(&id)
     }
 
     pub(crate) fn has_node(&self, id: NodeId) -> bool {

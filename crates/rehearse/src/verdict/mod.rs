@@ -287,10 +287,16 @@ impl<'a> Verdict<'a> {
 }
 
 fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
+    // An archive of `collect` says itself whether its node was running.
+    let is_collected = !given.nodes_with(|node| node.is_complete).is_empty();
     let skew = given.inventory.skew();
     let skew = skew.filter(|_| given.is_live || !given.inventory.differences().is_empty());
     let mut notes: Vec<String> = Vec::new();
     notes.extend(skew.map(|skew| match nodes(&skew.behind) {
+        behind if given.is_live && is_collected => format!(
+            "{skew}: the rehearsal lets the running {behind} catch up with node {} first",
+            skew.ahead
+        ),
         behind if given.is_live => format!(
             "{skew}: --live-copies lets {behind} catch up with node {} first",
             skew.ahead
@@ -299,11 +305,15 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "{skew}: if they were copied from running nodes one after the other, add --live-copies"
         ),
     }));
-    if given.is_live && notes.is_empty() {
+    if given.is_live && !is_collected && notes.is_empty() {
         notes.push(
             "--live-copies extends no metadata log: no undamaged log is a shorter prefix of the others"
                 .to_owned(),
         );
+    }
+    let uncommitted = &given.inventory.uncommitted.held_by;
+    if !given.is_live && !uncommitted.is_empty() {
+        notes.push(format!("the log of {} ends in changes of fencing, leaders and ISRs that most voters lack; they count as uncommitted", nodes(uncommitted)));
     }
     if given.inventory.is_new_cluster()
         && given.plans[0]

@@ -12,7 +12,7 @@ use tempfile::TempDir;
 
 use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
 
-/// The disks at the end of a history.
+/// The archives that `collect` takes at the end of a history.
 struct Site<'a> {
     history: &'a History,
     folder: TempDir,
@@ -26,6 +26,12 @@ impl<'a> Site<'a> {
         let site = Site { history, folder };
         let output = site.run("run past.scenario --keep kept");
         assert!(output.status.success(), "{text}\n{output:?}");
+        for id in history.nodes() {
+            let output = site.run(&format!(
+                "collect -c kept/past/node-{id}/server.properties -o {id}.tar.gz"
+            ));
+            assert!(output.status.success(), "{output:?}");
+        }
         site
     }
 
@@ -39,9 +45,7 @@ impl<'a> Site<'a> {
     }
 
     fn json(&self, command: &str, nodes: &[u64]) -> Value {
-        let inputs = nodes
-            .iter()
-            .map(|id| format!("-c kept/past/node-{id}/server.properties"));
+        let inputs = nodes.iter().map(|id| format!("{id}.tar.gz"));
         let inputs = inputs.collect::<Vec<_>>().join(" ");
         let output = self.run(&format!(
             "{command} {inputs} --on 4.4.0 --now 2025-01-02 --seeds 1 --json"
@@ -269,4 +273,21 @@ fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
         );
     }
     assert_eq!(site.state(&[1, 2, 3]), "unknown");
+}
+
+#[test]
+fn an_unreplicated_tail_counts_only_if_it_changes_more_than_liveness() {
+    for (request, is_kept) in [("", true), ("try set-credential bob SCRAM-SHA-256", false)] {
+        let mut history = History::new(0, "brokers 11 12", "format all");
+        history.add(format!("create-topic orders on 11 12\nrun 1s\nkill followers\ntry broker-heartbeat 11 shutdown\n{request}\nrun 1s\ntry kill all"));
+        let document = Site::after(&history).json("diagnose", &history.nodes());
+        let verdict = &document["verdict"];
+        assert_eq!(verdict["metadata"]["state"] == "kept", is_kept, "{verdict}");
+        assert_eq!(
+            verdict["notes"].to_string().contains("uncommitted"),
+            is_kept,
+            "{verdict}"
+        );
+        assert_eq!(document["procedures"] == json!([]), is_kept);
+    }
 }

@@ -4,6 +4,7 @@
 //! So [`judge`] only has to find that origin, and to relate each log to it.
 
 mod relation;
+mod uncommitted;
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -17,6 +18,7 @@ use world::Machine;
 pub(super) use self::relation::Cache;
 pub(crate) use self::relation::Relation;
 use self::relation::{Prefix, Witness};
+pub(crate) use self::uncommitted::Uncommitted;
 use super::history::History;
 use super::obligation::{Doubt, Standing};
 use super::{Inventory, Source};
@@ -62,7 +64,7 @@ pub(super) fn judge(inventory: &Inventory, leader: &Machine) -> Vec<Judgement> {
         for (anchor, shared_end) in anchors.clone() {
             let relation = Relation::of(log, anchor);
             let end = shared_end.min(relation.fork.unwrap_or(log.end));
-            judgements[index] = judge_log(log, history, &relation, end);
+            judgements[index] = judge_log(log, history, &relation, end, &inventory.uncommitted);
             if relation.has_common_prefix() && !log.is_corrupt() && end == log.end {
                 anchors.push((log, end));
             }
@@ -134,7 +136,13 @@ fn identical_end(log: &Source, batches: &LogBatches) -> i64 {
 }
 
 /// The leader lacks the records of `log` from `end` on. `relation` tells whether it has the earlier ones.
-fn judge_log(log: &Source, history: &History, relation: &Relation, end: i64) -> Judgement {
+fn judge_log(
+    log: &Source,
+    history: &History,
+    relation: &Relation,
+    end: i64,
+    uncommitted: &Uncommitted,
+) -> Judgement {
     let loses_snapshot = match relation.prefix {
         Prefix::Forked(_) => true,
         Prefix::Shared(Witness::Identical | Witness::Remains) => end < log.start(),
@@ -153,7 +161,7 @@ fn judge_log(log: &Source, history: &History, relation: &Relation, end: i64) -> 
         .map(|hole| (hole.start, hole.end.min(log.end) - 1))
         .chain(loses_snapshot.then(|| (end, end.max(log.snapshot_end() - 1))));
     let tail = history.content.range(end.min(log.end)..log.end);
-    let lost = lost_span(tail.map(|(_, batch)| batch), unread);
+    let lost = lost_span(tail.map(|(_, batch)| batch), unread, uncommitted);
     let standing = match (lost, &relation.prefix) {
         (None, Prefix::Shared(_)) => Standing::Kept(Proof(())),
         (Some(_), Prefix::Shared(_)) => Standing::Lost(Proof(()), BTreeSet::new()),
@@ -169,11 +177,12 @@ fn judge_log(log: &Source, history: &History, relation: &Relation, end: i64) -> 
 pub(crate) fn lost_span<'a>(
     batches: impl Iterator<Item = &'a Batch>,
     unread: impl IntoIterator<Item = (i64, i64)>,
+    uncommitted: &Uncommitted,
 ) -> Option<(i64, i64)> {
     let mut spans = Vec::from_iter(unread);
     let mut is_loss = !spans.is_empty();
     for batch in batches {
-        is_loss = is_loss || matters(batch);
+        is_loss = is_loss || matters(batch) && !uncommitted.has(batch);
         spans.push((batch.base_offset(), batch.last_offset()));
     }
     let span = spans

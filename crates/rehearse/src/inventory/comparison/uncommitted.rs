@@ -1,0 +1,68 @@
+//! The last batches of a leader that has lost its majority, as when combined nodes stop one after the other.
+
+use std::collections::BTreeSet;
+
+use invariants::logs::identity;
+use raft_log::batch::Batch;
+use records::NodeId;
+use records::metadata::MetadataRecord;
+
+use super::Relation;
+use crate::inventory::Source;
+
+/// Batches whose truncation is no loss: a majority of the voters lacks them, and the next controller decides their subject again.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Uncommitted {
+    batches: BTreeSet<u64>,
+    /// The voters that have such batches.
+    pub(crate) held_by: Vec<NodeId>,
+}
+
+impl Uncommitted {
+    pub(in crate::inventory) fn of(sources: &[Source], voters: &BTreeSet<NodeId>) -> Self {
+        // An empty or corrupt log may have had the batches.
+        let logs = sources.iter().filter(|log| {
+            log.is_configured && voters.contains(&log.node) && log.end > 0 && !log.is_corrupt()
+        });
+        let mut found = Self::default();
+        for log in logs.clone() {
+            let shared_end = |other: &Source| Relation::of(log, other).fork.unwrap_or(other.end);
+            let mut ends: Vec<i64> = logs.clone().map(shared_end).collect();
+            ends.sort_unstable();
+            let Some(end) = ends
+                .get(voters.len() / 2)
+                .filter(|end| **end >= log.snapshot_end())
+            else {
+                continue;
+            };
+            // The majority may be restored from a backup, so any other change, or a later election, makes the whole tail count.
+            let tail: Vec<&Batch> = log.content.range(end..).map(|(_, batch)| batch).collect();
+            if !tail.is_empty() && tail.iter().copied().all(is_about_liveness) {
+                found.batches.extend(tail.into_iter().map(identity));
+                found.held_by.push(log.node);
+            }
+        }
+        found
+    }
+
+    pub(crate) fn has(&self, batch: &Batch) -> bool {
+        self.batches.contains(&identity(batch))
+    }
+}
+
+/// Whether a batch changes only the fencing of brokers, and the leaders and ISRs of partitions.
+fn is_about_liveness(batch: &Batch) -> bool {
+    !batch.is_control()
+        && invariants::records(batch)
+            .iter()
+            .all(|versioned| match &versioned.record {
+                MetadataRecord::PartitionChange(change) => {
+                    change.replicas.is_none() && change.removing_replicas.is_none()
+                }
+                MetadataRecord::BrokerRegistrationChange(_)
+                | MetadataRecord::FenceBroker(_)
+                | MetadataRecord::UnfenceBroker(_)
+                | MetadataRecord::NoOp(_) => true,
+                _ => false,
+            })
+}
