@@ -9,7 +9,7 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 
 use super::step::{Condition, ProcedureStep};
-use crate::diagnose::{ProcedureKind, RecoveryProcedure};
+use crate::diagnose::{NodeFacts, ProcedureKind, RecoveryProcedure};
 use crate::messages::{Placement, Stage};
 use crate::plan::{Edit, Exchange, Plan, Step};
 use crate::verdict::{Inputs, named_brokers};
@@ -84,7 +84,8 @@ impl Schedule {
             releases,
         };
         schedule.edit(procedure);
-        schedule.start_all(procedure, hold)?;
+        let late = schedule.brokers_that_need_a_leader(inputs);
+        schedule.start_all(procedure, hold, &late)?;
         procedure
             .steps
             .iter()
@@ -152,9 +153,41 @@ impl Schedule {
             .extend(sets.into_iter().chain(others).map(ProcedureStep::Edit));
     }
 
-    fn start_all(&mut self, procedure: &RecoveryProcedure, hold: Hold) -> Option<()> {
+    /// A broker with partitions and an empty metadata log can rename them as stray if it starts before a leader. If a node is not given,
+    /// a trial cannot show who wins that race.
+    fn brokers_that_need_a_leader(&self, inputs: &Inputs) -> Vec<NodeId> {
+        let inventory = &inputs.inventory;
+        let is_at_risk = |id: &NodeId| {
+            let gets_log = |edit: &Edit| matches!(edit, Edit::CopyLog { to, .. } if to == id);
+            !self.has_role(*id, ProcessRole::Controller)
+                && !inventory
+                    .configured()
+                    .any(|log| log.node == *id && log.end > 0)
+                && !inventory.partition_dirs(*id).is_empty()
+                && !self.plan.edits.iter().any(gets_log)
+        };
+        let lacks_node = || {
+            let plan = self.plan.configured();
+            let voters = plan
+                .nodes
+                .iter()
+                .flat_map(|node| NodeFacts::of_planned(node).voter_ids());
+            voters
+                .chain(inventory.brokers())
+                .any(|id| self.servers.values().all(|server| server.node_id != id))
+        };
+        let ids = self.servers.keys().copied();
+        ids.filter(|id| is_at_risk(id) && lacks_node()).collect()
+    }
+
+    fn start_all(
+        &mut self,
+        procedure: &RecoveryProcedure,
+        hold: Hold,
+        late: &[NodeId],
+    ) -> Option<()> {
         let (waiting, is_last) = (self.held(0), |id: &NodeId| {
-            procedure.edits.contains(&Edit::StartLast(*id))
+            late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id))
         });
         let mut voting = waiting.clone();
         voting.retain(|id| {

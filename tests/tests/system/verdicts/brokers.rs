@@ -226,7 +226,8 @@ fn doubtful_settings_and_directories_of_a_broker_are_named() {
         answer.code == 0 && answer.out.matches("not checked").count() == 1,
         "{answer:?}"
     );
-    site.shell("rm -r data-11/orders-* data-11/single-0 || true");
+    // With the shutdown marker, the checkpoints would prove that the partition was empty.
+    site.shell("rm -r data-11/orders-* data-11/single-0 data-11/.kafka_cleanshutdown || true");
     set(&site.configs[1], "broker.heartbeat.interval.ms", "9000");
     let voters = get(&site.configs[2], "controller.quorum.voters").unwrap();
     set(

@@ -21,13 +21,14 @@ use super::{Incident, list, root};
 
 const SEEDS: u64 = 2;
 /// These have violated the property. The other recordings are left to the long tests.
-const REGRESSIONS: [&str; 6] = [
+const REGRESSIONS: [&str; 7] = [
     "disk-lost-while-node-down",
     "empty-partitions",
     "seed-1004",
     "seed-1006",
     "seed-1023",
     "seed-1041",
+    "seed-1135",
 ];
 /// Further incidents without a `result.json`, all of Kafka 4.3.1.
 const NAMED: [&str; 4] = [
