@@ -175,3 +175,14 @@ fn no_incident_is_falsely_green_or_loses_more_than_was_said() {
         explained.len()
     );
 }
+
+#[test]
+fn clusters_that_stopped_under_load_raise_no_alarm() {
+    for (name, release) in [("seed-2102", "3.9.2"), ("seed-2107", "4.4.0")] {
+        let line = format!("diagnose --on {release} --now 2026-12-30");
+        let document = Incident::new(name).json(&line);
+        assert_eq!(document["verdict"]["exit_status"], 0, "{name}");
+        assert_eq!(document["verdict"]["metadata"]["state"], "kept", "{name}");
+        assert_eq!(document["ways_out"], json!([]), "{name}");
+    }
+}
