@@ -6,6 +6,7 @@ use bytes::Bytes;
 use disk::path;
 use raft_log::batch::read_batches;
 use raft_log::leader_epochs::{self, EpochEntry};
+use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
 
 use super::source::by_offset;
@@ -131,7 +132,20 @@ fn extend(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
         }));
         disk.put(&file, leader_epochs::to_bytes(&entries));
     }
+    follow_election(disk, log, from, ahead);
     disk.settle();
+}
+
+/// An election can happen between two copies. Its winner would exit if the others named it as leader, and it did not know that itself.
+fn follow_election(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
+    let file = |log: &Source| path::join(&log.folder(), quorum_state::FILE_NAME);
+    let read = |disk: &SimDisk, file: &str| QuorumStateFile::parse(file, &disk.look(file)?).ok();
+    let progress = |state: &QuorumStateFile| (state.leader_epoch, state.leader_id.is_some());
+    if let Some((own, newer)) = read(disk, &file(log)).zip(read(from, &file(ahead)))
+        && progress(&own) < progress(&newer)
+    {
+        disk.put(&file(log), newer.to_bytes());
+    }
 }
 
 /// The size of the valid batches below an offset.

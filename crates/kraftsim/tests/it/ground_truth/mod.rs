@@ -291,3 +291,23 @@ fn an_unreplicated_tail_counts_only_if_it_changes_more_than_liveness() {
         assert_eq!(document["procedures"] == json!([]), is_kept);
     }
 }
+
+/// On real 4.3.1, a node became the leader after it was copied, and before the last node was.
+#[test]
+fn an_election_between_two_copies_is_no_problem() {
+    for copied_first in [[1, 2], [2, 3]] {
+        let mut history = History::new(0, "", "format all");
+        let before = history.back_up();
+        history.start();
+        history.add("kill all");
+        for node in copied_first {
+            history.restore(before, node);
+        }
+        let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
+        let output = Site::after(&history).run(&format!(
+            "diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {}",
+            configs.join(" ")
+        ));
+        assert!(output.status.success(), "{output:?}");
+    }
+}
