@@ -4,6 +4,7 @@
 //! `placement` (who starts with which), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
 //! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
+mod copies;
 mod elections;
 mod first_image;
 mod log;
@@ -22,9 +23,10 @@ use std::fmt;
 use engine::describe::nodes;
 use records::NodeId;
 
+pub(crate) use self::copies::Copies;
+pub use self::copies::Segments;
 pub(crate) use self::elections::{Candidacy, Stage};
-pub use self::partitions::Segments;
-pub(crate) use self::partitions::{Copies, Metadata, Partitions, has_new_disks};
+pub(crate) use self::partitions::{Metadata, Partitions, has_new_disks};
 pub(crate) use self::placement::Placement;
 pub(crate) use self::replication::Replication;
 pub use self::unknown::{UnknownReason, UnknownReplica, UnreadFolder};

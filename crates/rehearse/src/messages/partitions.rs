@@ -4,45 +4,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use config::meta_properties::{self, MetaProperties};
 use disk::path;
-use raft_log::SegmentOffsets;
 use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
-use super::UnreadFolder;
+use super::copies::Copies;
 use super::partition::{Folder, Origin, Partition, Trace};
 use super::placement::Placement;
-use super::shutdown::Shutdown;
+use super::shutdown::{MARKER, Shutdown};
 use super::traces::{Irregular, read_directory};
-use crate::plan::PlannedNode;
-
-/// For each node, and each path of a partition folder, the offsets in its segments. A folder that is not listed has an unknown log end.
-pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
-
-/// What is known of the copies of the nodes besides the files on their simulated disks.
-#[derive(Debug, Default)]
-pub(crate) struct Copies {
-    pub(crate) segments: Segments,
-    /// By node and path, the folders whose segments do not show a log end.
-    pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
-    /// The nodes whose copies are declared to omit no file.
-    pub(crate) complete: BTreeSet<NodeId>,
-    /// The nodes that are declared not to have been running.
-    pub(crate) stopped: BTreeSet<NodeId>,
-}
-
-impl Copies {
-    fn is_complete(&self, node: NodeId) -> bool {
-        self.complete.contains(&node)
-            || self
-                .segments
-                .get(&node)
-                .is_some_and(|folders| !folders.is_empty())
-            || self
-                .unread
-                .get(&node)
-                .is_some_and(|folders| !folders.is_empty())
-    }
-}
+use crate::plan::{Plan, PlannedNode};
 
 /// What the given metadata logs say about brokers.
 #[derive(Clone, Debug, Default)]
@@ -202,6 +172,22 @@ impl Partitions {
             .get(&node)
             .copied()
             .unwrap_or(Shutdown::Unclean)
+    }
+
+    /// A run must choose how such a broker has stopped. It has released its locks, so its eligible replicas stay eligible. The messages
+    /// that depend on this choice are reported as unknown.
+    pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
+        for node in &mut plan.nodes {
+            let id = node.config.node_id();
+            if let Shutdown::Unknown(epoch) = self.shutdown(id)
+                && self.all.iter().any(|partition| partition.is_in_elr(id))
+            {
+                for dir in &node.config.server().log_dirs {
+                    let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
+                    node.disk.put(&path::join(dir, MARKER), content.into());
+                }
+            }
+        }
     }
 
     pub(crate) fn without_brokers(count: usize) -> Self {

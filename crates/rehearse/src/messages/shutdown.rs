@@ -3,8 +3,7 @@
 use disk::path;
 use raft_log::offset_checkpoint::HIGH_WATERMARKS;
 
-use super::partitions::Partitions;
-use crate::plan::{Plan, PlannedNode};
+use crate::plan::PlannedNode;
 
 pub(super) const MARKER: &str = ".kafka_cleanshutdown";
 
@@ -43,23 +42,5 @@ impl Shutdown {
 
     pub(super) fn is_unknown(self) -> bool {
         matches!(self, Shutdown::Unknown(_))
-    }
-}
-
-impl Partitions {
-    /// A run must choose how such a broker has stopped. It has released its locks, so its eligible replicas stay eligible. The messages
-    /// that depend on this choice are reported as unknown.
-    pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
-        for node in &mut plan.nodes {
-            let id = node.config.node_id();
-            if let Shutdown::Unknown(epoch) = self.shutdown(id)
-                && self.all.iter().any(|partition| partition.is_in_elr(id))
-            {
-                for dir in &node.config.server().log_dirs {
-                    let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
-                    node.disk.put(&path::join(dir, MARKER), content.into());
-                }
-            }
-        }
     }
 }

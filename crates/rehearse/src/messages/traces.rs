@@ -8,9 +8,9 @@ use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
 
+use super::copies::Copies;
 use super::log::Log;
 use super::partition::{Folder, Partition, Trace};
-use super::partitions::Copies;
 use super::placement::has_tiered_storage;
 use super::shutdown::MARKER;
 use super::{UnknownReason, UnreadFolder};

@@ -1,0 +1,37 @@
+//! The summaries that stand in for the segments of topics.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use raft_log::SegmentOffsets;
+use records::NodeId;
+
+use super::unknown::UnreadFolder;
+
+/// For each node, and each path of a partition folder, the offsets in its segments. A folder that is not listed has an unknown log end.
+pub type Segments = BTreeMap<NodeId, BTreeMap<String, SegmentOffsets>>;
+
+/// What is known of the copies of the nodes besides the files on their simulated disks.
+#[derive(Debug, Default)]
+pub(crate) struct Copies {
+    pub(crate) segments: Segments,
+    /// By node and path, the folders whose segments do not show a log end.
+    pub(crate) unread: BTreeMap<NodeId, BTreeMap<String, UnreadFolder>>,
+    /// The nodes whose copies are declared to omit no file.
+    pub(crate) complete: BTreeSet<NodeId>,
+    /// The nodes that are declared not to have been running.
+    pub(crate) stopped: BTreeSet<NodeId>,
+}
+
+impl Copies {
+    pub(super) fn is_complete(&self, node: NodeId) -> bool {
+        self.complete.contains(&node)
+            || self
+                .segments
+                .get(&node)
+                .is_some_and(|folders| !folders.is_empty())
+            || self
+                .unread
+                .get(&node)
+                .is_some_and(|folders| !folders.is_empty())
+    }
+}
