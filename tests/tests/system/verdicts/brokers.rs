@@ -236,8 +236,8 @@ fn doubtful_settings_and_directories_of_a_broker_are_named() {
         &voters.replace("127.0.0.1", "localhost"),
     );
     let told = [
-        "single-0 (on no given replica)",
         "no controller lists (node 12)",
+        "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
         "broker 11: fenced repeatedly",
     ];
     assert_says(&site.run(line), 1, &told);
