@@ -1,4 +1,4 @@
-//! Detects metadata records that a log held before a phase and that are lost after it.
+//! Metadata records that a log held before a phase and that are lost after it.
 
 use std::collections::BTreeMap;
 
@@ -7,9 +7,7 @@ use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use crate::inventory::{Inventory, lost_span};
 use engine::observer::LogBatches;
-use engine::run::Run;
 use invariants::records;
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
@@ -38,49 +36,6 @@ pub enum LossCause {
 
 /// The logs of all nodes at one moment.
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
-
-/// The losses since `before`.
-pub(super) fn losses(
-    before: &LogsByNode,
-    run: &Run,
-    leader: Option<NodeId>,
-    given: &Inventory,
-) -> Vec<Loss> {
-    let logs = run.observer().invariants().logs();
-    let mut losses: Vec<Loss> = Vec::new();
-    for (node, batches) in before {
-        let (reference, cause) = match leader {
-            Some(leader) => (leader, LossCause::NotOnLeader(leader)),
-            None => (*node, LossCause::Cut),
-        };
-        // Within a run, the invariants check that each snapshot has the committed records below it.
-        let Some(first) = logs
-            .of(reference)
-            .and_then(|log| batches.first_missing_in(log))
-        else {
-            continue;
-        };
-        let tail = batches
-            .without_no_ops()
-            .rev()
-            .take_while(|batch| batch.base_offset() >= first.base_offset());
-        let Some(offsets) = lost_span(tail, None, &given.uncommitted) else {
-            continue;
-        };
-        let epoch = first.leader_epoch();
-        let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
-        match losses.iter_mut().find(same) {
-            Some(known) => known.held_by.push(*node),
-            None => losses.push(Loss {
-                held_by: vec![*node],
-                offsets,
-                epoch,
-                cause,
-            }),
-        }
-    }
-    losses
-}
 
 /// Whether a batch changes state that the next start would not write again.
 pub(super) fn matters(batch: &Batch) -> bool {

@@ -5,8 +5,7 @@ use std::collections::BTreeSet;
 use releases::Release;
 
 use super::facts::QuorumFacts;
-use super::inventory::{Auditor, entity_list};
-use super::loss::losses;
+use super::inventory::{Auditor, entity_list, losses};
 use super::outcome::Rollback;
 use super::plan::{Exchange, StartOrder, Step};
 use super::plan_runner::PlanRunner;

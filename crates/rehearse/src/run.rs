@@ -7,8 +7,8 @@ use records::{NodeId, Uuid};
 use super::diagnose::findings;
 use super::facts::has_running_leader;
 use super::facts::{QuorumFacts, replaced};
-use super::inventory::{Audit, Auditor, Inventory};
-use super::loss::{LogsByNode, losses};
+use super::inventory::{Audit, Auditor, Inventory, losses};
+use super::loss::LogsByNode;
 use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,

@@ -5,9 +5,9 @@ use std::collections::BTreeMap;
 use records::NodeId;
 
 use super::facts::QuorumFacts;
-use super::inventory::Audit;
+use super::inventory::{Audit, RunAudit};
 use super::loss::Loss;
-use super::outcome::{PhaseVerdict, Rehearsal};
+use super::outcome::{PhaseOutcome, PhaseVerdict, Rehearsal};
 use super::plan::CrashPoint;
 
 /// Rehearsals of one plan with several seeds, grouped by outcome.
@@ -88,6 +88,21 @@ impl Timings {
                 signature,
             }),
         }
+    }
+
+    /// The findings of one run with each outcome.
+    pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
+        let audits = self.endings.iter().map(|ending| {
+            let phases = &ending.example.phases;
+            let mut logs = phases.iter().map(|phase| phase.audit.logs.as_slice());
+            RunAudit {
+                logs: logs.find(|logs| !logs.is_empty()).unwrap_or_default(),
+                losses: phases.iter().flat_map(|phase| &phase.losses).collect(),
+                loses_metadata: phases.iter().any(PhaseOutcome::loses_metadata),
+                ends_compared: phases.last().is_some_and(|phase| phase.audit.is_compared),
+            }
+        });
+        audits.collect()
     }
 
     /// The total number of runs.

@@ -12,8 +12,7 @@ use tempfile::TempDir;
 
 /// The path of the log directory on every host.
 const ON_HOST: &str = "var/lib/kafka/data";
-const ACTIVE: &str =
-    "a controller is active at the end in each of 2 seeds, and the given metadata is kept";
+const ACTIVE: &str = "the given metadata is kept";
 
 /// The directory of a real controller in the repository.
 fn data_of(node: u32) -> String {

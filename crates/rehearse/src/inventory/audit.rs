@@ -7,13 +7,13 @@ use quorum_controller::request::ResourceKind;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
-use super::comparison::judge;
+use super::comparison::{judge, lost_span};
 use super::contents::Lookup;
 use super::{Entity, Inventory, Standing};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
-use crate::loss::{Loss, LossCause};
+use crate::loss::{LogsByNode, Loss, LossCause};
 use crate::messages::{Messages, UnknownReason, UnknownReplica};
 use crate::plan::{Plan, Step};
 use engine::run::Run;
@@ -167,7 +167,8 @@ impl<'a> Auditor<'a> {
     }
 
     fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<Standing> {
-        let judgements = judge(self.inventory, leader);
+        let given = self.inventory;
+        let judgements = judge(&given.sources, &given.histories, &given.uncommitted, leader);
         for (source, judgement) in self.inventory.sources.iter().zip(&judgements) {
             let Some(offsets) = judgement.lost else {
                 continue;
@@ -221,4 +222,47 @@ fn min_isr_of(entity: &Entity) -> Option<&str> {
 /// The loader of a controller that became active a moment ago is still behind.
 fn has_loaded(node: &Node) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up())
+}
+
+/// The losses since `before`.
+pub(crate) fn losses(
+    before: &LogsByNode,
+    run: &Run,
+    leader: Option<NodeId>,
+    given: &Inventory,
+) -> Vec<Loss> {
+    let logs = run.observer().invariants().logs();
+    let mut losses: Vec<Loss> = Vec::new();
+    for (node, batches) in before {
+        let (reference, cause) = match leader {
+            Some(leader) => (leader, LossCause::NotOnLeader(leader)),
+            None => (*node, LossCause::Cut),
+        };
+        // Within a run, the invariants check that each snapshot has the committed records below it.
+        let Some(first) = logs
+            .of(reference)
+            .and_then(|log| batches.first_missing_in(log))
+        else {
+            continue;
+        };
+        let tail = batches
+            .without_no_ops()
+            .rev()
+            .take_while(|batch| batch.base_offset() >= first.base_offset());
+        let Some(offsets) = lost_span(tail, None, &given.uncommitted) else {
+            continue;
+        };
+        let epoch = first.leader_epoch();
+        let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+        match losses.iter_mut().find(same) {
+            Some(known) => known.held_by.push(*node),
+            None => losses.push(Loss {
+                held_by: vec![*node],
+                offsets,
+                epoch,
+                cause,
+            }),
+        }
+    }
+    losses
 }

@@ -15,8 +15,7 @@ use records::metadata::{
 };
 use records::{NodeId, Uuid};
 
-use super::entity::Entity;
-use super::state::{State, Value};
+use super::entity::{Entity, State, Value};
 use crate::messages::Metadata;
 use invariants::records;
 

@@ -1,6 +1,6 @@
 //! Metadata in an operator's terms.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use records::{NodeId, Uuid};
@@ -169,3 +169,14 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     });
     kinds.collect::<Vec<_>>().join("; ")
 }
+
+/// The value of an entity.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) struct Value {
+    pub(super) digest: i64,
+    /// A number that never decreases along a log.
+    pub(super) counter: i64,
+}
+
+/// The entities that exist. It omits what every start writes again: the registrations of controllers, fencing and ISRs.
+pub(super) type State = BTreeMap<Entity, Value>;

@@ -7,8 +7,8 @@ use std::ops::Range;
 use raft_log::batch::Batch;
 use records::Uuid;
 
-use super::comparison::Relation;
 use super::contents::Contents;
+use super::relation::Relation;
 use super::source::{Snapshot, Source};
 
 /// The union of logs without a known fork. It says what to look for, and is no evidence that a log is kept.

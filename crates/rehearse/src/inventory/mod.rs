@@ -17,6 +17,7 @@ mod folders;
 mod history;
 mod live;
 mod obligation;
+mod relation;
 mod salvage;
 mod source;
 mod state;
@@ -29,14 +30,16 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 
 pub use self::audit::Audit;
-pub(super) use self::audit::Auditor;
-pub(crate) use self::comparison::{Relation, Uncommitted, lost_span};
+pub(super) use self::audit::{Auditor, losses};
+pub(crate) use self::comparison::{Doubt, RunAudit, Standing, Uncommitted};
+use self::comparison::{image_after, log_after};
 use self::contents::{Contents, Expected};
 pub use self::entity::{Entity, entity_list};
 use self::folders::Folder;
 use self::history::History;
 pub use self::live::{Skew, catch_up};
-pub(crate) use self::obligation::{Doubt, Obligation, Standing, Subject};
+pub(crate) use self::obligation::{Obligation, Subject};
+pub(crate) use self::relation::Relation;
 pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
 use super::messages::{Copies, Metadata, Partitions, Segments};
@@ -174,6 +177,51 @@ impl Inventory {
         };
         inventory.obligations = inventory.list_obligations(plan, &voters);
         inventory
+    }
+
+    /// Lists the obligations from the input alone. All are unknown.
+    fn list_obligations(&self, plan: &Plan, voters: &BTreeSet<NodeId>) -> Vec<Obligation> {
+        let logs = self
+            .sources
+            .iter()
+            .enumerate()
+            .map(|(index, log)| Subject::Log {
+                node: log.node,
+                folder: log.folder(),
+                index,
+            });
+        let given = logs
+            .chain([Subject::Image])
+            .map(|subject| Obligation::unknown(subject, Doubt::NotCompared));
+        let configs = || plan.nodes.iter().map(|node| node.config.server());
+        // After a restore of all controllers, only the brokers have the later records.
+        let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
+        let absent = voters
+            .iter()
+            .map(|id| (*id, Doubt::VoterNotGiven))
+            .chain(brokers.map(|id| (id, Doubt::BrokerNotGiven)))
+            .filter(|(id, _)| configs().all(|server| server.node_id != *id))
+            .map(|(id, doubt)| Obligation::unknown(Subject::Absent(id), doubt));
+        let empty = self
+            .is_new_cluster()
+            .then(|| Obligation::unknown(Subject::Cluster, Doubt::NoContent));
+        given.chain(absent).chain(empty).collect()
+    }
+
+    /// Each obligation with its worst standing in these runs.
+    pub(crate) fn obligations_after(&self, runs: &[RunAudit<'_>]) -> Vec<Obligation> {
+        let mut obligations = self.obligations.clone();
+        for obligation in &mut obligations {
+            let standings = runs.iter().filter_map(|run| match obligation.subject {
+                Subject::Log { index, .. } => Some(log_after(run, index, &self.sources[index])),
+                Subject::Image => Some(image_after(run)),
+                Subject::Absent(_) | Subject::Cluster => None,
+            });
+            if let Some(worst) = standings.max() {
+                obligation.standing = worst;
+            }
+        }
+        obligations
     }
 
     /// For copies of running brokers: replicas that are prefixes of the longest one catch up with it.

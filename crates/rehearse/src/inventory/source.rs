@@ -16,7 +16,7 @@ use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
 
-use super::comparison::Cache;
+use super::relation::Cache;
 use super::salvage::{DamageKind, FileDamage, pieces};
 use invariants::is_no_op;
 use invariants::logs::identity;

@@ -4,19 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use super::contents::Contents;
-use super::entity::Entity;
+use super::entity::{Entity, State};
 use super::source::Source;
-
-/// The value of an entity.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Value {
-    pub(super) digest: i64,
-    /// A number that never decreases along a log.
-    pub(super) counter: i64,
-}
-
-/// The entities that exist. It omits what every start writes again: the registrations of controllers, fencing and ISRs.
-pub(super) type State = BTreeMap<Entity, Value>;
 
 /// The entities that only one state has, or that have different values.
 pub(super) fn differing(left: &State, right: &State) -> BTreeSet<Entity> {

@@ -315,7 +315,7 @@ impl Search<'_> {
             procedure: procedure.clone(),
             schedule: schedule.clone(),
             trial,
-            obligations: self.inputs.inventory.obligations_after(&results),
+            obligations: self.inputs.inventory.obligations_after(&results.audits()),
         })
     }
 

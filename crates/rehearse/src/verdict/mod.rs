@@ -57,7 +57,7 @@ impl<'a> Verdict<'a> {
     /// Derives the verdict from `timings`, the runs of one of the plans of `given`.
     pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
         let messages = Trial::of(timings).messages;
-        let obligations = given.inventory.obligations_after(timings);
+        let obligations = given.inventory.obligations_after(&timings.audits());
         let not_checked = unchecked::all(given, &obligations, &messages);
         let unknown = obligations
             .iter()
@@ -238,7 +238,8 @@ impl<'a> Verdict<'a> {
                     .map(|result| format!("{result}; but {text}"))
                     .into()
             }
-            Some((_, text)) => vec![text],
+            // What follows a colon is a cause, which has its own line too.
+            Some((_, text)) => vec![text.clone(), text.split(": ").take(1).collect()],
         };
         // No other problem may hide an irreversible change that the user has not asked for.
         let is_side_effect = |problem: &&Problem| {

@@ -135,7 +135,7 @@ fn live_copies() {
     assert_says(
         &site.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
         1,
-        &["--live-copies changes nothing"],
+        &["--live-copies extends no metadata log"],
     );
 }
 

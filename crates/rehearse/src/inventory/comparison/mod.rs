@@ -3,7 +3,8 @@
 //! [`Relation`] compares two given logs, once for all runs. The leader of a run continues one of them, its origin, up to some offset.
 //! So [`judge`] only has to find that origin, and to relate each log to it.
 
-mod relation;
+mod pairs;
+mod standing;
 mod uncommitted;
 
 use std::cmp::Reverse;
@@ -15,19 +16,23 @@ use invariants::logs::identity;
 use raft_log::batch::Batch;
 use world::Machine;
 
-pub(super) use self::relation::Cache;
-pub(crate) use self::relation::Relation;
-use self::relation::{Prefix, Witness};
+use self::standing::Proof;
+pub(crate) use self::standing::{Doubt, Standing};
 pub(crate) use self::uncommitted::Uncommitted;
 use super::history::History;
-use super::obligation::{Doubt, Standing};
-use super::{Inventory, Source};
-use crate::Rehearsal;
-use crate::loss::matters;
+use super::relation::{Prefix, Relation, Witness};
+use super::source::Source;
+use crate::loss::{Loss, matters};
 
-/// Shows that this module has decided a [`Standing`]. It omits the witness, so that runs with different leaders stay one outcome.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Proof(());
+/// What the phases of one run have found.
+pub(crate) struct RunAudit<'a> {
+    /// The standings under the first leader. Empty if there was none.
+    pub(crate) logs: &'a [Standing],
+    pub(crate) losses: Vec<&'a Loss>,
+    pub(crate) loses_metadata: bool,
+    /// Whether an active controller had loaded its metadata at the end.
+    pub(crate) ends_compared: bool,
+}
 
 /// What became of one given log.
 #[derive(Clone, Debug)]
@@ -41,8 +46,12 @@ pub(super) struct Judgement {
 type Anchor<'a> = (&'a Source, i64);
 
 /// Judges every log of the inventory, in its order.
-pub(super) fn judge(inventory: &Inventory, leader: &Machine) -> Vec<Judgement> {
-    let sources = &inventory.sources;
+pub(super) fn judge(
+    sources: &[Source],
+    histories: &[History],
+    uncommitted: &Uncommitted,
+    leader: &Machine,
+) -> Vec<Judgement> {
     let unknown = Judgement {
         standing: Standing::Unknown(Doubt::NoOrigin, BTreeSet::new()),
         lost: None,
@@ -54,7 +63,7 @@ pub(super) fn judge(inventory: &Inventory, leader: &Machine) -> Vec<Judgement> {
     order.sort_by_key(|index| Reverse(sources[*index].end));
     for index in order {
         let log = &sources[index];
-        let mut histories = inventory.histories.iter();
+        let mut histories = histories.iter();
         let Some(history) = histories.find(|history| history.members.contains(&index)) else {
             // Only an empty log belongs to no history.
             judgements[index].standing = Standing::Kept(Proof(()));
@@ -64,7 +73,7 @@ pub(super) fn judge(inventory: &Inventory, leader: &Machine) -> Vec<Judgement> {
         for (anchor, shared_end) in anchors.clone() {
             let relation = Relation::of(log, anchor);
             let end = shared_end.min(relation.fork.unwrap_or(log.end));
-            judgements[index] = judge_log(log, history, &relation, end, &inventory.uncommitted);
+            judgements[index] = judge_log(log, history, &relation, end, uncommitted);
             if relation.has_common_prefix() && !log.is_corrupt() && end == log.end {
                 anchors.push((log, end));
             }
@@ -192,36 +201,26 @@ pub(crate) fn lost_span<'a>(
 }
 
 /// What became of the log with this index in a whole run. A later step can lose what the first leader had.
-pub(super) fn log_after(run: &Rehearsal, index: usize, log: &Source) -> Standing {
-    let first = run
-        .phases
-        .iter()
-        .find_map(|phase| phase.audit.logs.get(index));
-    let mut losses = run.phases.iter().flat_map(|phase| &phase.losses);
+pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> Standing {
+    let mut losses = run.losses.iter();
     let is_truncated = losses.any(|loss| {
         log.is_configured && loss.held_by.contains(&log.node) && loss.offsets.0 < log.end
     });
-    match first {
+    match run.logs.get(index) {
         Some(lost @ Standing::Lost(..)) => lost.clone(),
         _ if is_truncated => Standing::Lost(Proof(()), BTreeSet::new()),
-        Some(standing) if ends_compared(run) => standing.clone(),
+        Some(standing) if run.ends_compared => standing.clone(),
         _ => Standing::default(),
     }
 }
 
 /// Whether the active controller has every expected entity after each step of a run, and no step loses records.
-pub(super) fn image_after(run: &Rehearsal) -> Standing {
-    if run.phases.iter().any(crate::PhaseOutcome::loses_metadata) {
+pub(super) fn image_after(run: &RunAudit<'_>) -> Standing {
+    if run.loses_metadata {
         Standing::Lost(Proof(()), BTreeSet::new())
-    } else if ends_compared(run) {
+    } else if run.ends_compared {
         Standing::Kept(Proof(()))
     } else {
         Standing::default()
     }
-}
-
-fn ends_compared(run: &Rehearsal) -> bool {
-    run.phases
-        .last()
-        .is_some_and(|phase| phase.audit.is_compared)
 }

@@ -7,8 +7,13 @@ use raft_log::batch::Batch;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 
-use super::Relation;
-use crate::inventory::Source;
+use crate::inventory::relation::Relation;
+use crate::inventory::source::Source;
+
+/// A leader resigns a few seconds after it has lost its majority, so one that appended for longer had followers.
+const MAX_TAIL_MS: i64 = 10_000;
+/// An idle leader appends two no-op records a second.
+const MAX_TAIL_NO_OPS: usize = 20;
 
 /// Batches whose truncation is no loss: a majority of the voters lacks them, and the next controller decides their subject again.
 #[derive(Clone, Debug, Default)]
@@ -37,7 +42,18 @@ impl Uncommitted {
             };
             // The majority may be restored from a backup, so any other change, or a later election, makes the whole tail count.
             let tail: Vec<&Batch> = log.content.range(end..).map(|(_, batch)| batch).collect();
-            if !tail.is_empty() && tail.iter().copied().all(is_about_liveness) {
+            let no_ops = log
+                .no_ops
+                .iter()
+                .rev()
+                .take_while(|(offset, _)| offset >= end);
+            let is_recent = |first: &&Batch| {
+                log.last_append_ms.saturating_sub(first.max_timestamp()) <= MAX_TAIL_MS
+            };
+            if tail.first().is_some_and(is_recent)
+                && no_ops.count() <= MAX_TAIL_NO_OPS
+                && tail.iter().copied().all(is_about_liveness)
+            {
                 found.batches.extend(tail.into_iter().map(identity));
                 found.held_by.push(log.node);
             }

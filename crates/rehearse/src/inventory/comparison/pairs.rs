@@ -1,54 +1,16 @@
 //! Relates two metadata logs to each other.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::collections::BTreeSet;
+use std::sync::{Arc, PoisonError};
 
 use invariants::logs::identity;
 use raft_log::batch::BATCH_OVERHEAD;
-use records::NodeId;
 
 use crate::inventory::contents::Expected;
-use crate::inventory::source::Snapshot;
-use crate::inventory::state::{State, differing};
-use crate::inventory::{Entity, Source};
-
-/// What the files show about two logs. It does not depend on their order.
-#[derive(Clone, Debug)]
-pub(crate) struct Relation {
-    /// The first offset at which they are known to differ. `None` is no evidence that they agree: see `prefix`.
-    pub(crate) fork: Option<i64>,
-    /// What is known of the records below the fork, or else below the end of the shorter log.
-    pub(super) prefix: Prefix,
-}
-
-#[derive(Clone, Debug)]
-pub(super) enum Prefix {
-    Shared(Witness),
-    /// The logs forked in records that are now only in snapshots. These entities differ.
-    Forked(BTreeSet<Entity>),
-    /// These entities differ, and no file shows whether one history explains that.
-    Unknown(BTreeSet<Entity>),
-}
-
-/// The evidence that two logs have one history. Equal epochs are none, because a restored quorum reuses epochs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Witness {
-    /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
-    Identical,
-    /// A log is corrupt, and what can be read of it is identical.
-    Remains,
-    /// The metadata is equal on both sides of a gap.
-    EqualAcrossGap,
-    /// The metadata after a gap has every change of the log before it, and more.
-    ExtendedAcrossGap,
-}
-
-/// The results for one log. All seeds and procedures ask for the same ones, and each can cost the replay of a snapshot.
-#[derive(Debug, Default)]
-pub(in crate::inventory) struct Cache {
-    relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,
-    last_state: Mutex<Option<(i64, Arc<State>)>>,
-}
+use crate::inventory::entity::{Entity, State};
+use crate::inventory::relation::{Prefix, Relation, Witness};
+use crate::inventory::source::{Snapshot, Source};
+use crate::inventory::state::differing;
 
 impl Relation {
     /// Both logs must come from one reading of the disks.

@@ -1,0 +1,56 @@
+//! Kept, lost or unknown.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use crate::inventory::entity::Entity;
+
+/// Shows that the comparison has decided a [`Standing`]. It omits the witness, so that runs with different leaders stay one outcome.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Proof(pub(super) ());
+
+/// From the best to the worst. The entities are those in which the snapshots of a log differ from the leader's.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Standing {
+    Kept(Proof),
+    Unknown(Doubt, BTreeSet<Entity>),
+    Lost(Proof, BTreeSet<Entity>),
+}
+
+/// Why an obligation is unknown, from the mildest reason to the most serious.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) enum Doubt {
+    BrokerNotGiven,
+    VoterNotGiven,
+    /// Deleted logs look like those of a new cluster.
+    NoContent,
+    NoOrigin,
+    Gap,
+    AllLogsTorn,
+    OtherElection,
+    NotSimulated,
+    NotCompared,
+}
+
+impl Default for Standing {
+    fn default() -> Self {
+        Standing::Unknown(Doubt::NotCompared, BTreeSet::new())
+    }
+}
+
+impl fmt::Display for Doubt {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Doubt::BrokerNotGiven => "a registered broker is not given",
+            Doubt::VoterNotGiven => "a voter is not given",
+            Doubt::NoContent => "no given log has content",
+            Doubt::NoOrigin => "the leader has deleted the given records before the comparison",
+            Doubt::Gap => "a gap prevents the comparison of the logs",
+            Doubt::AllLogsTorn => "no log is complete",
+            Doubt::OtherElection => "another election can end differently",
+            Doubt::NotSimulated => "a run or a part of the deployment was not simulated",
+            Doubt::NotCompared => "no active controller has loaded its metadata at the end",
+        })
+    }
+}

@@ -1,0 +1,46 @@
+//! The result of comparing two metadata logs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+
+use records::NodeId;
+
+use super::entity::{Entity, State};
+
+/// What the files show about two logs. It does not depend on their order.
+#[derive(Clone, Debug)]
+pub(crate) struct Relation {
+    /// The first offset at which they are known to differ. `None` is no evidence that they agree: see `prefix`.
+    pub(crate) fork: Option<i64>,
+    /// What is known of the records below the fork, or else below the end of the shorter log.
+    pub(super) prefix: Prefix,
+}
+
+#[derive(Clone, Debug)]
+pub(super) enum Prefix {
+    Shared(Witness),
+    /// The logs forked in records that are now only in snapshots. These entities differ.
+    Forked(BTreeSet<Entity>),
+    /// These entities differ, and no file shows whether one history explains that.
+    Unknown(BTreeSet<Entity>),
+}
+
+/// The evidence that two logs have one history. Equal epochs are none, because a restored quorum reuses epochs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Witness {
+    /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
+    Identical,
+    /// A log is corrupt, and what can be read of it is identical.
+    Remains,
+    /// The metadata is equal on both sides of a gap.
+    EqualAcrossGap,
+    /// The metadata after a gap has every change of the log before it, and more.
+    ExtendedAcrossGap,
+}
+
+/// The results for one log. All seeds and procedures ask for the same ones, and each can cost the replay of a snapshot.
+#[derive(Debug, Default)]
+pub(super) struct Cache {
+    pub(super) relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,
+    pub(super) last_state: Mutex<Option<(i64, Arc<State>)>>,
+}
