@@ -24,7 +24,7 @@ pub(crate) struct Uncommitted {
 }
 
 impl Uncommitted {
-    pub(in crate::inventory) fn of(sources: &[Source], voters: &BTreeSet<NodeId>) -> Self {
+    pub(crate) fn of(sources: &[Source], voters: &BTreeSet<NodeId>) -> Self {
         // An empty or corrupt log may have had the batches.
         let logs = sources.iter().filter(|log| {
             log.is_configured && voters.contains(&log.node) && log.end > 0 && !log.is_corrupt()
