@@ -131,14 +131,7 @@ impl Expected {
     }
 
     pub(super) fn after(&self, step: Step) -> Result<Self, Unsupported> {
-        let allows_mix = matches!(
-            step,
-            Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
-        );
-        require(
-            allows_mix || self.partial.is_none(),
-            Unsupported::RollIncomplete,
-        )?;
+        self.check_roll_is_complete(step)?;
         let mut next = self.clone();
         match step {
             Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
@@ -265,6 +258,17 @@ impl Expected {
         require(
             version >= needed,
             Unsupported::Dependency(FeatureLevel::new(METADATA_VERSION, needed)),
+        )
+    }
+
+    fn check_roll_is_complete(&self, step: Step) -> Result<(), Unsupported> {
+        let allows_mix = matches!(
+            step,
+            Step::Roll(..) | Step::Restart(_) | Step::RefusedUpdate(_)
+        );
+        require(
+            allows_mix || self.partial.is_none(),
+            Unsupported::RollIncomplete,
         )
     }
 
