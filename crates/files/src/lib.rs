@@ -30,6 +30,7 @@ mod topic_data;
 
 /// Writes the archives of `kraftsim collect`, which [`given`] reads.
 pub mod collect {
-    pub use crate::given::collect::{Collection, Collector, Report};
+    pub use crate::given::collect::{Collector, Report};
+    pub use crate::given::collect_format::Collection;
     pub use crate::segment_end::Unread;
 }

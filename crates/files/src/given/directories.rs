@@ -8,7 +8,7 @@ use disk::tree::{Budget, NotRead, read_tree};
 use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
 use world::{FoundDirectory, WantIn};
 
-use super::collect::Collected;
+use super::collected::Collected;
 use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, Placed};
 use super::metadata_logs;

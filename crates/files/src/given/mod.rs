@@ -1,11 +1,13 @@
 //! The nodes of a command: their configurations, the places of their directories, and their clocks.
 //!
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
-//! and `setting` (the properties in them), `validation`, `directories`, `collect`, `host_copy` and `metadata_logs` (where the data
+//! and `setting` (the properties in them), `validation`, `directories`, `collected`, `host_copy` and `metadata_logs` (where the data
 //! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data),
-//! [`standing`] (the content of the directories).
+//! [`standing`] (the content of the directories). `collect` writes what `collected` reads, with `collect_format` and `redaction`.
 
 pub(crate) mod collect;
+pub(crate) mod collect_format;
+mod collected;
 mod conflicts;
 mod container;
 mod directories;
@@ -17,6 +19,7 @@ mod lines;
 mod metadata_logs;
 mod node_source;
 mod not_checked;
+mod redaction;
 mod segments;
 mod setting;
 mod sharing;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use releases::is_known_key;
 
-use super::collect::Collected;
+use super::collected::Collected;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::{Service, Start};

@@ -24,7 +24,7 @@ pub(super) struct Summaries {
 
 impl Summaries {
     /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
-    pub(super) fn of(
+    fn of(
         each: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
         has_segments: bool,
     ) -> Self {
@@ -103,7 +103,8 @@ impl SeenSegments {
     /// Reads the ends of the segments.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
         if let Directories::Collected(collected, _) = directories {
-            return collected.summaries();
+            let each = collected.logs().map(|(folder, log)| (folder, log.into()));
+            return Summaries::of(each, collected.has_segments());
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
         for ((dir, folder), seen) in &mut self.0 {

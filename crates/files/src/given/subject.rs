@@ -9,7 +9,8 @@ use records::NodeId;
 use releases::Rules;
 use world::{LoadedNode, load};
 
-use super::collect::{Collected, Collection};
+use super::collect_format::Collection;
+use super::collected::Collected;
 use super::container::image::Image;
 use super::container::mounts::Mount;
 use super::container::service::Service;
@@ -37,6 +38,8 @@ pub struct Subject {
     pub found: Vec<StandingFile>,
     /// Whether one of its directories holds a symbolic link.
     pub has_links: bool,
+    /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.
+    pub has_lock_file: bool,
     /// Directories of the copy that hold a metadata log, but are not in the configuration. They are on the disk too.
     pub other_directories: Vec<String>,
     pub not_checked: Vec<NotChecked>,
@@ -59,13 +62,14 @@ impl Subject {
         let dirs = config.all_directories();
         let (mut seen, mut has_links) = (SeenSegments::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
-        let mut paths = Vec::new();
+        let (mut paths, mut has_lock_file) = (Vec::new(), false);
         let mut loaded = load(config, |_, want| {
             let found = directories.read(budget, &mut |dir, found| {
                 seen.add(dir, found);
                 if is_broker && crate::topic_data::is_unmodelled(found) {
                     paths.push(disk::path::join(dir, found.path));
                 }
+                has_lock_file |= found.path == ".lock";
                 has_links |= found.via == Via::Link;
                 want(dir, found)
             });
@@ -104,6 +108,7 @@ impl Subject {
             collection: directories.collected().map(Collected::collection),
             found,
             has_links,
+            has_lock_file,
             other_directories: directories.paths().split_off(dirs.len()),
             not_checked,
             notes: source.notes.clone(),

@@ -97,7 +97,7 @@ pub(super) fn accepted(
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
     if source.is_beside_archive {
-        super::collect::redact_jaas_entries(&mut lines);
+        super::redaction::redact_jaas_entries(&mut lines);
     }
     let is_unknown = |key: &str| {
         let has_unset = source

@@ -95,7 +95,8 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     node.unread_folders = unread
         .map(|(folder, reason)| (folder, unread_folder(reason)))
         .collect();
-    node.is_complete = subject.collection.is_some();
+    // A server that has left its lock file has not stopped cleanly, so no copy of it can have omitted a shutdown marker.
+    node.is_complete = subject.collection.is_some() || subject.has_lock_file;
     node.was_stopped = subject
         .collection
         .is_some_and(|collection| !collection.was_running);

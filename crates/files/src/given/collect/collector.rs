@@ -20,11 +20,13 @@ use terminal::Diagnosis;
 
 use super::activity::Activity;
 use super::folder::{self, Scan};
-use super::format::{self, Collection, Configuration, Directory, Log, Manifest, Property};
+use super::neighbours;
 use super::open_files::{OpenFiles, is_metadata_log};
-use super::{neighbours, redaction};
+use crate::given::collect_format::{
+    self as format, Collection, Configuration, Directory, Log, Manifest, Property,
+};
 use crate::given::directories::Directories;
-use crate::given::{formats, validation};
+use crate::given::{formats, redaction, validation};
 use crate::system_draws::SystemDraws;
 
 const NOTICE: &str = "The metadata log in this archive can hold secrets, such as SCRAM keys, delegation tokens and dynamically configured passwords.";

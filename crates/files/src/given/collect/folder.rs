@@ -6,7 +6,7 @@ use std::{fs, io};
 
 use disk::regular;
 
-use super::format::{Folder, Log};
+use crate::given::collect_format::{Folder, Log};
 use crate::given::segments::Seen;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::Unread;

@@ -1,4 +1,4 @@
-//! Reads an archive, and presents it like the directories from which it was made.
+//! Reads an archive of `collect`, and presents it like the directories from which it was made.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -10,18 +10,17 @@ use serde::de::DeserializeOwned;
 use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
-use super::format::{self, Collection, Directory, Folder, Log, Manifest};
+use super::collect_format::{self as format, Collection, Directory, Folder, Log, Manifest};
+use super::lines::Lines;
+use super::setting::Setting;
 use crate::archive;
-use crate::given::lines::Lines;
-use crate::given::segments::Summaries;
-use crate::given::setting::Setting;
 
 /// The end of the year 9999.
 const MAX_TIME_MS: i64 = 253_402_300_799_999;
 
 /// A complete archive of a supported version.
 #[derive(Debug)]
-pub(in crate::given) struct Collected {
+pub(super) struct Collected {
     manifest: Manifest,
     /// In the order of the manifest's directories.
     contents: Vec<Content>,
@@ -80,11 +79,11 @@ impl Members {
 
 impl Collected {
     /// Whether a file begins like an archive of `collect`.
-    pub(in crate::given) fn is_at(file: &str) -> bool {
+    pub(super) fn is_at(file: &str) -> bool {
         archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
     }
 
-    pub(in crate::given) fn open(file: &str) -> Result<Self, Diagnosis> {
+    pub(super) fn open(file: &str) -> Result<Self, Diagnosis> {
         let damaged = |why: String| {
             Diagnosis::new(format!("the archive is damaged or incomplete: {why}"))
                 .at(file)
@@ -143,21 +142,21 @@ impl Collected {
         Ok(Collected { manifest, contents })
     }
 
-    pub(in crate::given) fn collection(&self) -> Collection {
+    pub(super) fn collection(&self) -> Collection {
         self.manifest.collection
     }
 
-    pub(in crate::given) fn has_continuations(&self) -> bool {
+    pub(super) fn has_continuations(&self) -> bool {
         self.manifest.configuration.has_continuations
     }
 
     /// The files that a server needs, and that could not be read.
-    pub(in crate::given) fn unread(&self) -> Vec<NotRead> {
+    pub(super) fn unread(&self) -> Vec<NotRead> {
         self.manifest.unread()
     }
 
     /// The configuration, with the places of its lines on the host.
-    pub(in crate::given) fn lines(&self) -> Lines {
+    pub(super) fn lines(&self) -> Lines {
         let (configuration, mut lines) = (&self.manifest.configuration, Lines::default());
         lines.file = Some(configuration.file.clone());
         for property in &configuration.properties {
@@ -176,7 +175,7 @@ impl Collected {
     }
 
     /// The `configured` directories, followed by the others in the archive.
-    pub(in crate::given) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
+    pub(super) fn paths(&self, mut configured: Vec<String>) -> Vec<String> {
         for (directory, _) in self.existing() {
             if configured
                 .iter()
@@ -189,30 +188,31 @@ impl Collected {
     }
 
     /// The paths and sizes of the copied files.
-    pub(in crate::given) fn sizes(&self) -> Vec<(String, u64)> {
+    pub(super) fn sizes(&self) -> Vec<(String, u64)> {
         let files = self.contents.iter().flat_map(|content| &content.files);
         files
             .map(|(path, content)| (path.clone(), content.len() as u64))
             .collect()
     }
 
-    pub(in crate::given) fn summaries(&self) -> Summaries {
-        let each = self.existing().flat_map(|(directory, content)| {
+    /// The summary of each partition folder, with its path.
+    pub(super) fn logs(&self) -> impl Iterator<Item = (String, Log)> {
+        self.existing().flat_map(|(directory, content)| {
             content.folders.iter().filter_map(|folder| {
                 Some((
                     path::join(&directory.path, &folder.name),
-                    folder.log.clone()?.into(),
+                    folder.log.clone()?,
                 ))
             })
-        });
-        Summaries::of(
-            each,
-            self.existing().any(|(directory, _)| directory.has_segments),
-        )
+        })
+    }
+
+    pub(super) fn has_segments(&self) -> bool {
+        self.existing().any(|(directory, _)| directory.has_segments)
     }
 
     /// The wanted entries of a directory. A file whose content was left out is empty.
-    pub(in crate::given) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
+    pub(super) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
         let found = self
             .existing()
             .find(|(directory, _)| path::clean(&directory.path) == path::clean(dir));

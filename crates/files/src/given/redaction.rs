@@ -38,7 +38,7 @@ pub(super) fn redacted(mut lines: BTreeMap<String, String>) -> BTreeMap<String, 
 }
 
 /// Makes the JAAS entries comparable with those of an archive. A second call changes nothing.
-pub(in crate::given) fn redact_jaas_entries(lines: &mut BTreeMap<String, String>) {
+pub(super) fn redact_jaas_entries(lines: &mut BTreeMap<String, String>) {
     for (key, value) in lines
         .iter_mut()
         .filter(|(key, _)| key.ends_with(JAAS_CONFIG))
