@@ -2,12 +2,10 @@
 
 use determinism::Time;
 use engine::observer::{EventData, JournalEvent};
-use quorum_controller::request::Execution;
-use scenario::action::{Change, ClientAction};
-use scenario::{Action, Spanned};
+use scenario::Action;
 
 use crate::facts::level_name;
-use crate::plan::Step;
+use crate::plan::{Step, update_request};
 use crate::plan_runner::PlanRunner;
 
 /// Bounds the cost of a configuration with a huge fetch timeout.
@@ -53,15 +51,6 @@ impl PlanRunner<'_> {
             }
             _ => None,
         })
-    }
-}
-
-pub(super) fn update_request(feature: &str, level: String, change: Change) -> ClientAction {
-    ClientAction::UpdateFeature {
-        feature: Spanned::made(feature.to_owned()),
-        level: Spanned::made(level),
-        change,
-        execution: Execution::Apply,
     }
 }
 

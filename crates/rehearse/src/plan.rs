@@ -7,7 +7,9 @@ use records::NodeId;
 use releases::Release;
 
 use engine::run::Quirks;
-use scenario::action::{Change, DiskPoint, Format};
+use quorum_controller::request::Execution;
+use scenario::Spanned;
+use scenario::action::{Change, ClientAction, DiskPoint, Format};
 use world::EPOCH_MS;
 use world::SimDisk;
 
@@ -222,5 +224,14 @@ impl Plan {
             attempts: 1,
             troubles: BTreeMap::new(),
         }
+    }
+}
+
+pub(super) fn update_request(feature: &str, level: String, change: Change) -> ClientAction {
+    ClientAction::UpdateFeature {
+        feature: Spanned::made(feature.to_owned()),
+        level: Spanned::made(level),
+        change,
+        execution: Execution::Apply,
     }
 }

@@ -11,11 +11,10 @@ use records::NodeId;
 use super::broker_outcome::BrokerWatch;
 use super::facts::needs;
 use super::facts::unused_brokers;
-use super::feature_update::update_request;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
-    Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step,
+    Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step, update_request,
 };
 use super::preamble;
 use super::quiet::{Quiet, brokers_to_start, time_to_register};

@@ -250,7 +250,7 @@ impl Content {
             }) {
                 Want::Whole => reading.add_directory(path),
                 Want::File | Want::Openable => {
-                    reading.leave_out(path, "a directory, not a regular file")
+                    reading.leave_out(path, "a directory, not a regular file");
                 }
                 _ => {}
             }

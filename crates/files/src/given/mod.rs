@@ -301,14 +301,14 @@ fn leave_out_incomplete(
     else {
         return Ok(());
     };
-    let notes = nodes.iter().filter_map(|(_, config, directories)| {
+    let warnings = nodes.iter().filter_map(|(_, config, directories)| {
         Some(format!(
             "node {} counts as not given, because collect could not read {}",
             config.node_id,
             unread(directories)?
         ))
     });
-    for note in notes.collect::<Vec<_>>() {
+    for note in warnings.collect::<Vec<_>>() {
         writeln!(console.err, "warning: {note}")?;
         nodes[complete].0.notes.push(note);
     }

@@ -39,6 +39,8 @@ pub enum Assumption {
 }
 
 impl Assumption {
+    pub(crate) const OBSERVERS: &str = "observers";
+    pub(crate) const HOST_NAMES: &str = "host-names";
     /// The names of all kinds. The last two are unlikely, so they are findings unless the operator confirms them.
     pub const NAMES: &[&str] = &[
         "voter-addresses",
@@ -46,8 +48,8 @@ impl Assumption {
         "deployment",
         "broker-addresses",
         "low-limits",
-        super::host_names::ASSUMPTION,
-        super::observers::ASSUMPTION,
+        Self::HOST_NAMES,
+        Self::OBSERVERS,
     ];
 
     /// Its name in `--json` and for `--assume`.

@@ -50,7 +50,7 @@ impl Finding {
         }
     }
 
-    pub(super) fn about(mut self, node: Option<NodeId>, kind: &'static str) -> Self {
+    pub(crate) fn about(mut self, node: Option<NodeId>, kind: &'static str) -> Self {
         self.about = (node, kind);
         self
     }

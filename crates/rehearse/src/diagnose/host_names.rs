@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use super::cause::Cause;
 use super::finding::Finding;
 
-pub(super) const ASSUMPTION: &str = "host-names";
+const ASSUMPTION: &str = crate::diagnose::Assumption::HOST_NAMES;
 /// Keeps the first line short. The advice names all hosts.
 const MAX_NAMED: usize = 3;
 

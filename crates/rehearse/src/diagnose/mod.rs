@@ -24,7 +24,6 @@ pub(crate) mod host_names;
 mod leaderless;
 mod logs;
 mod lost_voters;
-pub(crate) mod observers;
 mod partition_folders;
 mod procedure;
 mod quorum;

@@ -295,11 +295,11 @@ impl Partitions {
         placement: &Placement,
         names: &BTreeSet<String>,
     ) -> Vec<(NodeId, String)> {
-        let named = self
+        let wanted = self
             .all
             .iter()
             .filter(|partition| names.contains(&partition.name()));
-        let absent = named.flat_map(|partition| {
+        let absent = wanted.flat_map(|partition| {
             let is_absent = |id: &NodeId| self.origin(partition, *id, placement) == Origin::Unknown;
             partition
                 .replicas()

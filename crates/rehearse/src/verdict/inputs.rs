@@ -8,7 +8,7 @@ use engine::describe::nodes;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
-use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts, host_names, observers};
+use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts, host_names};
 use crate::messages::Copies;
 use crate::{Inventory, Plan, catch_up};
 
@@ -165,7 +165,7 @@ impl Inputs {
 
     /// The controllers that are not voters, unless the operator has confirmed that they are intended.
     pub(crate) fn observers(&self, plan: &Plan, results: &crate::Timings) -> Option<Finding> {
-        observers::finding(plan, results)
+        super::observers::finding(plan, results)
             .filter(|finding| self.check.faults.is_empty() && self.is_open(finding))
     }
 

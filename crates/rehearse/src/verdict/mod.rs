@@ -7,6 +7,7 @@ mod brokers;
 mod claim;
 mod detection;
 mod inputs;
+mod observers;
 mod problem;
 mod registrations;
 mod report;

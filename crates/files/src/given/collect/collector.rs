@@ -203,7 +203,7 @@ impl<'a> Writer<'a> {
         match StdDisk::new().list(&directory.path) {
             Ok(entries) => return entries,
             Err(DiskError::NotFound { .. }) if directory.copied.is_empty() => {
-                directory.is_missing = true
+                directory.is_missing = true;
             }
             Err(error) => drop(directory.unread.insert(String::new(), error.to_string())),
         }

@@ -5,11 +5,10 @@ use engine::describe::nodes;
 use records::NodeId;
 use releases::raft::AutoJoin;
 
-use super::cause::Cause;
-use super::finding::{Finding, RecoveryProcedure};
+use crate::diagnose::{Cause, Finding, RecoveryProcedure};
 use crate::{PhaseOutcome, Plan, Step, Timings};
 
-pub(super) const ASSUMPTION: &str = "observers";
+const ASSUMPTION: &str = crate::diagnose::Assumption::OBSERVERS;
 
 /// The controllers that are observers at the end of the plan. `None` if the quorum has other findings, which come first.
 pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
