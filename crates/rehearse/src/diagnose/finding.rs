@@ -55,7 +55,7 @@ impl Finding {
         self
     }
 
-    pub(super) fn with_headline(mut self, headline: String) -> Self {
+    pub(crate) fn with_headline(mut self, headline: String) -> Self {
         self.headline = Some(headline);
         self
     }

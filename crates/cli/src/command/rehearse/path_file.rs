@@ -214,6 +214,8 @@ fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
     let words = with_seed_counts(words.to_vec()).ok()?;
     let error = command
         .clone()
+        // A surplus word of a line must not be taken for an archive.
+        .mut_arg("archives", |archives| archives.long("archives"))
         .no_binary_name(true)
         .try_get_matches_from(words)
         .err()?;
