@@ -108,9 +108,15 @@ pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
 }
 
 pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
-    let mut by_node: BTreeMap<NodeId, (Vec<String>, Vec<Edit>)> = BTreeMap::new();
+    let mut by_node: BTreeMap<(NodeId, bool), (Vec<String>, Vec<Edit>)> = BTreeMap::new();
+    let mut known_topics = BTreeMap::new();
     for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
-        let (names, edits) = by_node.entry(node).or_default();
+        // A broker that missed the recreation of a topic has the old records, which the new id would put in place of the new ones.
+        let is_current = known_topics
+            .entry(node)
+            .or_insert_with(|| inventory.topics_known_to(node))
+            .contains(&topic_id);
+        let (names, edits) = by_node.entry((node, !is_current)).or_default();
         names.push(path::file_name(&folder).to_owned());
         let content = PartitionMetadata {
             version: 0,
@@ -123,11 +129,15 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
             content,
         });
     }
-    let each = by_node.into_iter().map(|(node, (names, edits))| {
+    let each = by_node.into_iter().map(|((node, is_doubtful), (names, edits))| {
         let names = first_of(&names);
         let fact = format!(
             "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
         );
+        if is_doubtful {
+            let fact = format!("{fact}; its own metadata log lacks that topic, so the folder may be left from a deleted one");
+            return Finding::of(Cause::PartitionWithoutTopicId, node, &fact).about(Some(node), "unknown topic");
+        }
         let procedure = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
         let procedure = procedure.only_if("these folders are not left from deleted topics of the same names");
         Finding::of(Cause::PartitionWithoutTopicId, node, &fact).with_procedures([procedure])

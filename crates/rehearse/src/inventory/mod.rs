@@ -262,6 +262,18 @@ impl Inventory {
                 .any(|log| !log.is_corrupt() && Some(log.end) == end)
     }
 
+    /// The ids of the topics that the node's own metadata logs name.
+    pub(crate) fn topics_known_to(&self, node: NodeId) -> BTreeSet<Uuid> {
+        let logs = self.sources.iter().filter(|log| log.node == node);
+        let entities = logs.flat_map(|log| log.mentioned().entities.into_keys());
+        entities
+            .filter_map(|entity| match entity {
+                Entity::Topic { id, .. } => Some(id),
+                _ => None,
+            })
+            .collect()
+    }
+
     /// The brokers that the metadata has registered.
     pub fn brokers(&self) -> Vec<NodeId> {
         registered_brokers(&self.expected).into_iter().collect()

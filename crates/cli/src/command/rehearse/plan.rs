@@ -159,7 +159,7 @@ impl Steps<'_> {
                 TypedStep::Place(next) => place = next,
                 // The error of a configuration names that file.
                 _ if place.is_empty() || matches!(step, TypedStep::Config(..)) => {
-                    self.take(step)?
+                    self.take(step)?;
                 }
                 _ => self.take(step).map_err(|error| error.at(place))?,
             }

@@ -186,3 +186,14 @@ fn clusters_that_stopped_under_load_raise_no_alarm() {
         assert_eq!(document["ways_out"], json!([]), "{name}");
     }
 }
+
+/// Broker 12 was down while `events` was recreated. With the new id in its old folder, real Kafka lost the new topic's messages.
+#[test]
+fn a_folder_gets_no_topic_id_that_its_broker_has_never_seen() {
+    let document = Incident::new("seed-3009").json("diagnose --on 4.3.1 --now 2026-12-30");
+    let procedures = document["ways_out"].to_string();
+    assert!(
+        procedures.contains("orders-0/partition.metadata")
+            && !procedures.contains("events-0/partition.metadata")
+    );
+}
