@@ -180,7 +180,7 @@ impl NodesArgs {
         }
         known.extend(nodes.iter().map(|(_, config, _)| config.node_id));
         self.check_named(&known)?;
-        leave_out_incomplete(&mut nodes, console)?;
+        leave_out_incomplete(&mut nodes);
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
             let each = nodes
@@ -289,17 +289,14 @@ fn check_count(given: usize) -> Result<(), Diagnosis> {
 }
 
 /// A node of which `collect` could not read an essential file counts as not given, so that its logs stay unknown.
-fn leave_out_incomplete(
-    nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>,
-    console: &mut Console,
-) -> std::io::Result<()> {
+fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
     let unread = |directories: &Directories| directories.collected()?.unread().into_iter().next();
     // Without any other node, the unread files are an error.
     let Some(complete) = nodes
         .iter()
         .position(|(.., directories)| unread(directories).is_none())
     else {
-        return Ok(());
+        return;
     };
     let warnings = nodes.iter().filter_map(|(_, config, directories)| {
         Some(format!(
@@ -309,11 +306,9 @@ fn leave_out_incomplete(
         ))
     });
     for note in warnings.collect::<Vec<_>>() {
-        writeln!(console.err, "warning: {note}")?;
         nodes[complete].0.notes.push(note);
     }
     nodes.retain(|(.., directories)| unread(directories).is_none());
-    Ok(())
 }
 
 /// An unreadable file is not a missing file, so the command cannot continue.

@@ -218,6 +218,8 @@ impl Seen {
         offsets.torn_end = last
             .torn
             .max(orphan)
+            // Even an empty partition has a segment.
+            .max(self.segments.is_empty().then_some(1))
             .max(Some(self.side_end))
             .filter(|end| *end > last.offset);
         // A segment that lacks records has a gap or a torn end instead.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use disk::{Disk, EntryKind, path};
-use raft_log::offset_checkpoint::{self, CLEANED, HIGH_WATERMARKS, LOG_STARTS};
+use raft_log::offset_checkpoint::{self, CLEANED, HIGH_WATERMARKS, LOG_STARTS, RECOVERY_POINTS};
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use raft_log::{Corrupt, SegmentOffsets, leader_epochs};
 use records::{NodeId, Uuid};
@@ -258,6 +258,11 @@ impl Directory<'_> {
         let mut compacted_gaps = Vec::new();
         if let Ok(held) = &mut held {
             self.note_irregular_files(name, held);
+            // The broker has flushed records up to its recovery point, even if their high watermark was not checkpointed yet.
+            let flushed = self.checkpoints[RECOVERY_POINTS].get(&own).copied();
+            held.torn_end = held
+                .torn_end
+                .max(flushed.filter(|_| flushed > end && !self.recreated.contains(&own)));
             let policy = server.lines.get("log.cleanup.policy");
             if partition.is_compacted
                 || cleaned.is_some()
@@ -270,7 +275,7 @@ impl Directory<'_> {
                 start = start.max(Some(held.offsets.start));
             }
         }
-        let high_watermark = high_watermark.filter(|_| !is_outdated).unwrap_or(0);
+        let high_watermark = high_watermark.filter(|_| !is_outdated);
         partition.traces.push(Trace {
             node: server.node_id,
             dir: self.dir.to_owned(),
@@ -282,15 +287,16 @@ impl Directory<'_> {
                 ) => Folder::Present,
                 _ => folder,
             },
-            has_high_watermarks: !is_outdated
-                && self
-                    .node
-                    .disk
-                    .has_entry(&path::join(self.dir, HIGH_WATERMARKS)),
+            has_high_watermarks: high_watermark.is_some(),
             compacted_gaps,
             cleaned: cleaned.unwrap_or(0),
             catches_up_with: None,
-            log: Log::new(epochs, held, start.unwrap_or(0), high_watermark),
+            log: Log::new(
+                epochs,
+                held,
+                start.unwrap_or(0),
+                high_watermark.unwrap_or(0),
+            ),
         });
     }
 }

@@ -221,3 +221,25 @@ fn records_in_flight_are_no_loss_unless_the_replica_that_lacks_them_is_damaged()
         "possibly-lost"
     );
 }
+
+#[test]
+fn emptied_segments_are_not_kept_whatever_became_of_the_high_watermarks() {
+    for segments in [
+        "rm orders-0/0*",
+        "rm orders-0/0*; touch orders-0/00000000000000000000.log",
+    ] {
+        for checkpoints in [
+            "rm re*-checkpoint",
+            "truncate -s 0 re*-checkpoint",
+            r"printf '0\n0\n' | tee re*-checkpoint",
+            "sed -i 's/orders 0 40/orders 0 0/' replication-offset-checkpoint",
+        ] {
+            let script = format!("{segments}; {checkpoints}");
+            assert_ne!(
+                messages(&single_node(&script), "")["state"],
+                "kept",
+                "{script}"
+            );
+        }
+    }
+}
