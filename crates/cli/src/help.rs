@@ -229,11 +229,11 @@ mod tests {
     }
 
     #[test]
-    fn the_help_leads_with_the_main_uses_in_twelve_commands() {
+    fn the_help_leads_with_the_main_uses() {
         let help = output(&["--help"]);
         assert_eq!(
             listed(&help).join(" "),
-            "examples run step sweep exhaust explore shrink matrix explain rehearse diagnose inspect"
+            "examples run step sweep exhaust explore shrink matrix explain collect rehearse diagnose inspect"
         );
         let headings: Vec<&str> = help
             .lines()

@@ -71,7 +71,7 @@ pub struct NodesArgs {
     /// The id with which a start script or an image runs `kafka-storage format` before each start
     #[arg(long, value_name = "ID", allow_hyphen_values = true, value_parser = cluster_id)]
     pub cluster_id: Option<String>,
-    /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z [default: that of the last archive, or today]
+    /// The initial time of the nodes' clocks, such as 2026-12-17 or 2026-12-17T08:00:00Z. Archives of collect bring their own [default: today]
     #[arg(long, value_name = "TIME")]
     pub now: Option<Moment>,
 }

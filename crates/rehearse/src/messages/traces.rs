@@ -258,11 +258,6 @@ impl Directory<'_> {
         let mut compacted_gaps = Vec::new();
         if let Ok(held) = &mut held {
             self.note_irregular_files(name, held);
-            // The broker has flushed records up to its recovery point, even if their high watermark was not checkpointed yet.
-            let flushed = self.checkpoints[RECOVERY_POINTS].get(&own).copied();
-            held.torn_end = held
-                .torn_end
-                .max(flushed.filter(|_| flushed > end && !self.recreated.contains(&own)));
             let policy = server.lines.get("log.cleanup.policy");
             if partition.is_compacted
                 || cleaned.is_some()
@@ -276,6 +271,11 @@ impl Directory<'_> {
             }
         }
         let high_watermark = high_watermark.filter(|_| !is_outdated);
+        // A recovery point beyond the end proves no loss, because a recreated topic can inherit it. But the end is doubtful then.
+        let flushed = self.checkpoints[RECOVERY_POINTS].get(&own);
+        let is_contradicted = flushed
+            .zip(end)
+            .is_some_and(|(flushed, end)| *flushed > end);
         partition.traces.push(Trace {
             node: server.node_id,
             dir: self.dir.to_owned(),
@@ -287,7 +287,7 @@ impl Directory<'_> {
                 ) => Folder::Present,
                 _ => folder,
             },
-            has_high_watermarks: high_watermark.is_some(),
+            has_high_watermarks: high_watermark.is_some() && !is_contradicted,
             compacted_gaps,
             cleaned: cleaned.unwrap_or(0),
             catches_up_with: None,

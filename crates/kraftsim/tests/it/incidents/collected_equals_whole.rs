@@ -98,7 +98,11 @@ fn every_incident_has_the_same_diagnosis() {
     assert!(names.len() > 100);
     let step = std::env::var_os("KRAFTSIM_LONG").map_or(12, |_| 1);
     let different = names.iter().step_by(step).filter(|name| {
-        let [whole, collected] = results(name, "");
+        let [mut whole, collected] = results(name, "");
+        // Only plain directories leave open whether their nodes were running, so only they get the hint at that option.
+        if let Some(Value::Array(notes)) = whole.pointer_mut("/verdict/notes") {
+            notes.retain(|note| !note.as_str().unwrap().ends_with("--live-copies"));
+        }
         whole != collected
     });
     assert_eq!(different.collect::<Vec<_>>(), [""; 0]);

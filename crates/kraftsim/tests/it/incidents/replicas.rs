@@ -42,7 +42,7 @@ fn nothing_is_kept_without_a_comparison() {
 #[test]
 fn an_unknown_replica_has_its_name_and_its_reason() {
     let replaced = format!(
-        "mv orders-0 {STRAY}; mkdir orders-0; cp {STRAY}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
+        "mv orders-0 {STRAY}; mkdir orders-0; touch orders-0/00000000000000000000.log; cp {STRAY}/partition.metadata orders-0; sed -i 's/orders 0 40/orders 0 0/' *-checkpoint"
     );
     for (script, partition, reason) in [
         (
