@@ -1,11 +1,11 @@
-//! The end offset of a topic's segment. Only batch headers are read, so checksums are not verified.
+//! The end offset of a topic's segment. The batches from its last index entry on are read, and their checksums verified.
 
-use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use bytes::Buf as _;
+use crc32c::{Crc32cWriter, crc32c};
 use disk::regular::{self, Regular};
 use raft_log::batch::{BATCH_OVERHEAD, LOG_OVERHEAD};
 use serde::{Deserialize, Serialize};
@@ -13,6 +13,8 @@ use serde::{Deserialize, Serialize};
 /// The header up to the last offset delta (`4.4:clients/…/record/internal/DefaultRecordBatch.java`).
 const HEADER_BYTES: usize = 27;
 const MAGIC_AT: usize = 16;
+const CRC_AT: usize = 17;
+const ATTRIBUTES_AT: usize = 21;
 const LAST_OFFSET_DELTA_AT: usize = 23;
 const INDEX_ENTRY_BYTES: u64 = 8;
 
@@ -29,6 +31,8 @@ pub enum Unread {
     WrongIndex,
     #[error("a file could not be read, or kept changing")]
     Unreadable,
+    #[error("a batch has a wrong checksum")]
+    WrongChecksum,
 }
 
 impl From<io::Error> for Unread {
@@ -53,12 +57,7 @@ pub(crate) struct End {
 
 /// Finds the end offset in the next `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
 /// log ends before the first invalid header.
-fn walk<R: Read>(
-    input: &mut R,
-    mut left: u64,
-    mut end: i64,
-    skip: impl Fn(&mut R, u64) -> io::Result<()>,
-) -> Result<End, Unread> {
+pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Result<End, Unread> {
     let mut torn = None;
     while left > 0 {
         let mut header = [0; HEADER_BYTES];
@@ -85,7 +84,12 @@ fn walk<R: Read>(
                 (header != [0; HEADER_BYTES]).then(|| end.saturating_add(i64::from(records) + 1));
             break;
         }
-        skip(input, size - HEADER_BYTES as u64)?;
+        let mut crc = Crc32cWriter::new_with_seed(io::sink(), crc32c(&header[ATTRIBUTES_AT..]));
+        io::copy(&mut input.take(size - HEADER_BYTES as u64), &mut crc)?;
+        // Kafka truncates such a batch after a crash, but serves it after a clean shutdown, so the log has no single end.
+        if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
+            return Err(Unread::WrongChecksum);
+        }
         (left, end) = (
             left - size,
             base.checked_add(i64::from(delta) + 1)
@@ -100,12 +104,6 @@ fn walk<R: Read>(
     })
 }
 
-pub(crate) fn of_stream(mut input: &mut dyn Read, size: u64, base: i64) -> Result<End, Unread> {
-    walk(&mut input, size, base, |input, bytes| {
-        io::copy(&mut input.take(bytes), &mut io::sink()).map(drop)
-    })
-}
-
 /// Begins at the last entry of the offset index, so that a full segment costs a few reads.
 pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
     // A broker appends to the segment first, so an entry that is read earlier is inside of it.
@@ -114,22 +112,15 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
     let mut input = BufReader::new(file);
     let mut from = |position: u64| {
         input.seek(SeekFrom::Start(position))?;
-        let skip = |input: &mut BufReader<File>, bytes| input.seek_relative(bytes as i64);
-        walk(
-            &mut input,
-            metadata.len().saturating_sub(position),
-            base,
-            skip,
-        )
+        of_stream(&mut input, metadata.len().saturating_sub(position), base)
     };
     // After a crash, the index can point past the end of the segment.
-    let indexed = entry.and_then(|(delta, position)| {
-        from(position.into())
-            .ok()
-            .filter(|end| end.offset - base > delta.into())
-    });
-    if let Some(end) = indexed {
-        return Ok(end);
+    if let Some((delta, position)) = entry {
+        match from(position.into()) {
+            Ok(end) if end.offset - base > delta.into() => return Ok(end),
+            Err(Unread::WrongChecksum) => return Err(Unread::WrongChecksum),
+            _ => {}
+        }
     }
     let end = from(0)?;
     let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
@@ -166,7 +157,28 @@ mod tests {
     fn batch(base: i64) -> Vec<u8> {
         let mut bytes = [&base.to_be_bytes()[..], &88_i32.to_be_bytes(), &[0; 88]].concat();
         (bytes[MAGIC_AT], bytes[26]) = (2, 4);
+        bytes[HEADER_BYTES..].fill(1);
+        let crc = crc32c(&bytes[ATTRIBUTES_AT..]);
+        bytes[CRC_AT..ATTRIBUTES_AT].copy_from_slice(&crc.to_be_bytes());
         bytes
+    }
+
+    #[test]
+    fn zeroed_bytes_never_count_as_records() {
+        let folder = tempfile::tempdir().unwrap();
+        let segment = folder.path().join("0.log");
+        for index in [&[][..], &[0, 0, 0, 14, 0, 0, 0, 200]] {
+            std::fs::write(segment.with_extension("index"), index).unwrap();
+            for intact in 0..=300 {
+                let mut bytes = [batch(20), batch(25), batch(30)].concat();
+                bytes[intact..].fill(0);
+                std::fs::write(&segment, &bytes).unwrap();
+                match of_file(&segment, 20) {
+                    Ok(end) => assert_eq!(end.offset, 20 + 5 * (intact as i64 / 100)),
+                    Err(_) => assert_ne!(intact % 100, 0),
+                }
+            }
+        }
     }
 
     #[test]

@@ -18,6 +18,8 @@ pub enum UnreadFolder {
     WrongIndex,
     /// The folder or one of its files could not be read.
     Unreadable,
+    /// A batch at the end of a segment is damaged.
+    WrongChecksum,
 }
 
 /// The evidence that is missing.
@@ -88,6 +90,7 @@ impl fmt::Display for UnknownReason {
             Self::Unread(UnreadFolder::SwapFile) => "a .swap file will replace segments at startup",
             Self::Unread(UnreadFolder::OldFormat) => "a segment has a message format before version 2",
             Self::Unread(UnreadFolder::WrongIndex) => "the last offset index does not match its segment",
+            Self::Unread(UnreadFolder::WrongChecksum) => "a batch has a wrong checksum",
             Self::Unread(UnreadFolder::Unreadable) => "a file of the folder could not be read",
         })
     }

@@ -82,6 +82,7 @@ fn unread_folder(reason: Unread) -> UnreadFolder {
     match reason {
         Unread::SwapFile => UnreadFolder::SwapFile,
         Unread::OldFormat => UnreadFolder::OldFormat,
+        Unread::WrongChecksum => UnreadFolder::WrongChecksum,
         Unread::WrongIndex => UnreadFolder::WrongIndex,
         _ => UnreadFolder::Unreadable,
     }

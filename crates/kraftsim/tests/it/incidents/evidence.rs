@@ -97,3 +97,23 @@ fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
         assert_eq!(requested_nodes(&document), ["2"], "{script}");
     }
 }
+
+/// A power loss can leave the size of a file, but not its last pages. Equal replicas are no proof then.
+#[test]
+fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
+    let is_kept = |damage: &str| {
+        let incident = healthy_after(&format!(
+            "for log in $(find data-*/orders-0 -name '*.log' -size +0); do {damage}; done"
+        ));
+        incident.json("diagnose --on 4.4.0 --seeds 1")["verdict"]["messages"]["state"] == "kept"
+    };
+    assert!(is_kept("true"));
+    for bytes in [2, 30, 100, 4096] {
+        for fill in [r"\0", "?"] {
+            let damage = format!(
+                r"truncate -s-{bytes} $log; head -c {bytes} /dev/zero | tr '\0' '{fill}' >> $log"
+            );
+            assert!(!is_kept(&damage), "{damage}");
+        }
+    }
+}
