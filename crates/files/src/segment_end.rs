@@ -53,12 +53,26 @@ pub(crate) struct End {
     /// Whether the last entry of its offset index points to something other than its batch. After a clean shutdown, Kafka takes the end
     /// of the log from there.
     pub(crate) has_wrong_index: bool,
+    /// Whether offsets are missing between two batches that were read.
+    pub(crate) skips_offsets: bool,
+    pub(crate) first: Option<Sample>,
+    pub(crate) last: Option<Sample>,
+}
+
+/// An element of [`raft_log::SegmentOffsets::samples`].
+type Sample = ((i64, i32), u16);
+
+fn sample(header: &[u8]) -> Sample {
+    (
+        ((&header[..]).get_i64(), (&header[LOG_OVERHEAD..]).get_i32()),
+        (&header[CRC_AT..]).get_u16(),
+    )
 }
 
 /// Finds the end offset in the next `left` bytes, which begin with a batch at `end` or later. As in Kafka's recovery, the
 /// log ends before the first invalid header.
 pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Result<End, Unread> {
-    let mut torn = None;
+    let (mut torn, mut found) = (None, End::default());
     while left > 0 {
         let mut header = [0; HEADER_BYTES];
         input.read_exact(&mut header[..left.min(HEADER_BYTES as u64) as usize])?;
@@ -90,6 +104,9 @@ pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Re
         if crc.crc32c() != (&header[CRC_AT..]).get_u32() {
             return Err(Unread::WrongChecksum);
         }
+        found.skips_offsets |= found.last.is_some() && base > end;
+        found.last = Some(sample(&header));
+        found.first = found.first.or(found.last);
         (left, end) = (
             left - size,
             base.checked_add(i64::from(delta) + 1)
@@ -100,7 +117,7 @@ pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Re
         offset: end,
         torn,
         excess: left,
-        has_wrong_index: false,
+        ..found
     })
 }
 
@@ -109,7 +126,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
     // A broker appends to the segment first, so an entry that is read earlier is inside of it.
     let entry = last_entry(&path.with_extension("index"));
     let Regular { file, metadata } = regular::open(path)?;
-    let mut input = BufReader::new(file);
+    let mut input = BufReader::new(&file);
     let mut from = |position: u64| {
         input.seek(SeekFrom::Start(position))?;
         of_stream(&mut input, metadata.len().saturating_sub(position), base)
@@ -117,7 +134,14 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
     // After a crash, the index can point past the end of the segment.
     if let Some((delta, position)) = entry {
         match from(position.into()) {
-            Ok(end) if end.offset - base > delta.into() => return Ok(end),
+            Ok(end) if end.offset - base > delta.into() => {
+                let mut header = [0; HEADER_BYTES];
+                file.read_exact_at(&mut header, 0)?;
+                return Ok(End {
+                    first: Some(sample(&header)),
+                    ..end
+                });
+            }
             Err(Unread::WrongChecksum) => return Err(Unread::WrongChecksum),
             _ => {}
         }
@@ -204,7 +228,9 @@ mod tests {
                     offset,
                     torn,
                     excess: size as u64 % 100,
-                    has_wrong_index: false,
+                    first: (size >= 100).then(|| sample(&whole)),
+                    last: whole[..size].chunks_exact(100).last().map(sample),
+                    ..End::default()
                 };
                 let has_wrong_index = index == [9, 57] && size >= 100;
                 let expected = Ok(End {

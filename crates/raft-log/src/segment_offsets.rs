@@ -16,6 +16,10 @@ pub struct SegmentOffsets {
     pub misnamed: Vec<String>,
     /// The segments with bytes behind their last whole batch: the name, the number of these bytes, and whether it is the last segment.
     pub excess: Vec<(String, u64, bool)>,
+    /// Whether offsets are missing before a batch inside a segment, as after a compaction.
+    pub skips_offsets: bool,
+    /// The first and the last batch: the base offset and the leader epoch, and 16 bits of the checksum.
+    pub samples: Vec<((i64, i32), u16)>,
 }
 
 impl From<Range<i64>> for SegmentOffsets {

@@ -76,6 +76,9 @@ pub(super) struct Property {
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Directory {
     pub(super) path: String,
+    /// Equal in two archives only if they were taken from the same directory of the same host.
+    #[serde(default)]
+    pub(super) identity: Option<u64>,
     pub(super) is_missing: bool,
     pub(super) has_links: bool,
     /// Whether a partition folder has a segment, an index or a producer snapshot.
@@ -110,6 +113,10 @@ pub(super) enum Log {
         torn_end: Option<i64>,
         misnamed: Vec<String>,
         excess: Vec<(String, u64, bool)>,
+        #[serde(default)]
+        skips_offsets: bool,
+        #[serde(default)]
+        samples: Vec<((i64, i32), u16)>,
     },
     Unknown(Unread),
 }
@@ -122,6 +129,8 @@ impl From<Result<SegmentOffsets, Unread>> for Log {
             torn_end: known.torn_end,
             misnamed: known.misnamed,
             excess: known.excess,
+            skips_offsets: known.skips_offsets,
+            samples: known.samples,
         })
     }
 }
@@ -136,10 +145,13 @@ impl From<Log> for Result<SegmentOffsets, Unread> {
                 torn_end,
                 misnamed,
                 excess,
+                skips_offsets,
+                samples,
             } => {
                 let mut known = SegmentOffsets::from(offsets);
                 (known.gaps, known.torn_end) = (gaps, torn_end);
                 (known.misnamed, known.excess) = (misnamed, excess);
+                (known.skips_offsets, known.samples) = (skips_offsets, samples);
                 Ok(known)
             }
         }

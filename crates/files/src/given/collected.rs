@@ -211,6 +211,20 @@ impl Collected {
         self.existing().any(|(directory, _)| directory.has_segments)
     }
 
+    /// The path of a directory from which both archives were taken.
+    pub(super) fn shared_with(&self, other: &Collected) -> Option<&String> {
+        let is_shared = |identity| {
+            other
+                .manifest
+                .directories
+                .iter()
+                .any(|directory| directory.identity == Some(identity))
+        };
+        let mut own = self.manifest.directories.iter();
+        own.find(|directory| directory.identity.is_some_and(is_shared))
+            .map(|directory| &directory.path)
+    }
+
     /// The wanted entries of a directory. A file whose content was left out is empty.
     pub(super) fn read(&self, dir: &str, want: &mut WantIn) -> FoundDirectory {
         let found = self

@@ -93,7 +93,12 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
             .chain(mounted)
             .collect::<Vec<_>>()
     });
-    let shared = ours.iter().find(|path| theirs.contains(path))?;
+    let shared = match (&a.2, &b.2) {
+        (Directories::Collected(own, _), Directories::Collected(other, _)) => {
+            own.shared_with(other)?
+        }
+        _ => ours.iter().find(|path| theirs.contains(path))?,
+    };
     let error = Diagnosis::new(format!("nodes {} and {} have the same directory", a.1.node_id, b.1.node_id))
         .at(shared)
         .advice("give each node its own directory or volume; for nodes on other hosts, name each one's copy with --data");

@@ -210,6 +210,19 @@ impl Seen {
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
         let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
+        let ends = self
+            .segments
+            .iter()
+            .filter_map(|(base, end)| Some((*base, end.ok()?)));
+        offsets.skips_offsets = ends.clone().any(|(base, end)| {
+            end.skips_offsets || end.first.is_some_and(|((first, _), _)| first != base)
+        });
+        offsets
+            .samples
+            .extend(ends.clone().find_map(|(_, end)| end.first));
+        offsets
+            .samples
+            .extend(ends.rev().find_map(|(_, end)| end.last));
         // The missing segment of an orphaned index may have had records.
         let orphan = self
             .last_index

@@ -110,6 +110,13 @@ impl Log {
         self.evidence.is_ok()
     }
 
+    pub(super) fn has_epoch_after(&self, epoch: i32) -> bool {
+        self.epochs
+            .iter()
+            .flatten()
+            .any(|entry| entry.epoch > epoch)
+    }
+
     pub(super) fn is_end_read(&self) -> bool {
         self.segments.is_some()
     }

@@ -178,7 +178,12 @@ impl Comparison<'_> {
             .any(|other| other.has_high_watermarks)
         {
             Err(UnknownReason::NoHighWatermarks)
-        } else if partition.has_unexplained_gap(trace) {
+        } else if partition.has_other_records(trace) {
+            Err(UnknownReason::OtherRecords)
+        } else if !trace.log.is_growing && trace.log.has_epoch_after(partition.record.leader_epoch)
+        {
+            Err(UnknownReason::NewerThanMetadata)
+        } else if trace.skips_offsets || partition.has_unexplained_gap(trace) {
             Err(UnknownReason::Gap)
         } else if self
             .leader

@@ -30,6 +30,9 @@ pub(super) struct Trace {
     pub(super) has_high_watermarks: bool,
     /// The gaps between the segments of a compacted topic. `log` does not count them as holes.
     pub(super) compacted_gaps: Vec<Range<i64>>,
+    /// This field and the next are those of its segments, unless compaction may have rewritten them.
+    pub(super) skips_offsets: bool,
+    pub(super) samples: Vec<((i64, i32), u16)>,
     /// The offset up to which the cleaner has compacted it.
     pub(super) cleaned: i64,
     /// The index of a longer log of the ISR, which this replica would have fetched by the time of the last copy.
@@ -97,6 +100,17 @@ impl Partition {
                 && !distrusted.contains(&trace.node)
                 && trace.log.is_undamaged();
         }
+    }
+
+    /// Equal offsets and epochs imply equal records only if no file was replaced, and no epoch was given out twice.
+    pub(super) fn has_other_records(&self, trace: &Trace) -> bool {
+        let mut all = self.traces.iter().flat_map(|other| &other.samples);
+        all.any(|(position, checksum)| {
+            trace
+                .samples
+                .iter()
+                .any(|own| own.0 == *position && own.1 != *checksum)
+        })
     }
 
     /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.

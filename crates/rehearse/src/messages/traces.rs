@@ -255,7 +255,7 @@ impl Directory<'_> {
             .map(|file| self.checkpoints[file].get(&own).copied());
         let end = held.as_ref().ok().map(|held| held.offsets.end);
         let is_outdated = self.recreated.contains(&own) && high_watermark > end;
-        let mut compacted_gaps = Vec::new();
+        let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
         if let Ok(held) = &mut held {
             self.note_irregular_files(name, held);
             let policy = server.lines.get("log.cleanup.policy");
@@ -264,6 +264,8 @@ impl Directory<'_> {
                 || policy.is_some_and(|policy| policy.to_lowercase().contains("compact"))
             {
                 compacted_gaps = std::mem::take(&mut held.gaps);
+            } else {
+                (skips_offsets, samples) = (held.skips_offsets, std::mem::take(&mut held.samples));
             }
             // With tiered storage, the local segments begin after the start of the log.
             if partition.is_tiered && has_tiered_storage(server) {
@@ -289,6 +291,8 @@ impl Directory<'_> {
             },
             has_high_watermarks: high_watermark.is_some() && !is_contradicted,
             compacted_gaps,
+            skips_offsets,
+            samples,
             cleaned: cleaned.unwrap_or(0),
             catches_up_with: None,
             log: Log::new(

@@ -35,10 +35,14 @@ pub enum UnknownReason {
     NoLeaderEpochs,
     WrongLogStart,
     NoHighWatermarks,
-    /// Offsets are missing between segments, and nothing shows whether compaction has removed them.
+    /// Offsets are missing inside the log, and nothing shows whether compaction has removed them.
     Gap,
     /// The leader lacks records that, by all files, were never committed.
     UncommittedRecords,
+    /// Two replicas have different batches at the same offset and leader epoch.
+    OtherRecords,
+    /// It has a leader epoch that the given metadata has not reached.
+    NewerThanMetadata,
     StrayFolder,
     /// An older metadata log has the topic, a newer one lacks it, and no log has the records between them.
     DeletedInGap,
@@ -75,11 +79,13 @@ impl fmt::Display for UnknownReason {
             Self::ShutdownMarkerNotGiven => "the copy does not show whether the broker stopped cleanly",
             Self::NoLeaderEpochs => "leader-epoch-checkpoint is missing, empty or damaged",
             Self::WrongLogStart => "log-start-offset-checkpoint contradicts the segments",
-            Self::NoHighWatermarks => "replication-offset-checkpoint is missing, or is older than the topic",
-            Self::Gap => "offsets are missing between segments, which compaction may or may not have removed",
+            Self::NoHighWatermarks => "replication-offset-checkpoint is missing or older than the topic, or the recovery point is beyond the log end",
+            Self::Gap => "offsets are missing inside the log, which compaction may or may not have removed",
             Self::UncommittedRecords => "records that were in flight at the stop can be truncated; nothing shows that they were committed",
             Self::NotInMetadata => "the given metadata does not have the partition",
             Self::ReplicaBehind => "timing decides whether a replica that lacks records is elected",
+            Self::OtherRecords => "replicas have different records at the same offset and leader epoch",
+            Self::NewerThanMetadata => "the replica has a later leader epoch than the given metadata",
             Self::StrayFolder => "a -stray folder may hold records that the leader lacks",
             Self::DeletedInGap => "the topic is gone, and no given metadata log shows whether it was deleted",
             Self::RestoredDisks => "all replicas are on disks that may be older than the cluster",

@@ -4,8 +4,10 @@
 //! high watermark is ahead of its log. The metadata log is read last, so that it knows every topic and leader epoch.
 
 use std::collections::BTreeSet;
+use std::hash::Hash as _;
 use std::io::{self, Read, Write};
-use std::{panic, thread};
+use std::os::unix::fs::MetadataExt as _;
+use std::{fs, panic, thread};
 
 use config::providers::resolve_available;
 use disk::tree::NotRead;
@@ -179,10 +181,20 @@ struct Writer<'a> {
     unknown: Vec<NotRead>,
 }
 
+/// Cloned hosts have equal inodes but other boot ids, and a new directory can reuse an inode but not its time of creation.
+fn identity(dir: &str) -> Option<u64> {
+    let (metadata, mut digest) = (fs::metadata(dir).ok()?, determinism::Digest::new());
+    let boot = fs::read("/proc/sys/kernel/random/boot_id").ok()?;
+    let created = metadata.created().or_else(|_| metadata.modified()).ok()?;
+    (boot, metadata.dev(), metadata.ino(), created).hash(&mut digest);
+    Some(digest.value())
+}
+
 impl<'a> Writer<'a> {
     fn new(out: &'a mut dyn Write, dirs: &[String]) -> io::Result<Self> {
         let directory = |dir: &String| Directory {
             path: dir.clone(),
+            identity: identity(dir),
             ..Directory::default()
         };
         let mut writer = Writer {

@@ -258,3 +258,10 @@ fn many_folders_show_progress() {
     let output = kraftsim(incident.0.path(), "collect -c 11.properties -o -");
     assert!(output.stderr.starts_with(b"read 4096 of 41"));
 }
+
+#[test]
+fn archives_of_one_directory_are_refused_like_the_directory() {
+    let incident = collected("sed -i s/data-1/data-2/ 1.properties");
+    let output = kraftsim(incident.0.path(), &format!("{REHEARSE} {ARCHIVES}"));
+    assert_eq!(output.status.code(), Some(2));
+}

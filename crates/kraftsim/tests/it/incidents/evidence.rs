@@ -117,3 +117,35 @@ fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
         }
     }
 }
+
+#[test]
+fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
+    let is_kept = |nodes: &str, damage: &str| {
+        let incident = Incident::new("empty-partitions");
+        incident.shell(&format!("for folder in n{nodes}/data/orders-0; do (cd $folder; log=$(echo *.log); {damage}); done"));
+        incident.json("diagnose --on 4.3.1 --seeds 1")["verdict"]["messages"]["state"] == "kept"
+    };
+    assert!(is_kept("?", "true"));
+    assert!(!is_kept(
+        "?",
+        r"printf '0\n2\n0 0\n7 40\n' > leader-epoch-checkpoint"
+    ));
+    for nodes in ["1", "2", "3", "?"] {
+        // The log has four batches of 311 bytes.
+        for start in (0..4).map(|batch| batch * 311) {
+            let damage = format!(
+                "(head -c {start} $log; tail -c +{} $log) > new; mv new $log",
+                start + 312
+            );
+            // A follower fetches a missing end again.
+            assert!(
+                start == 933 && nodes != "?" || !is_kept(nodes, &damage),
+                "{nodes}: {damage}"
+            );
+        }
+        assert!(
+            nodes == "?" || !is_kept(nodes, "cp $log ../orders-1/"),
+            "{nodes}"
+        );
+    }
+}
