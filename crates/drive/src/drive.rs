@@ -170,7 +170,10 @@ impl Drive {
 
     /// The process of a node, even after a fatal fault.
     pub(super) fn process(&self, node: NodeId) -> Option<&Node> {
-        self.world.machine(node).and_then(Machine::node)
+        self.world
+            .machine(node)
+            .and_then(Machine::process)
+            .and_then(node::NodeView::model)
     }
 
     /// The driver's data about a node, if the node is running.

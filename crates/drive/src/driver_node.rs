@@ -246,7 +246,9 @@ impl DriverNode {
 
     /// The state of the node, with the events since the last response.
     pub(crate) fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
-        let process = machine.and_then(Machine::node);
+        let process = machine
+            .and_then(Machine::process)
+            .and_then(node::NodeView::model);
         NodeState {
             node,
             up: process.is_some() && self.status != ProcessStatus::Failed,

@@ -122,7 +122,11 @@ impl Drive {
             .nodes
             .get_mut(&node)
             .ok_or(CommandRefusal::NoSuchNode(node))?;
-        let process = self.world.machine(node).and_then(Machine::node);
+        let process = self
+            .world
+            .machine(node)
+            .and_then(Machine::process)
+            .and_then(node::NodeView::model);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
             for fault in after_crash::faults_of(&mut Controller::clone(controller), now) {

@@ -32,7 +32,11 @@ impl Drive {
             }
         };
         let (outcome, recorded) = self.run_thread(node, Thread::Raft);
-        let process = self.world.machine(node).and_then(Machine::node);
+        let process = self
+            .world
+            .machine(node)
+            .and_then(Machine::process)
+            .and_then(node::NodeView::model);
         let was_taken = process.is_some_and(|process| match answered {
             Some(_) => outcome.is_ok() && process.replica().is_running(),
             None => process.inbox_length() == 0,
@@ -119,7 +123,11 @@ impl Drive {
                 }
             });
             self.ids_drawn = drawn.flatten().unwrap_or(self.ids_drawn);
-            let process = self.world.machine(node).and_then(Machine::node);
+            let process = self
+                .world
+                .machine(node)
+                .and_then(Machine::process)
+                .and_then(node::NodeView::model);
             if let (Some(driver_node), Some(process)) = (self.nodes.get_mut(&node), process) {
                 driver_node.record_controller_event(recorded, process);
             }

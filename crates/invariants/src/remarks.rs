@@ -27,6 +27,8 @@ pub struct Remarks {
     pub is_strict: bool,
     /// Every exit of a process by itself and every refused start, in order, also if the run is not strict.
     pub process_exits: Vec<ProcessExit>,
+    /// Why the jars of a real node could not be driven. Nothing else about the run means anything then.
+    pub driver_failure: Option<String>,
     /// The first and the last moment of each circumstance of the whole cluster.
     periods: BTreeMap<Circumstance, (Time, Time)>,
 }

@@ -68,6 +68,10 @@ getters! {
     /// The replica that received the vote of this epoch, if the role remembers it.
     voted_key -> Option<ReplicaKey> { node => node.replica().voted_key(), node.observed.state.voted }
     directory_id -> Uuid { node => node.replica().config().directory_id, node.observed.state.directory_id }
+    /// The cluster id in `meta.properties` at the start.
+    cluster_id -> &'a str { node => &node.replica().config().cluster_id, &node.traffic.cluster_id }
+    /// The newest snapshot that the log knows.
+    latest_snapshot -> Option<OffsetAndEpoch> { node => node.replica().log().latest_snapshot_id(), node.observed.state.snapshot }
     high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.observed.state.high_watermark }
     log_start_offset -> i64 { node => node.replica().log().start_offset(), node.observed.state.log_start }
     log_end_offset -> i64 { node => node.replica().log_end_offset(), node.observed.state.log_end }
@@ -263,6 +267,26 @@ impl<'a> NodeView<'a> {
             && !self
                 .voters()
                 .is_voter(ReplicaKey::new(self.id(), self.directory_id()))
+    }
+
+    /// Adds the part of the state that no-op records, fetches and timers do not change.
+    pub fn standing(self, digest: &mut Digest) {
+        match self {
+            NodeView::Model(node) => node.standing(digest),
+            NodeView::External(node) => {
+                let leader = self.leader().map_or(-1, |leader| leader.0);
+                let is_registered = node.observed.state.is_registered;
+                for value in [
+                    self.epoch(),
+                    leader,
+                    self.is_active().into(),
+                    is_registered.into(),
+                ] {
+                    digest.write_i64(value.into());
+                }
+                digest.write_u64(self.image().hash());
+            }
+        }
     }
 
     /// Adds the state of the process to a digest. It contains enough to notice that two runs differ.

@@ -5,7 +5,7 @@ use std::fmt;
 
 use engine::describe::counted;
 use engine::run::{PartitionStates, Run};
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 use releases::Release;
 use scenario::condition::PartitionState;
@@ -160,17 +160,14 @@ impl BrokerWatch {
 
 /// Returns the number of under-replicated partitions. Without an active controller, it uses the most recent image of any node.
 fn add_affected(run: &Run, affected: &mut Affected) -> usize {
-    let offset = |node: &&Node| {
-        node.loader()
-            .map(|loader| loader.provenance().last_contained_offset)
-    };
+    let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
         run.world()
             .machines()
-            .filter_map(Machine::last_node)
+            .filter_map(Machine::last_process)
             .max_by_key(offset)
     };
-    let Some(node) = run.active_node().or_else(newest) else {
+    let Some(node) = run.active_process().or_else(newest) else {
         return 0;
     };
     let registered = node
@@ -182,7 +179,7 @@ fn add_affected(run: &Run, affected: &mut Affected) -> usize {
         .filter(|id| run.brokers().all(|broker| broker.id() != *id))
         .collect();
     let mut count = 0;
-    PartitionStates::of(run, node).visit(&down, |topic, number, state| {
+    PartitionStates::of_process(run, node).visit(&down, |topic, number, state| {
         count += 1;
         if state != PartitionState::UnderReplicated {
             *affected.entry((topic.to_owned(), number)).or_default() |=
@@ -196,12 +193,12 @@ fn add_affected(run: &Run, affected: &mut Affected) -> usize {
 /// a phase can end before that happens.
 fn rare_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
     let session = run
-        .active_node()
+        .active_process()
         .map(|node| node.config().server().quorum.broker_session_timeout_ms);
     let brokers = run
         .world()
         .machines()
-        .filter_map(Machine::node)
+        .filter_map(Machine::process)
         .filter(|node| node.broker().is_some());
     brokers.filter_map(move |node| {
         let interval = node.config().server().quorum.broker_heartbeat_interval_ms;

@@ -68,7 +68,7 @@ impl PlanRunner<'_> {
             .steps
             .iter()
             .any(|step| matches!(step, Step::RollBrokers(_)));
-        let active = self.run().active_node().filter(|node| {
+        let active = self.run().active_process().filter(|node| {
             supported(feature, node.rules()).is_some_and(|range| range.contains(level))
         });
         let Some(active) = active.filter(|_| !is_explicit) else {

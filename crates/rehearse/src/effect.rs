@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
@@ -65,8 +65,8 @@ impl PlanRunner<'_> {
     /// The first effect that the step of a phase lacks. Also `None` without an active controller, which is a problem of its own.
     pub(super) fn missing_effect(&self, phase: usize) -> Option<MissingEffect> {
         let (step, later) = self.plan.steps[phase.checked_sub(1)?..].split_first()?;
-        let active = self.run().active_node()?;
-        let (image, voters) = (active.image(), active.replica().voters());
+        let active = self.run().active_process()?;
+        let (image, voters) = (active.image(), active.voters());
         match step {
             Step::Roll(exchange, RollOrder::Given(order)) => {
                 self.missing_exchange(exchange, Some(order), phase)
@@ -117,8 +117,8 @@ impl PlanRunner<'_> {
         }
     }
 
-    fn running(&self, id: NodeId) -> Option<&Node> {
-        self.run().world().machine(id)?.node()
+    fn running(&self, id: NodeId) -> Option<NodeView<'_>> {
+        self.run().world().machine(id)?.process()
     }
 
     fn runs(&self, id: NodeId, release: Release) -> bool {
@@ -190,7 +190,7 @@ impl PlanRunner<'_> {
         exchange.configs.iter().find_map(|(id, config)| {
             let machine = self.run().world().machine(*id)?;
             let is_used = machine.config().server().lines == config.server().lines
-                && (machine.node().is_some() || starts(later, *id, None));
+                && (machine.process().is_some() || starts(later, *id, None));
             (!is_used).then_some(MissingEffect::Configuration(*id))
         })
     }

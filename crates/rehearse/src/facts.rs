@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use node::Node;
+use node::NodeView;
 use raft::Role;
 use records::feature::{
     FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
@@ -18,14 +18,14 @@ use scenario::action::{Change, RELEASE_VERSION};
 use world::{Machine, World};
 
 /// Whether the leader that a node knows is running and still leads. A node remembers a dead leader until it votes for another one.
-pub(crate) fn has_running_leader(world: &World, node: &Node) -> bool {
+pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {
     let leader = node.leader_and_epoch().leader;
-    let leader = leader.and_then(|id| world.machine(id)?.node());
-    leader.is_some_and(|leader| leader.replica().role() == Role::Leader)
+    let leader = leader.and_then(|id| world.machine(id)?.process());
+    leader.is_some_and(|leader| leader.role() == Role::Leader)
 }
 
-pub(crate) fn key_of(node: &Node) -> ReplicaKey {
-    ReplicaKey::new(node.id(), node.replica().config().directory_id)
+pub(crate) fn key_of(node: NodeView<'_>) -> ReplicaKey {
+    ReplicaKey::new(node.id(), node.directory_id())
 }
 
 /// The finalized features and the voters, according to the leader's replica and its committed metadata.
@@ -41,13 +41,13 @@ pub struct QuorumFacts {
 impl QuorumFacts {
     /// Reads the facts from the leader of the highest epoch.
     pub(super) fn of(run: &Run) -> Option<Self> {
-        let node = run.leading_node()?;
+        let node = run.leading_process()?;
         let features = node.image().features();
         let levels = features
             .levels()
             .map(|(name, level)| (name.to_owned(), level));
         let mut levels: BTreeMap<String, i16> = levels.collect();
-        levels.insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
+        levels.insert(KRAFT_VERSION.to_owned(), node.log_kraft_version());
         levels.retain(|_, level| *level > 0);
         Some(QuorumFacts {
             metadata_version: features.metadata_version().map(|version| version.0),
@@ -142,29 +142,29 @@ pub fn level_name(feature: &str, level: i16) -> String {
 
 /// The nodes that are not voters, although a voter with another directory id has their node id.
 pub(super) fn replaced(run: &Run) -> Vec<NodeId> {
-    let Some(leader) = run.leading_node() else {
+    let Some(leader) = run.leading_process() else {
         return Vec::new();
     };
-    let voters = leader.replica().voters();
+    let voters = leader.voters();
     let is_replaced =
-        |node: &&Node| voters.voter(node.id()).is_some() && !voters.is_voter(key_of(node));
-    let nodes = run.world().machines().filter_map(Machine::node);
-    nodes.filter(is_replaced).map(Node::id).collect()
+        |node: &NodeView<'_>| voters.voter(node.id()).is_some() && !voters.is_voter(key_of(*node));
+    let nodes = run.world().machines().filter_map(Machine::process);
+    nodes.filter(is_replaced).map(NodeView::id).collect()
 }
 
 /// Whether the quorum works now, and would have no majority without these nodes.
 pub(super) fn needs(run: &Run, ids: &[NodeId]) -> bool {
-    run.leading_node().is_some_and(|leader| {
-        let voters = leader.replica().voters();
-        let others = run.world().machines().filter_map(Machine::node);
+    run.leading_process().is_some_and(|leader| {
+        let voters = leader.voters();
+        let others = run.world().machines().filter_map(Machine::process);
         let others = others
-            .filter(|node| !ids.contains(&node.id()) && has_running_leader(run.world(), node));
-        others.filter(|node| voters.is_voter(key_of(node))).count() <= voters.len() / 2
+            .filter(|node| !ids.contains(&node.id()) && has_running_leader(run.world(), *node));
+        others.filter(|node| voters.is_voter(key_of(*node))).count() <= voters.len() / 2
     })
 }
 
-fn voters(node: &Node) -> Vec<NodeId> {
-    let voters = node.replica().voters();
+fn voters(node: NodeView<'_>) -> Vec<NodeId> {
+    let voters = node.voters();
     let mut ids: Vec<NodeId> = voters.iter().map(|voter| voter.voter_key.id).collect();
     ids.sort_unstable();
     ids
@@ -179,7 +179,7 @@ pub(super) fn max_level(broker: &RegisterBrokerRecord, name: &str) -> i16 {
 /// The brokers among `not_given` that look decommissioned. Every broker of a stopped cluster is fenced, so that alone is no evidence:
 /// the broker must also have missed an upgrade, or have no replica although the cluster is in use.
 pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
-    let Some(image) = run.active_node().map(Node::image) else {
+    let Some(image) = run.active_process().map(NodeView::image) else {
         return Vec::new();
     };
     let registrations = || {

@@ -1,7 +1,7 @@
 //! Finds registrations without a process. Kafka finalizes a feature level only if every registration supports it, whether or not its
 //! node still exists (KAFKA-20295).
 
-use node::Node;
+use node::NodeView;
 use records::NodeId;
 use records::feature::Capability;
 
@@ -43,7 +43,7 @@ impl LeftoverRegistration {
 impl PlanRunner<'_> {
     /// The leftover registrations after a step. Empty without an active controller.
     pub(super) fn leftovers(&self, step: Option<&Step>) -> Vec<LeftoverRegistration> {
-        let Some(active) = self.run().active_node() else {
+        let Some(active) = self.run().active_process() else {
             return Vec::new();
         };
         let mut requested = step.map(requested_levels).unwrap_or_default();
@@ -88,8 +88,8 @@ impl PlanRunner<'_> {
     }
 }
 
-fn controller_owner(active: &Node, id: NodeId) -> Owner {
-    if active.replica().voters().voter(id).is_some() {
+fn controller_owner(active: NodeView<'_>, id: NodeId) -> Owner {
+    if active.voters().voter(id).is_some() {
         return Owner::Voter;
     }
     let (table, version) = (
@@ -99,6 +99,6 @@ fn controller_owner(active: &Node, id: NodeId) -> Owner {
     Owner::Controller {
         can_unregister: version
             .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),
-        is_quorum_static: active.replica().log_kraft_version() == 0,
+        is_quorum_static: active.log_kraft_version() == 0,
     }
 }

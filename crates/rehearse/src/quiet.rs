@@ -49,7 +49,7 @@ impl ClusterState {
         let mut digest = Digest::new();
         let mut live = 0_u64;
         let mut settled = false;
-        let nodes = || run.world().machines().filter_map(Machine::node);
+        let nodes = || run.world().machines().filter_map(Machine::process);
         for node in nodes() {
             live += 1;
             settled |= node.is_active();
@@ -76,14 +76,14 @@ impl ClusterState {
 /// The brokers that are known only from the metadata and have not been started yet.
 pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
     let active = run
-        .active_node()
+        .active_process()
         .filter(|_| run.registered_brokers().is_empty());
     let loaded = active
-        .and_then(node::Node::loader)
-        .filter(|loader| !loader.is_catching_up());
+        .and_then(node::NodeView::loader)
+        .filter(|loader| !loader.is_catching_up);
     let ids = loaded
         .into_iter()
-        .flat_map(|loader| loader.image().cluster().brokers())
+        .flat_map(|loader| loader.image.cluster().brokers())
         .map(|broker| NodeId(broker.broker_id));
     let is_given = |id: NodeId| run.world().machine(id).is_some() || except.contains(&id);
     ids.filter(|id| !is_given(*id)).collect()
@@ -91,7 +91,7 @@ pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
 
 /// The extra time that a broker may need after a phase: it cannot register until the session of its previous process expires.
 pub(super) fn time_to_register(run: &Run) -> Option<Time> {
-    let settings = &run.active_node()?.config().server().quorum;
+    let settings = &run.active_process()?.config().server().quorum;
     let [session, interval] = [
         settings.broker_session_timeout_ms,
         settings.broker_heartbeat_interval_ms,

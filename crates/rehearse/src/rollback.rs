@@ -25,7 +25,7 @@ impl PastReleases {
 
 fn running(run: &Run) -> impl Iterator<Item = Release> {
     let machines = run.world().machines();
-    let machines = machines.filter(|machine| machine.node().is_some());
+    let machines = machines.filter(|machine| machine.process().is_some());
     machines.map(|machine| machine.rules().release)
 }
 

@@ -1,6 +1,7 @@
 //! Runs a plan and records the outcome of each phase.
 
 use determinism::Time;
+use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 
@@ -215,7 +216,7 @@ fn observe_phase(
     let run = runner.run();
     let (world, leader) = (run.world(), run.active());
     let lives =
-        |machine: &Machine| machine.node().is_some() || machine.down().is_some_and(Down::hangs);
+        |machine: &Machine| machine.process().is_some() || machine.down().is_some_and(Down::hangs);
     let any_lives = world.machines().any(lives);
     let responses = run.observer().journal()[before.journal..].iter();
     let responses = responses.filter_map(|entry| match (&entry.what, &entry.data) {
@@ -258,9 +259,9 @@ fn observe_phase(
 }
 
 fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
-    let controller = machine.last_node().and_then(node::Node::controller);
-    let activations = controller.map_or(&[][..], |controller| controller.activations());
-    let warnings = controller.map_or(&[][..], |controller| controller.warnings());
+    let process = machine.last_process();
+    let activations = process.map_or(&[][..], NodeView::activations);
+    let warnings = process.map_or(&[][..], NodeView::warnings);
     let outcome = NodeOutcome {
         release: machine.rules().release,
         refusal: machine
@@ -270,8 +271,8 @@ fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
         exit: machine.exit_reason(),
         exception: machine.exit_exception(),
         leader: machine
-            .node()
-            .filter(|node| has_running_leader(world, node))
+            .process()
+            .filter(|node| has_running_leader(world, *node))
             .and_then(|node| node.leader_and_epoch().leader),
         hangs: machine
             .down()

@@ -32,7 +32,7 @@ impl StepAudit {
     }
 
     fn amend_brokers(&self, cluster: &mut Cluster) {
-        let leader = cluster.run.active_node();
+        let leader = cluster.run.active_process();
         if let Some(node) = leader.filter(|_| self.requests.is_some()) {
             cluster.request(ClientAction::AmendBrokers(node.rules().release));
         }

@@ -62,7 +62,7 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
         leader.last_caught_up_timestamp - last.last_caught_up_timestamp
     };
     let machine = run.world().machine(leader.replica.id)?;
-    let cluster_id = &machine.node()?.replica().config().cluster_id;
+    let cluster_id = machine.process()?.cluster_id();
     let lines = [
         ("ClusterId", visible(cluster_id).into_owned()),
         ("LeaderId", quorum.leader_id.to_string()),
@@ -147,26 +147,24 @@ fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     Some(rows.iter().map(line).collect())
 }
 
-/// `tools/…/FeatureCommand.java`, `handleDescribe`. Returns `None` if no metadata.version is finalized.
+/// `tools/…/FeatureCommand.java`, `handleDescribe`. Returns `None` if no metadata.version is finalized, and for a real node,
+/// which does not report the epoch of its features.
 fn features(run: &Run) -> Option<Vec<String>> {
     let machine = run.world().machine(run.active()?)?;
-    let (node, rules) = (machine.node()?, machine.rules());
+    let (node, rules) = (machine.process()?, machine.rules());
     let finalized = node.image().features();
     let metadata_version = finalized.metadata_version()?.0;
     let mut supported = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
     supported.sort_unstable_by_key(|(name, _)| *name);
-    let epoch = node.features_epoch()?;
+    let epoch = node.model()?.features_epoch()?;
     let form = ClientForms::of(rules.features.line).feature_table;
     let line = |(name, range): (&str, records::feature::VersionRange)| {
         let level = match name {
             METADATA_VERSION => metadata_version,
             // On 3.9 and 4.0, a feature record can set a level that has no effect. The tool still reports it.
-            KRAFT_VERSION => node
-                .replica()
-                .log_kraft_version()
-                .max(finalized.level(name)),
+            KRAFT_VERSION => node.log_kraft_version().max(finalized.level(name)),
             _ => finalized.level(name),
         };
         let [min, max, level] = [range.min, range.max, level].map(|level| level_name(name, level));

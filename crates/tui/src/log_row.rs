@@ -30,7 +30,9 @@ impl LogRow {
             .collect();
         checkpoints.sort_unstable();
         let node = machine.id();
-        if let Some(process) = machine.node() {
+        if let Some(process) = machine.process()
+            && let Some(process) = process.model()
+        {
             let (replica, log) = (process.replica(), process.replica().log());
             return LogRow {
                 node,

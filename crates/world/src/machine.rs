@@ -260,12 +260,13 @@ impl Machine {
             .or_else(|| self.last.as_ref().map(AnyNode::view))
     }
 
-    /// The internals of the running process; `None` also if it is Kafka's own classes.
+    /// The internals of the running process; `None` also if it is Kafka's own classes. Prefer [`Self::process`], which is
+    /// `None` only if the node is down.
     pub fn node(&self) -> Option<&Node> {
         self.process()?.model()
     }
 
-    /// The internals of the running process, or else of the last one.
+    /// The internals of the running process, or else of the last one; `None` for a real node. Prefer [`Self::last_process`].
     pub fn last_node(&self) -> Option<&Node> {
         self.last_process()?.model()
     }

@@ -135,7 +135,7 @@ impl World {
     fn receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
         let to = to?;
         let at = *self.by_id.get(&to)?;
-        self.machines[usize::from(at)].node()?;
+        self.machines[usize::from(at)].process()?.model()?;
         Some((to, at))
     }
 

@@ -95,7 +95,14 @@ impl Judgement {
 
     /// Like [`Self::passed`], whatever the run has printed or warned of.
     pub fn assertions_hold(&self) -> bool {
-        self.failures().next().is_none() && self.failed_lines().next().is_none()
+        self.driver_failure().is_none()
+            && self.failures().next().is_none()
+            && self.failed_lines().next().is_none()
+    }
+
+    /// Why the jars of a real node could not be driven. The run has not passed then, and its violations say nothing about Kafka.
+    pub fn driver_failure(&self) -> Option<&str> {
+        self.remarks.driver_failure.as_deref()
     }
 
     /// Whether the run has a warning that the policy denies.
@@ -262,6 +269,9 @@ impl Judgement {
 
 impl fmt::Display for Judgement {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(why) = self.driver_failure() {
+            return write!(f, "no verdict, because the jars cannot be driven: {why}");
+        }
         f.write_str(if self.passed() { "passed" } else { "failed" })?;
         for judged in &self.violations {
             let (status, violation) = (self.status(judged).name(), &judged.violation);

@@ -172,7 +172,10 @@ impl<'l, 's> Executor<'l, 's> {
             Command::Action(_) => Occasion::Action,
         };
         self.agent.keep(&mut self.run, occasion);
-        done.and_then(|()| self.agent.check_limits())
+        self.run
+            .check_drivers()
+            .and(done)
+            .and_then(|()| self.agent.check_limits())
             .map_err(|problem| match problem.span.end {
                 0 => Problem {
                     span: span.clone(),

@@ -222,7 +222,9 @@ impl Seen {
     }
 
     fn queue_of(&mut self, machine: &Machine) -> Option<Changed> {
-        let controller = machine.node().and_then(node::Node::controller);
+        let controller = machine
+            .process()
+            .and_then(|node| node.model()?.controller());
         let events = || controller.into_iter().flat_map(Controller::queued_events);
         let offsets = || controller.into_iter().flat_map(Controller::awaited_offsets);
         if events().eq(self.queue.0.iter().copied()) && offsets().eq(self.queue.1.iter().copied()) {

@@ -199,9 +199,12 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.run.world()
     }
 
-    /// The process of a node, if it is running.
+    /// The internals of a node, if it is running and modelled. [`Machine::process`] also shows a real node.
     pub fn node(&self, id: NodeId) -> Option<&Node> {
-        self.world().machine(id).and_then(Machine::node)
+        self.world()
+            .machine(id)
+            .and_then(Machine::process)
+            .and_then(node::NodeView::model)
     }
 
     /// The leader of the highest epoch that has one.

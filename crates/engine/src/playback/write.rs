@@ -72,7 +72,8 @@ impl Executor<'_, '_> {
             .run
             .world()
             .machine(active)
-            .is_some_and(|one| one.node().is_none() && one.process().is_some())
+            .and_then(world::Machine::process)
+            .is_some_and(|node| node.model().is_none())
         {
             return Err(crate::run::only_modelled("`write`", &(0..0)));
         }

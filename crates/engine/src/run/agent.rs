@@ -47,7 +47,8 @@ impl Run {
     ///
     /// # Errors
     ///
-    /// Returns the error of the agent, or says that the run was interrupted: see [`until_stopped`](super::until_stopped).
+    /// Returns the error of the agent, or says that the jars of a real node cannot be driven, or that the run was interrupted: see
+    /// [`until_stopped`](super::until_stopped).
     /// [`Self::now`] is `deadline` then, so that a loop that ignores the error still ends.
     pub fn advance(
         &mut self,
@@ -60,7 +61,7 @@ impl Run {
         self.skipped_to = None;
         loop {
             if until(self) {
-                return Ok(true);
+                return self.check_drivers().and(Ok(true));
             }
             if self.stops_at_endless_loop && self.has_endless_real_node() {
                 self.horizon = self.now();
@@ -89,17 +90,18 @@ impl Run {
                 agent.woken(self)?;
             } else {
                 self.world.pass_to(deadline);
-                return Ok(until(self));
+                return self.check_drivers().map(|()| until(self));
             }
         }
     }
 
     fn check_stopped(&mut self, deadline: Time) -> Result<(), Problem> {
-        if must_stop() || self.now() >= self.horizon {
-            self.skipped_to = Some(deadline.max(self.now()));
-            return Err(Problem::new(0..0, "the run was interrupted"));
-        }
-        Ok(())
+        let result = if must_stop() || self.now() >= self.horizon {
+            Err(Problem::new(0..0, "the run was interrupted"))
+        } else {
+            self.check_drivers()
+        };
+        result.inspect_err(|_| self.skipped_to = Some(deadline.max(self.now())))
     }
 
     /// Interrupts the run soon after this time, like [`until_stopped`](super::until_stopped). Only earlier violations mean anything.

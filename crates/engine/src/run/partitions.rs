@@ -23,7 +23,8 @@ impl<'a> PartitionStates<'a> {
         Self::of_process(run, node.into())
     }
 
-    pub(crate) fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
+    /// Like [`Self::of`], for a process of either kind.
+    pub fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
         PartitionStates { run, node }
     }
 

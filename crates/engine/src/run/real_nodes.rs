@@ -2,7 +2,7 @@
 
 use config::ProcessRole;
 use disk::Operation;
-use node::external::{ExternalNode, Runner};
+use node::external::{DriverError, ExternalNode, Runner};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
@@ -98,32 +98,54 @@ impl Run {
         }
     }
 
-    /// Refuses an action that needs jars which were not given, or that needs the model.
-    pub(super) fn check_real_nodes(&self, action: &Action, span: &Span) -> Result<(), Problem> {
-        let is_unbound = |release: &Release| release.is_jars() && Runner::of(*release).is_none();
-        let unbound = match action {
+    /// Why Kafka's classes could not be driven. The run says nothing about Kafka then: it does not advance, and its judgement does not
+    /// pass.
+    #[doc(hidden)]
+    pub fn driver_failure(&self) -> Option<DriverError> {
+        let mut used = self.used_jars.iter();
+        used.find_map(|release| Runner::of(*release)?.failure())
+    }
+
+    /// [`Self::driver_failure`] as the error of a command.
+    pub(crate) fn check_drivers(&self) -> Result<(), Problem> {
+        self.driver_failure().map_or(Ok(()), |error| {
+            Err(Problem::new(
+                0..0,
+                format!("the jars cannot be driven, so there is no verdict: {error}"),
+            ))
+        })
+    }
+
+    /// Refuses an action that needs jars which were not given, or that needs the model. Remembers the jars that it uses.
+    pub(super) fn check_real_nodes(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
+        let releases = match action {
             Action::Disk(DiskAction::Format(format)) => {
-                Some(self.setting().tool_release(format.release)).filter(is_unbound)
+                vec![self.setting().tool_release(format.release)]
             }
             Action::Process(ProcessAction::Start(nodes, named)) => {
                 let ids = self.select_all(nodes).into_iter();
-                ids.map(|id| self.release_at_start(id, *named))
-                    .find(is_unbound)
+                ids.map(|id| self.release_at_start(id, *named)).collect()
             }
-            _ => None,
+            _ => Vec::new(),
         };
-        if let Some(release) = unbound {
-            let problem = Problem::new(
-                span.clone(),
-                format!("{release} stands for Kafka's own classes, and no jars are given"),
-            );
-            return Err(problem.suggesting(format!(
-                "use `kraftsim run --jars {release}=DIR`; only run, shrink and explore take jars"
-            )));
+        for release in releases.into_iter().filter(|release| release.is_jars()) {
+            if Runner::of(release).is_none() {
+                return Err(unbound(release, span));
+            }
+            if !self.used_jars.contains(&release) {
+                self.used_jars.push(release);
+            }
         }
         self.needs_model(action)
             .map_or(Ok(()), |what| Err(only_modelled(what, span)))
     }
+}
+
+fn unbound(release: Release, span: &Span) -> Problem {
+    let what = format!("{release} stands for Kafka's own classes, and no jars are given");
+    Problem::new(span.clone(), what).suggesting(format!(
+        "give `--jars {release}=DIR` to run, sweep or shrink"
+    ))
 }
 
 /// The error for something that a real node cannot do.

@@ -76,6 +76,8 @@ pub struct Run {
     /// The position of the first metadata request, and the counts of LIN-3 before it.
     pub(super) first_metadata_request: Option<(Span, (u64, u64))>,
     pub(super) pace: Pace,
+    /// The releases of jars that have run a tool or a node.
+    pub(super) used_jars: Vec<Release>,
 }
 
 impl Run {
@@ -130,6 +132,7 @@ impl Run {
             stops_at_endless_loop: false,
             first_metadata_request: None,
             pace: Pace::default(),
+            used_jars: Vec::new(),
         }
     }
 
@@ -346,6 +349,7 @@ impl Run {
         remarks
             .circumstances
             .extend(tail.then_some(Circumstance::LostUnsyncedTail));
+        remarks.driver_failure = self.driver_failure().map(|error| error.to_string());
         remarks
     }
 

@@ -4,6 +4,7 @@
 mod broker_upgrades;
 mod campaigns;
 mod compat;
+mod driver_failure;
 mod edges;
 mod examples;
 mod first_property;

@@ -45,7 +45,7 @@ pub(crate) struct Traffic {
     /// Raft's responses in the last step. A process reports them before it reports the request that it has taken.
     responses: Vec<(u64, HandledRequest)>,
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
-    cluster_id: String,
+    pub(crate) cluster_id: String,
     /// Raft's requests by correlation id: the receiver and the header.
     sent: BTreeMap<i32, ((i32, Address), RequestHeader)>,
     /// The correlation id of the last `FETCH_SNAPSHOT` request.

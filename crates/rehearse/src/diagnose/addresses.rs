@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use config::{Listener, ProcessRole};
 use engine::describe::nodes;
-use node::{Node, NodeConfig, Reach};
+use node::{NodeConfig, NodeView, Reach};
 use raft::Address;
 use records::NodeId;
 
@@ -22,9 +22,9 @@ use world::Machine;
 /// The voters as one node knows them.
 type Voters = [(NodeId, Address)];
 
-pub(super) fn known_by(node: &Node) -> Vec<(NodeId, Address)> {
+pub(super) fn known_by(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
     let listener = node.config().controller_listener();
-    let voters = node.replica().voters().iter();
+    let voters = node.voters().iter();
     voters
         .filter_map(|voter| {
             Some((
@@ -188,7 +188,7 @@ pub(super) fn before_start<'a>(
 }
 
 /// The voters that a node without a leader cannot reach. Voters that are not given are skipped, because they may be running.
-pub(super) fn unreachable(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
+pub(super) fn unreachable(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let voters = known_by(node);
     let wrong = voters.iter().filter(|voter| is_misplaced(quorum, voter));
     wrong

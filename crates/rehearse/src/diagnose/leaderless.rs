@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use node::Node;
+use node::NodeView;
 use raft::VoterNode;
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
@@ -27,16 +27,16 @@ pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let lost = quorum
         .live
         .iter()
-        .filter(|node| !has_running_leader(quorum.world, node));
-    lost.flat_map(|node| of_node(quorum, node)).collect()
+        .filter(|node| !has_running_leader(quorum.world, **node));
+    lost.flat_map(|node| of_node(quorum, *node)).collect()
 }
 
 /// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
 pub(super) fn replaced(world: &World) -> Vec<Finding> {
-    let nodes = || world.machines().filter_map(Machine::node);
+    let nodes = || world.machines().filter_map(Machine::process);
     let voters = nodes()
         .filter(|node| node.is_active())
-        .flat_map(|leader| leader.replica().voters().iter());
+        .flat_map(|leader| leader.voters().iter());
     let is_replaced = |voter: &&VoterNode| {
         nodes().any(|node| node.id() == voter.voter_key.id && !voter.is_voter(key_of(node)))
     };
@@ -48,11 +48,11 @@ pub(super) fn replaced(world: &World) -> Vec<Finding> {
     findings.collect()
 }
 
-fn of_node(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
+fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
-    let voters = node.replica().voters();
+    let voters = node.voters();
     // Without a leader, a broker only waits.
-    if node.controller().is_none() && !quorum.has_leader() {
+    if !node.has_controller() && !quorum.has_leader() {
         return findings;
     }
     if voters.is_empty() {
@@ -74,10 +74,10 @@ fn of_node(quorum: &Quorum<'_>, node: &Node) -> Vec<Finding> {
 }
 
 /// Kafka rejects a request with another cluster id with `INCONSISTENT_CLUSTER_ID`.
-fn other_cluster(quorum: &Quorum<'_>, node: &Node) -> Option<Finding> {
-    let (id, own) = (node.id(), &node.replica().config().cluster_id);
+fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
+    let (id, own) = (node.id(), node.cluster_id());
     let others = quorum.live.iter();
-    let others = others.filter(|one| one.replica().config().cluster_id != *own);
+    let others = others.filter(|one| one.cluster_id() != own);
     let others: Vec<NodeId> = others.map(|one| one.id()).collect();
     if others.is_empty() {
         return None;
@@ -108,10 +108,10 @@ fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure
     each.reduce(|all, one| all.and(&one))
 }
 
-fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
+fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     let id = node.id();
     let log = quorum.facts[&id].log_place();
-    if node.replica().log_end_offset() == 0 {
+    if node.log_end_offset() == 0 {
         let state = if quorum.facts[&id].log.1 == 0 {
             "its log is empty"
         } else {
@@ -128,7 +128,7 @@ fn no_voter(quorum: &Quorum<'_>, node: &Node) -> Finding {
     }
     let fact = format!(
         "knows no voter: kraft.version is {}, and {VOTERS} is not set",
-        node.replica().log_kraft_version()
+        node.log_kraft_version()
     );
     let mut voters = quorum.facts[&id].led_voters.clone();
     // Retention removes the last leader change from a long epoch.
@@ -181,7 +181,7 @@ fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedur
 fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let id = voter.voter_key.id;
     let found = quorum.live.iter().find(|one| one.id() == id)?;
-    let found = key_of(found);
+    let found = key_of(*found);
     if voter.is_voter(found) {
         return None;
     }
@@ -217,22 +217,22 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
 }
 
 fn voter_count(quorum: &Quorum<'_>) -> usize {
-    let counts = quorum.live.iter().map(|node| node.replica().voters().len());
+    let counts = quorum.live.iter().map(|node| node.voters().len());
     counts.max().unwrap_or(0)
 }
 
 fn too_few(
     quorum: &Quorum<'_>,
-    node: &Node,
+    node: NodeView<'_>,
     (there, all, needed): (usize, usize, usize),
 ) -> Finding {
     let is = |count: usize| if count == 1 { "is" } else { "are" };
-    let missing = node.replica().voters().iter();
+    let missing = node.voters().iter();
     let missing = missing.filter(|voter| !quorum.is_there(voter));
     let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
     let state = |id: &NodeId| match quorum.world.machine(*id) {
         None => "missing",
-        Some(machine) if machine.node().is_none() => "given, but not running",
+        Some(machine) if machine.process().is_none() => "given, but not running",
         Some(_) => "running under another directory id",
     };
     let states: BTreeSet<&str> = missing.iter().map(state).collect();
@@ -253,7 +253,7 @@ fn too_few(
     if !quorum.is_static(node.id()) {
         return finding.with_procedures(recreate_voters(quorum, node, &missing));
     }
-    let voters = node.replica().voters();
+    let voters = node.voters();
     let there = voters.iter().filter(|voter| quorum.is_there(voter));
     let there: Vec<NodeId> = there.map(|voter| voter.voter_key.id).collect();
     let procedure = list(quorum, &known_by(node), &there);

@@ -1,4 +1,4 @@
-use node::Node;
+use node::NodeView;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
@@ -15,14 +15,14 @@ use scenario::action::{Format, Nodes};
 /// A procedure that recreates the voters that are not given, with new disks, their old ids and the longest given log.
 pub(super) fn recreate_voters(
     quorum: &Quorum<'_>,
-    node: &Node,
+    node: NodeView<'_>,
     missing: &[NodeId],
 ) -> Option<RecoveryProcedure> {
     let source = quorum.longest()?;
     let absent = missing.iter();
     let absent = absent.filter(|id| quorum.world.machine(**id).is_none());
     let absent: Vec<NodeId> = absent.copied().collect();
-    let voters = node.replica().voters();
+    let voters = node.voters();
     let created = absent.iter().map(|id| {
         let voter = voters.iter().find(|voter| voter.voter_key.id == *id)?;
         let address = voter

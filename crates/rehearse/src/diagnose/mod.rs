@@ -56,7 +56,7 @@ pub fn findings(world: &World) -> Vec<Finding> {
     let (mut findings, explained) = configuration::findings(world);
     let follows = |machine: &Machine| {
         machine
-            .node()
+            .process()
             .is_some_and(|node| has_running_leader(world, node))
     };
     if world.machines().all(follows) {

@@ -3,7 +3,7 @@ use std::collections::BTreeMap;
 use config::properties::Properties;
 use config::{ProcessRole, meta_properties};
 use disk::path;
-use node::Node;
+use node::NodeView;
 use raft::VoterNode;
 use raft_log::legacy::{self, LegacyFile};
 use records::{NodeId, Uuid};
@@ -17,7 +17,7 @@ use world::{Machine, World};
 pub(super) struct Quorum<'a> {
     pub(super) world: &'a World,
     /// The running processes.
-    pub(super) live: Vec<&'a Node>,
+    pub(super) live: Vec<NodeView<'a>>,
     /// The facts in each node's files, whether it is running or not.
     pub(super) facts: BTreeMap<NodeId, NodeFacts>,
 }
@@ -27,7 +27,7 @@ impl<'a> Quorum<'a> {
         let facts = world.machines();
         Quorum {
             world,
-            live: world.machines().filter_map(Machine::node).collect(),
+            live: world.machines().filter_map(Machine::process).collect(),
             facts: facts
                 .map(|machine| (machine.id(), NodeFacts::of(machine)))
                 .collect(),
@@ -58,7 +58,7 @@ impl<'a> Quorum<'a> {
     pub(super) fn has_leader(&self) -> bool {
         self.live
             .iter()
-            .any(|node| has_running_leader(self.world, node))
+            .any(|node| has_running_leader(self.world, *node))
     }
 
     /// The node with the most recent log, by last epoch and then by end offset.
@@ -92,7 +92,7 @@ impl<'a> Quorum<'a> {
 
     /// Whether a running node has the id and the directory id of this voter.
     pub(super) fn is_there(&self, voter: &VoterNode) -> bool {
-        self.live.iter().any(|one| voter.is_voter(key_of(one)))
+        self.live.iter().any(|node| voter.is_voter(key_of(*node)))
     }
 }
 

@@ -12,7 +12,7 @@ use world::{Machine, World};
 /// A committed log with metadata and without metadata.version, which no release repairs by itself (KAFKA-20839).
 pub(super) fn finding(world: &World) -> Option<Finding> {
     let leads = |machine: &&Machine| {
-        let node = machine.node();
+        let node = machine.process();
         node.is_some_and(|node| {
             node.is_active() && node.image().features().metadata_version().is_none()
         })
@@ -37,11 +37,11 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
 
 /// A controller that has resigned over the empty last part of a write (KAFKA-21129). This matters only if the cluster has not recovered.
 pub(crate) fn resigning(world: &World) -> Option<Finding> {
-    // A counted fault keeps only the text of its error.
+    // A counted fault keeps only the text of its error. A real node has its faults among its warnings instead.
     let empty_append = AppendError::NoRecords.to_string();
     let controllers = world
         .machines()
-        .filter_map(|machine| machine.last_node()?.controller());
+        .filter_map(|machine| machine.last_process()?.model()?.controller());
     let mut faults = controllers.flat_map(|controller| controller.faults().iter());
     let description = "the controller resigns when a write has an exact multiple of 10,000 records, as for the partitions of one broker \
         (kraftsim explain ten-thousand-records). The simulation repeats this, but the loop is not confirmed on real Kafka, \

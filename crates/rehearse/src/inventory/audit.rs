@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use node::{ExitReason, Node};
+use node::{ExitReason, NodeView};
 use quorum_controller::request::ResourceKind;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
@@ -97,13 +97,13 @@ impl<'a> Auditor<'a> {
             .world()
             .machines()
             .filter(exited_by_broker)
-            .filter_map(Machine::last_node);
-        let leader = run.active_node().or_else(|| {
+            .filter_map(Machine::last_process);
+        let leader = run.active_process().or_else(|| {
             exited
                 .filter(|node| node.is_active())
                 .max_by_key(|node| node.epoch())
         });
-        let Some(leader) = leader.filter(|leader| has_loaded(leader)) else {
+        let Some(leader) = leader.filter(|leader| has_loaded(*leader)) else {
             return Audit::default();
         };
         // From the first leader on, each phase compares the logs before and after it.
@@ -220,8 +220,8 @@ fn min_isr_of(entity: &Entity) -> Option<&str> {
 }
 
 /// The loader of a controller that became active a moment ago is still behind.
-fn has_loaded(node: &Node) -> bool {
-    node.loader().is_some_and(|loader| !loader.is_catching_up())
+fn has_loaded(node: NodeView<'_>) -> bool {
+    node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
 /// The losses since `before`.

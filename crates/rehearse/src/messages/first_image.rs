@@ -20,14 +20,13 @@ impl FirstImages {
     /// The brokers that have just got such a snapshot, each with the topic ids and partitions that it assigns to them.
     pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
         let each = run.world().machines().filter_map(|machine| {
-            let (id, node) = (machine.id(), machine.node()?);
+            let (id, node) = (machine.id(), machine.process()?);
             let is_starting = node.broker()?.state() == BrokerState::Starting;
             let (process, is_at_risk) = self.0.entry(id).or_default();
             if std::mem::replace(process, machine.starts()) != machine.starts() {
                 *is_at_risk = run.active().is_none();
             }
             let snapshot = node
-                .replica()
                 .fetched_snapshot()
                 .filter(|_| *is_at_risk && is_starting)?;
             *is_at_risk = false;

@@ -7,7 +7,7 @@ use config::{ProcessRole, ServerConfig};
 use determinism::Digest;
 use engine::run::Run;
 use image::MetadataImage;
-use node::{BrokerState, Node};
+use node::{BrokerState, NodeView};
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 use records::metadata::PartitionRecord;
@@ -116,7 +116,7 @@ impl Replication {
         if self.differing.is_empty() {
             return;
         }
-        let Some(image) = run.active_node().map(Node::image) else {
+        let Some(image) = run.active_process().map(NodeView::image) else {
             return;
         };
         let mut digest = Digest::new();
@@ -151,7 +151,7 @@ impl Replication {
     /// Compares the leaders with the given replicas. A loss is returned once.
     pub(crate) fn compare(&mut self, run: &Run) -> Messages {
         self.observe(run);
-        let (image, serving) = (run.active_node().map(Node::image), serving(run));
+        let (image, serving) = (run.active_process().map(NodeView::image), serving(run));
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
         let partitions = self.given.all.iter().enumerate().map(|(at, partition)| {

@@ -151,14 +151,14 @@ impl Execution<'_, '_> {
     fn wait(&mut self, condition: Condition, ids: &[NodeId]) -> bool {
         let (elected, snapshots) = (std::mem::take(&mut self.elected), &self.snapshots);
         let holds = |run: &Run| {
-            let Some(image) = run.active_node().map(node::Node::image) else {
+            let Some(image) = run.active_process().map(node::NodeView::image) else {
                 return false;
             };
             let is_met = |id: &NodeId| match condition {
                 Condition::Leader => run
                     .world()
                     .machine(*id)
-                    .and_then(world::Machine::node)
+                    .and_then(world::Machine::process)
                     .is_some_and(|node| has_running_leader(run.world(), node)),
                 Condition::Unfenced => run
                     .brokers()
@@ -192,7 +192,7 @@ impl Execution<'_, '_> {
 
 fn has_leader(run: &Run, (topic, partition): &(String, i32)) -> bool {
     let topic = run
-        .active_node()
+        .active_process()
         .and_then(|node| node.image().topics().named(topic));
     topic
         .and_then(|topic| topic.partition(*partition))

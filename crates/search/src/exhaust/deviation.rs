@@ -119,7 +119,7 @@ pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) ->
                 action,
             }));
         };
-        let has_acted = acted.contains(&node) && before.node().is_some();
+        let has_acted = acted.contains(&node) && before.process().is_some();
         let points = (1..=operations).map(|nth| Some(DiskPoint { what: None, nth }));
         for at in has_acted.then_some(None).into_iter().chain(points) {
             let crash = at

@@ -419,9 +419,12 @@ impl Walk<'_> {
 fn write_a_record(cluster: &mut Cluster) -> Condition {
     let end = cluster
         .run
-        .active_node()
-        .map_or(0, |node| node.replica().log_end_offset());
-    let brokers = cluster.run.active_node().map(|node| node.image().cluster());
+        .active_process()
+        .map_or(0, node::NodeView::log_end_offset);
+    let brokers = cluster
+        .run
+        .active_process()
+        .map(|node| node.image().cluster());
     let is_free = |id: &NodeId| {
         brokers.is_none_or(|all| all.broker(*id).is_none())
             && cluster.run.world().machine(*id).is_none()

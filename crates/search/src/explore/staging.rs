@@ -156,7 +156,10 @@ fn all_make_progress(cluster: &mut Cluster) -> Option<Time> {
 fn leader_is_stable(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
     let pre_vote = cluster.run.world().machines().all(has_pre_vote);
-    let epoch = cluster.machine(leader).node().map(node::Node::epoch)?;
+    let epoch = cluster
+        .machine(leader)
+        .process()
+        .map(node::NodeView::epoch)?;
     let more = beyond(cluster.run.high_watermark());
     if pre_vote {
         let before = cluster.run.observer().invariants().violations().len();

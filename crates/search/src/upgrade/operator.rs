@@ -179,14 +179,12 @@ impl Operator<'_> {
             self.wait([Fact::Answered], NODES_CATCH_UP)?;
         }
         let is_old = |run: &Run, id: NodeId| {
-            let log = run
-                .world()
-                .machine(id)
-                .and_then(world::Machine::node)
-                .map(|node| node.replica().log());
-            log.is_none_or(|log| match history {
-                History::Snapshots => log.snapshot_ids().any(|snapshot| snapshot.offset > 0),
-                History::DeletedLogStart => log.start_offset() > 0,
+            let process = run.world().machine(id).and_then(world::Machine::process);
+            process.is_none_or(|node| match history {
+                History::Snapshots => node
+                    .latest_snapshot()
+                    .is_some_and(|snapshot| snapshot.offset > 0),
+                History::DeletedLogStart => node.log_start_offset() > 0,
                 _ => true,
             })
         };

@@ -1,0 +1,75 @@
+//! A driver that fails leaves no verdict, whatever the caller checks.
+
+use std::sync::OnceLock;
+
+use determinism::Time;
+use disk::Disk;
+use kraftsim::Release;
+use kraftsim::judge::{Judgement, Policy};
+use node::external::{Driver, DriverError, Format, Handle, Output, Runner, Start};
+use simulator::run::{Run, Setting};
+use simulator::scenario::run::{Options, run};
+use simulator::scenario::{Command, parse};
+
+#[derive(Default)]
+struct Broken(OnceLock<DriverError>);
+
+impl Driver for Broken {
+    fn format(&'static self, _: &Format<'_>, _: &mut dyn Disk) -> Result<Vec<Output>, DriverError> {
+        Err(DriverError("no tool".to_owned()))
+    }
+
+    fn start(
+        &'static self,
+        _: &Start<'_>,
+        _: &mut dyn Disk,
+    ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
+        Err(DriverError("no process".to_owned()))
+    }
+
+    fn fail(&self, error: DriverError) {
+        self.0.get_or_init(|| error);
+    }
+
+    fn failure(&self) -> Option<DriverError> {
+        self.0.get().cloned()
+    }
+}
+
+fn broken() -> Release {
+    let runner = Runner(Box::leak(Box::<Broken>::default()));
+    Release::V4_4_0
+        .of_jars(1)
+        .bound_to(Box::leak(Box::new(runner)))
+}
+
+#[test]
+fn a_scenario_cannot_expect_it() {
+    for (command, is_error) in [
+        ("refused start 1", false),
+        ("refused start 1 on 4.4.0+jars", true),
+        ("refused format 1 with 4.4.0+jars", true),
+    ] {
+        let scenario = parse(&format!("version 3\ncontrollers 1\n{command}\n"))
+            .unwrap()
+            .with_jars(&[broken()]);
+        let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
+        assert_eq!(outcome.is_err(), is_error, "{command}");
+    }
+}
+
+#[test]
+fn a_run_neither_advances_nor_passes() {
+    let mut setting = Setting::default();
+    setting.controllers = vec![kraftsim::NodeId(1)];
+    setting.force_release(broken());
+    let mut run = Run::new(setting).unwrap();
+    let Command::Action(start) = simulator::scenario::parse_command("start 1").unwrap() else {
+        panic!("a start is an action");
+    };
+    run.perform(&start, &(0..0)).unwrap();
+    assert!(run.advance(Time::from_secs(1), &mut (), |_| true).is_err());
+    let judgement = Judgement::of(&[], run.remarks(), Policy::default());
+    assert_eq!(judgement.driver_failure(), Some("no process"));
+    assert!(!judgement.passed());
+}
