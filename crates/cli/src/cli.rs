@@ -9,8 +9,9 @@ use crate::command::{
     random_uuid, rehearse, replay, run, shrink, step, sweep, version_mapping,
 };
 use crate::help;
+use crate::jars_args::JarsArgs;
 use files::json::Secrets;
-use terminal::{CommandError, Console, Exit};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// The whole command line.
 #[derive(Debug, Parser)]
@@ -95,13 +96,19 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
-        self.run_with(Secrets::Redacted, &RerunArgs::default(), console)
+        self.run_with(
+            Secrets::Redacted,
+            &RerunArgs::default(),
+            &JarsArgs::default(),
+            console,
+        )
     }
 
     pub(crate) fn run_with(
         &self,
         secrets: Secrets,
         rerun: &RerunArgs,
+        jars: &JarsArgs,
         console: &mut Console,
     ) -> Result<Exit, CommandError> {
         match self {
@@ -114,9 +121,17 @@ impl CliCommand {
             CliCommand::Merge(args) => explore::merge::run(args, console),
             CliCommand::Exhaust(args) => exhaust::run(args, console),
             CliCommand::Shrink(args) => shrink::run_with(args, secrets, rerun, console),
-            CliCommand::Sweep(args) => sweep::run_with(args, secrets, console),
+            CliCommand::Sweep(args) => sweep::run_with(args, secrets, &jars.bound, console),
             CliCommand::Replay(args) => replay::run_with(args, secrets, console),
             CliCommand::Migrate(args) => migrate::run(args, console),
+            CliCommand::Step(_) if rerun.jars().is_some() => {
+                let error = Diagnosis::new(
+                    "step goes back to copies of the cluster, and a real node cannot be copied",
+                );
+                Err(error
+                    .advice("`kraftsim run --report FILE` shows every event of a run on jars")
+                    .into())
+            }
             CliCommand::Step(args) => step::run_with(args, secrets, rerun, console),
             CliCommand::Playground(args) => playground::run(args, console),
             CliCommand::Drive(args) => drive::run(args, console),

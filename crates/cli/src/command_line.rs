@@ -59,6 +59,7 @@ where
             cli::Cli::from_arg_matches(&matches)?,
             secrets_arg::requested(&matches),
             crate::command::rerun_args::RerunArgs::requested(&matches)?,
+            crate::builds::requested(&matches)?,
         ))
     };
     match matches.and_then(parsed) {
@@ -67,8 +68,8 @@ where
             let mut binary = Console::new(&mut *console.out, &mut err, console.style);
             finish(cli.command.run(&mut binary), &mut binary)
         }
-        Ok((cli, secrets, rerun)) => finish(
-            cli.command.run_with(secrets, &rerun, &mut guarded),
+        Ok((cli, secrets, rerun, jars)) => finish(
+            cli.command.run_with(secrets, &rerun, &jars, &mut guarded),
             &mut guarded,
         ),
         Err(error) => print_clap_message(&error, &mut guarded),

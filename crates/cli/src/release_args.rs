@@ -71,8 +71,16 @@ impl QuirkArgs {
             .collect()
     }
 
+    fn check_applies(&self, release: Release) -> Result<(), Diagnosis> {
+        if release.is_jars() && !self.quirks()?.is_empty() {
+            return Err(crate::builds::unchangeable());
+        }
+        Ok(())
+    }
+
     /// The rules of a release with all these options.
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
+        self.check_applies(release)?;
         let rules = self
             .quirks()?
             .rules(release)
@@ -85,6 +93,7 @@ impl QuirkArgs {
 
     /// The release with the changes of `--rule`.
     pub(crate) fn changed(&self, release: Release) -> Result<Release, Diagnosis> {
+        self.check_applies(release)?;
         release
             .with_rules(&self.rules)
             .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
@@ -133,11 +142,16 @@ pub(crate) fn options_of(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) 
 
 /// Reads the name of a release, or a rule-set file. Shells can complete it, and an error suggests the most similar name.
 pub fn release_parser() -> impl TypedValueParser<Value = Release> {
-    ReleaseParser
+    ReleaseParser(files::rule_files::release)
+}
+
+/// Like [`release_parser`], and reads `jars:DIR`.
+pub(crate) fn build_parser() -> impl TypedValueParser<Value = Release> {
+    ReleaseParser(crate::builds::release)
 }
 
 #[derive(Clone, Copy, Debug)]
-struct ReleaseParser;
+struct ReleaseParser(fn(&str) -> Result<Release, String>);
 
 impl TypedValueParser for ReleaseParser {
     type Value = Release;
@@ -148,8 +162,9 @@ impl TypedValueParser for ReleaseParser {
         arg: Option<&clap::Arg>,
         value: &OsStr,
     ) -> Result<Release, clap::Error> {
+        let read = self.0;
         StringValueParser::new()
-            .try_map(|name| files::rule_files::release(&name))
+            .try_map(move |name| read(&name))
             .parse_ref(command, arg, value)
     }
 

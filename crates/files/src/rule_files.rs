@@ -13,8 +13,11 @@ use crate::text_file;
 
 /// A release by its name, or the rule set in a `.toml` file.
 pub fn release(word: &str) -> Result<Release, String> {
-    if word.starts_with("jars:") || Release::with_jars_suffix(word).is_some() {
-        Err("real nodes cannot be cloned or reconfigured, so only `explore --kafka jars:DIR`, `run --jars` and `shrink --jars` take jars".to_owned())
+    if word.starts_with("jars:") {
+        Err("this needs the model, whose rules and state kraftsim can read and copy; run, explore, sweep, shrink, matrix and rehearse \
+             take jars as a release".to_owned())
+    } else if Release::with_jars_suffix(word).is_some() {
+        Err("only a scenario names jars like this; an option names them as jars:DIR".to_owned())
     } else if is_rule_file(word) {
         read(Path::new(word))
     } else {

@@ -60,7 +60,10 @@ impl<'a> Repeatable<'a> {
 
     /// Like [`Self::attribute`], for the violations with this status. A bug cannot be removed from jars, so they get no causes.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
-        if judgement.with_status(status).next().is_none() || self.scenario.has_jars() {
+        let has_jars = || {
+            self.scenario.has_jars() || self.options.release.is_some_and(releases::Release::is_jars)
+        };
+        if judgement.with_status(status).next().is_none() || has_jars() {
             return;
         }
         let statements = self.scenario.all_statements().into_iter();

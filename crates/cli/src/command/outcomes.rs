@@ -117,7 +117,9 @@ pub(crate) fn of_one(outcome: &BootstrapOutcome) -> Value {
 
 /// The options that changed a run, each after a space.
 pub(crate) fn flags(options: &Options) -> String {
-    let release = options.release.map(|release| format!("--kafka {release}"));
+    let release = options
+        .release
+        .map(|release| format!("--kafka {}", crate::builds::argument(release)));
     let wire = options.wire.map(|wire| {
         format!(
             "--wire {}",

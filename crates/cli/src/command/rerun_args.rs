@@ -8,7 +8,7 @@ use terminal::Diagnosis;
 use world::Wire;
 
 use crate::command::run::{inserted, wire};
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::release_args::{QuirkArgs, build_parser};
 
 /// Callers build the argument structs of these commands with literals, so those cannot get the fields.
 #[derive(Clone, Debug, Default, Args)]
@@ -19,8 +19,8 @@ pub(crate) struct RerunArgs {
     /// Add commands, as in `run`
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     insert: Option<String>,
-    /// Run every process on this release or rule-set file
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
+    /// Run every process on this release or rule-set file; shrink also takes jars:DIR
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser())]
     kafka: Option<Release>,
     #[command(flatten)]
     quirks: QuirkArgs,
@@ -41,6 +41,11 @@ impl RerunArgs {
             Some(("step" | "shrink", args)) => Self::from_arg_matches(args),
             _ => Ok(Self::default()),
         }
+    }
+
+    /// The jars of `--kafka`. The text that [`Self::apply`] returns has only their name.
+    pub(crate) fn jars(&self) -> Option<Release> {
+        self.kafka.filter(|release| release.is_jars())
     }
 
     /// Writes the options into the text, so that a file that is saved from it needs none.

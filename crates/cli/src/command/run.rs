@@ -28,7 +28,7 @@ use super::outcomes;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::release_args::{QuirkArgs, build_parser};
 use crate::trace_args::TraceArgs;
 use files::json;
 use files::new_folder::{Access, check_different, check_new_file, replace_file};
@@ -69,15 +69,15 @@ pub struct RunArgs {
     /// not compared then
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     pub insert: Option<String>,
-    /// Let every process run this release or rule-set file, whatever the scenarios say; their output is not compared then. In version
-    /// 2, it also formats where a scenario names no release
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser(), conflicts_with = "bound")]
+    /// Let every process run this release, rule-set file or jars:DIR, whatever the scenarios say; their output is not compared then.
+    /// In version 2, it also formats where a scenario names no release
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The releases that are Kafka's own classes.
     #[command(flatten)]
     pub jars: JarsArgs,
-    /// Also run each scenario on the jars in this directory, instead of those of --jars. Only failures that they lack fail
-    #[arg(long, value_name = "DIR", value_parser = jars_args::release, requires = "bound", conflicts_with_all = ["seeds", "schedule"])]
+    /// Also run each scenario on the jars in this directory, instead of those of --jars or --kafka. Only failures that they lack fail
+    #[arg(long, value_name = "DIR", value_parser = jars_args::release, conflicts_with_all = ["seeds", "schedule"])]
     pub baseline: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]
@@ -128,6 +128,12 @@ pub(crate) fn run_sources(
     let _log = args.log.begin();
     let options = options(args)?;
     check_outputs(args, &sources)?;
+    if args.baseline.is_some() && args.tested_jars().next().is_none() {
+        let error = Diagnosis::new("--baseline compares two builds of Kafka");
+        return Err(error
+            .advice("name the other one with --kafka jars:DIR or --jars RELEASE=DIR")
+            .into());
+    }
     let in_use = JarsInUse::of(args.all_jars());
     let (mut reports, unreadable) = run_each(args, &options, sources, console)?;
     let is_interrupted = match args.seeds {
@@ -185,7 +191,15 @@ pub(crate) fn run_sources(
 
 impl RunArgs {
     fn all_jars(&self) -> impl Iterator<Item = Release> {
-        self.jars.bound.iter().copied().chain(self.baseline)
+        self.tested_jars().chain(self.baseline)
+    }
+
+    fn tested_jars(&self) -> impl Iterator<Item = Release> {
+        self.jars
+            .bound
+            .iter()
+            .copied()
+            .chain(self.kafka.filter(|release| release.is_jars()))
     }
 }
 
@@ -232,11 +246,11 @@ fn run_each(
             }
         }
     }
-    let is_unused = |release: &&Release| {
-        unreadable == 0 && jvm::Jars::of(**release).is_some_and(|jars| !jars.were_used())
+    let is_unused = |release: &Release| {
+        unreadable == 0 && jvm::Jars::of(*release).is_some_and(|jars| !jars.were_used())
     };
-    match args.jars.bound.iter().find(is_unused) {
-        Some(release) => Err(Diagnosis::new(format!("no scenario uses the jars that --jars gives for {release}"))
+    match args.tested_jars().find(is_unused) {
+        Some(release) => Err(Diagnosis::new(format!("no scenario uses the jars that are given for {release}"))
             .advice("bind each release once, and by the name that the scenarios use; without `release` and `on`, that is 4.4.0")
             .into()),
         None => Ok((reports, unreadable)),
@@ -328,6 +342,24 @@ pub(crate) fn report_with(
     load: loader::Loader,
 ) -> Result<RunReport, problems::LocatedProblem> {
     report_under(source, options, load, json::Secrets::Redacted)
+}
+
+/// Like [`report_with`], with these jars in the place of their names.
+pub(crate) fn report_on(
+    source: ScenarioText,
+    jars: &[Release],
+    options: &Options,
+    mut load: loader::Loader,
+) -> Result<RunReport, problems::LocatedProblem> {
+    let mut report = unexplained(
+        (source, jars),
+        options,
+        &mut load,
+        None,
+        json::Secrets::Redacted,
+    )?;
+    explain(&mut report, load);
+    Ok(report)
 }
 
 /// Like [`report_with`], but the secrets may be shown.

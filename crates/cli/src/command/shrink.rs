@@ -155,17 +155,15 @@ pub(crate) fn run_with(
     rerun: &RerunArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let _in_use = JarsInUse::of(args.jars.bound.iter().copied());
-    if args.scenario.is_dir() && args.write.is_none() && args.jars.bound.is_empty() {
+    let jars: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
+    let _in_use = JarsInUse::of(jars.iter().copied());
+    if args.scenario.is_dir() && args.write.is_none() && jars.is_empty() {
         return table(args, rerun, console);
     }
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let (source, jars) = (
-        &rerun.apply(scenarios::one(&args.scenario)?)?,
-        &args.jars.bound,
-    );
+    let source = &rerun.apply(scenarios::one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, jars, &jobs, args.effort.effort);
     jars_args::check(jars.iter().copied())?;

@@ -9,6 +9,8 @@ use clap::{Args, ValueEnum};
 use engine::describe::visible;
 use engine::judge::AddedFaults;
 use engine::playback::{Options, Refusals};
+use releases::Release;
+use scenario::Scenario;
 use scenario::action::Declaration;
 use search::{Sweep, SweepEnding, SweepPoint};
 
@@ -16,10 +18,12 @@ use self::results::{Group, Results};
 use super::outcomes;
 use super::run::report::RunReport;
 use super::run::{self, viewed};
+use crate::builds::Builds;
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::{QuirkArgs, release_parser};
+use crate::release_args::{QuirkArgs, build_parser};
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
+use files::loader::Loader;
 use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -50,6 +54,7 @@ pub enum SweepKind {
 #[derive(Clone, Debug, Args)]
 #[command(after_help = AFTER_HELP)]
 #[command(arg = crate::secrets_arg::flag("Keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then"))]
+#[command(args = crate::builds::flags())]
 pub struct SweepArgs {
     /// The scenario that each run begins with
     #[arg(value_name = "FILE")]
@@ -57,9 +62,9 @@ pub struct SweepArgs {
     /// Only this kind of fault
     #[arg(long, value_name = "KIND")]
     pub only: Option<SweepKind>,
-    /// Run every process on this release or rule-set file
-    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = release_parser())]
-    pub kafka: Option<releases::Release>,
+    /// Run every process on this release, rule-set file or jars:DIR
+    #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser())]
+    pub kafka: Option<Release>,
     /// The known bugs.
     #[command(flatten)]
     pub quirks: QuirkArgs,
@@ -79,12 +84,13 @@ pub struct SweepArgs {
 
 /// Runs the command.
 pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    run_with(args, Secrets::Redacted, console)
+    run_with(args, Secrets::Redacted, &[], console)
 }
 
 pub(crate) fn run_with(
     args: &SweepArgs,
     secrets: Secrets,
+    bound: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
@@ -100,11 +106,16 @@ pub(crate) fn run_with(
         Ok(read) => read,
         Err(problem) => return refused(console, &problem),
     };
-    let sweep = match until_interrupted(|| Sweep::with_options(&scenario, &given, &options)) {
+    let builds = Builds::of(bound.iter().copied().chain(args.kafka));
+    let scenario = scenario.with_jars(bound);
+    let sweep = until_interrupted(|| Sweep::with_options(&scenario, &given, &options));
+    builds.check()?;
+    let sweep = match sweep {
         Some(Ok(sweep)) => sweep,
         None => return Ok(Exit::Interrupted),
         Some(Err(problem)) => return refused(console, &LocatedProblem::new(&source, problem)),
     };
+    builds.check_used()?;
     run::page::warnings(console, &source, &sweep.warnings)?;
     let is_wanted = |point: &&SweepPoint| match args.only {
         None => true,
@@ -112,7 +123,9 @@ pub(crate) fn run_with(
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let results = Results::of((&source, &scenario), &sweep, &points, &jobs);
+    let results = Results::of((&source, &scenario), bound, &sweep, &points, &jobs);
+    builds.check()?;
+    builds.print_notes(console)?;
     run::page::warnings_of_search(
         console,
         (&source, &scenario),
@@ -121,17 +134,32 @@ pub(crate) fn run_with(
     )?;
     let not_consulted = not_consulted(&source, &sweep, &points, &jobs);
     outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
-    let is_interrupted = results.ran() < points.len();
-    let has_failed = points.is_empty()
+    conclude(args, (secrets, &builds), &results, not_consulted, console)
+}
+
+/// Prints and writes the results.
+fn conclude(
+    args: &SweepArgs,
+    (secrets, builds): (Secrets, &Builds),
+    results: &Results<'_>,
+    not_consulted: Vec<String>,
+    console: &mut Console,
+) -> Result<Exit, CommandError> {
+    let (source, sweep) = (results.source, results.sweep);
+    let is_interrupted = results.ran() < results.planned;
+    let has_failed = results.planned == 0
         || !sweep.judgement.passed()
         || results.groups.iter().any(Group::has_failed);
     let exit = Exit::failed_if(has_failed.into()).max(Exit::interrupted_if(is_interrupted));
     // If something cannot be written, the results are printed first.
     let written = args.write.as_ref().map_or(Ok(()), |dir| {
-        write(dir, &source, &sweep, &results.groups, console)
+        write(dir, source, sweep, &results.groups, console)
     });
+    if args.write.is_some() && has_failed {
+        builds.print_bindings(console)?;
+    }
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(&source, &sweep, &results.groups)?;
+        let reports = reports(source, results.bound, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
         let page = viewed::PageOptions {
             typed: Some(&console.typed),
@@ -143,13 +171,17 @@ pub(crate) fn run_with(
     });
     match args.output.form() {
         OutputForm::Json => {
-            let mut document = page::document(&results);
+            let mut document = page::document(results);
+            builds.document(&mut document);
             document["interrupted"] = is_interrupted.into();
             document["rules_not_consulted"] = not_consulted.into();
             document["passed"] = (exit == Exit::Held).into();
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => page::print(console, &results)?,
+        OutputForm::Text => {
+            page::print(console, results)?;
+            builds.print_limits(console)?;
+        }
     }
     written.and(saved)?;
     Ok(exit)
@@ -187,6 +219,7 @@ fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, Comm
 /// The first run of each group, for a page. A scenario that is impossible with its fault has no run.
 fn reports(
     source: &ScenarioText,
+    bound: &[Release],
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
@@ -204,7 +237,12 @@ fn reports(
             quirks: sweep.options().quirks.clone(),
             ..viewer::options()
         };
-        let report = run::report(ScenarioText { path, name, text }, &options);
+        let report = run::report_on(
+            ScenarioText { path, name, text },
+            bound,
+            &options,
+            Loader::beside(&source.path),
+        );
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
             outcome.judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
@@ -242,18 +280,8 @@ fn write(
             let name = format!("{}.scenario", at + 1);
             let (scenario, ending) = (&row.trial.scenario, visible(row.description()));
             let scenario = viewer::with_options(scenario, sweep.options());
-            let text = format!("# {}.\n# {ending}.\n{scenario}", row.first);
-            let written = super::run::report::written(
-                &text,
-                &Options::default(),
-                sweep.given(),
-                if scenario.demands_effects() {
-                    Refusals::OfRequestsFail
-                } else {
-                    Refusals::Allowed
-                },
-            );
-            let text = written.unwrap_or_else(|| scenario::versioned(&text));
+            let heading = format!("# {}.\n# {ending}.\n", row.first);
+            let text = file_text(&heading, &scenario, sweep);
             let text = moved(&text, &source.path, &folder.path().join(&name))?;
             folder
                 .file(&name, text.as_bytes())
@@ -263,4 +291,20 @@ fn write(
     })?;
     access.warn(dir, console);
     Ok(())
+}
+
+fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
+    // A conversion would run the text on the model, and record its output instead of that of the jars.
+    if scenario.has_jars() {
+        let commands = untitled(&scenario.with_demands_on_requests().to_string());
+        return scenario::versioned(&format!("{heading}{commands}"));
+    }
+    let refusals = if scenario.demands_effects() {
+        Refusals::OfRequestsFail
+    } else {
+        Refusals::Allowed
+    };
+    let text = format!("{heading}{scenario}");
+    run::report::written(&text, &Options::default(), sweep.given(), refusals)
+        .unwrap_or_else(|| scenario::versioned(&text))
 }

@@ -98,6 +98,20 @@ impl Run {
         }
     }
 
+    /// Lets a release of jars stand for its name in later actions. Fails if that name stands for other jars already.
+    #[doc(hidden)]
+    pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
+        let named = Release::with_jars_suffix(release.name()).unwrap_or(release.base());
+        let known = self.setting.tool_release(Some(named));
+        if known.runner().is_none() {
+            self.setting.bind(release);
+        } else if release.is_jars() && known != release {
+            let problem = Problem::new(0..0, format!("{release} stands for other jars already"));
+            return Err(problem.suggesting("give each build a name of its own"));
+        }
+        Ok(())
+    }
+
     /// Why Kafka's classes could not be driven. The run says nothing about Kafka then: it does not advance, and its judgement does not
     /// pass.
     #[doc(hidden)]

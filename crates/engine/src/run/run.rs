@@ -45,7 +45,7 @@ fn spread_delays(world: &mut World, setting: &Setting) {
 pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
-    setting: Setting,
+    pub(super) setting: Setting,
     pub(super) roles: Roles,
     /// The file contents that `copy` kept.
     pub(super) copies: BTreeMap<String, Bytes>,

@@ -135,7 +135,13 @@ impl Default for Setting {
 impl Setting {
     /// Uses this release for every process, even if an action names another one.
     pub fn force_release(&mut self, release: Release) {
+        self.bind(release);
         self.forced = Some(release);
+    }
+
+    /// Lets a release of jars stand for every later mention of its name.
+    pub(super) fn bind(&mut self, release: Release) {
+        self.jars.extend(release.runner().map(|_| release));
     }
 
     /// The release of tools and processes until a declaration names one.
@@ -190,7 +196,7 @@ impl Setting {
             Declaration::Observers(nodes) => self.observers = ids(nodes),
             Declaration::Brokers(nodes) => self.brokers = ids(nodes),
             Declaration::Release(release) => {
-                self.jars.extend(release.runner().map(|_| *release));
+                self.bind(*release);
                 self.release = *release;
             }
             Declaration::Quorum(kind) => self.quorum = *kind,

@@ -51,10 +51,7 @@ impl Serialize for Document<'_> {
         map.serialize_entry("rules_not_consulted", self.not_consulted)?;
         if reports.iter().any(RunReport::has_real_node) {
             map.serialize_entry("not_on_real_nodes", &crate::jars_args::not_applied())?;
-            let jars = reports
-                .iter()
-                .take(1)
-                .flat_map(|report| report.jars.iter().copied());
+            let jars = reports.iter().take(1).flat_map(RunReport::all_jars);
             map.serialize_entry("jars_notes", &crate::jars_args::notes(jars))?;
         }
         map.serialize_entry("unreadable", &self.unreadable)?;
@@ -76,7 +73,7 @@ impl Serialize for Traced<'_> {
         for (name, value) in scenario(self.report).as_object().into_iter().flatten() {
             map.serialize_entry(name, value)?;
         }
-        if !self.report.jars.is_empty() {
+        if !self.report.all_jars().is_empty() {
             map.serialize_entry("real_nodes", &self.report.has_real_node())?;
             map.serialize_entry(
                 "change",

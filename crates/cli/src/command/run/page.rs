@@ -85,7 +85,7 @@ fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandErro
 fn verdict(report: &RunReport) -> (Tone, &'static str) {
     match (report.status(), report.change) {
         (RunStatus::Passed, Some(change)) => (Tone::Good, change.name()),
-        (RunStatus::Passed, _) if !report.jars.is_empty() && !report.has_real_node() => {
+        (RunStatus::Passed, _) if !report.all_jars().is_empty() && !report.has_real_node() => {
             (Tone::Faint, "passed (model)")
         }
         (RunStatus::Passed, _) => (Tone::Good, "passed"),
@@ -132,7 +132,7 @@ fn summary(
     });
     let (undecided, has_jars) = (
         undecided.concat(),
-        reports.iter().any(|one| !one.jars.is_empty()),
+        reports.iter().any(|report| !report.all_jars().is_empty()),
     );
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
     let unread = match unreadable {

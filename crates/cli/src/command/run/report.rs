@@ -183,6 +183,12 @@ impl RunReport {
         checks
     }
 
+    /// The jars of `--jars` and of `--kafka`.
+    pub(crate) fn all_jars(&self) -> Vec<releases::Release> {
+        let forced = self.options.release.filter(|release| release.is_jars());
+        self.jars.iter().copied().chain(forced).collect()
+    }
+
     /// Whether Kafka's own classes have started as a node.
     pub(crate) fn has_real_node(&self) -> bool {
         let is_controller = |left: &&Left| {

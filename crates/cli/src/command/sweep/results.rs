@@ -6,6 +6,7 @@ use campaign::jobs::Jobs;
 use engine::describe::visible;
 use engine::judge::{Checks, Status};
 use files::scenarios::ScenarioText;
+use releases::Release;
 use scenario::{Place, Problem, Scenario};
 use search::{Sweep, SweepPoint, SweepTrial};
 use terminal::progress_bar;
@@ -45,6 +46,8 @@ impl Group<'_> {
 pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
+    /// The releases of `--jars`.
+    pub(super) bound: &'a [Release],
     pub(super) sweep: &'a Sweep<'a>,
     /// The runs that passed, and then the failures with the rarest last.
     pub(super) groups: Vec<Group<'a>>,
@@ -60,6 +63,7 @@ impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn of(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
+        bound: &'a [Release],
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
@@ -67,6 +71,7 @@ impl<'a> Results<'a> {
         let mut results = Results {
             source,
             scenario,
+            bound,
             sweep,
             groups: Vec::new(),
             outcomes: Tally::default(),
@@ -147,7 +152,7 @@ impl<'a> Results<'a> {
             (self.source, self.scenario),
             self.sweep.options(),
             &insertions,
-        )
+        ) + &crate::jars_args::options(self.bound)
     }
 
     pub(super) fn failure_without_fault(&self) -> Option<String> {
