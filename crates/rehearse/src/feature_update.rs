@@ -16,8 +16,11 @@ impl PlanRunner<'_> {
     ///
     /// A cluster can look quiet before every voter has reported its supported levels to a new leader. No operator is that fast, so
     /// such a refusal would be a false alarm. Copies of the cluster show whether the wait makes a difference; other runs keep their timing.
+    /// Real nodes cannot be copied, so they always get the wait.
     pub(super) fn update_features(&mut self, step: &Step) {
-        if self.plan.attempts == 1
+        if self.plan.attempts == 1 && self.run().has_real_node() {
+            self.await_voters();
+        } else if self.plan.attempts == 1
             && let Some(early) = self.clone().refusal_of(step)
         {
             let mut later = self.clone();

@@ -199,7 +199,8 @@ impl Plan {
     }
 
     /// The configurations of the first start, and those of later steps.
-    pub(crate) fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
+    #[doc(hidden)]
+    pub fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
         let later = self.steps.iter().filter_map(|step| match step {
             Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.values()),
             _ => None,

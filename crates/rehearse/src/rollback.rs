@@ -31,12 +31,12 @@ fn running(run: &Run) -> impl Iterator<Item = Release> {
 
 /// Tries a rollback to each earlier release, the newest first, by restarting all nodes of a copy of the cluster on it. Nothing is tried
 /// without an active controller.
-pub(super) fn rollbacks(
-    runner: &PlanRunner<'_>,
+pub(super) fn rollbacks<'a>(
+    run: &Run,
+    copy: impl Fn() -> PlanRunner<'a>,
     past_releases: &PastReleases,
     auditor: &Auditor<'_>,
 ) -> Vec<Rollback> {
-    let run = runner.run();
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
     };
@@ -47,18 +47,17 @@ pub(super) fn rollbacks(
         release,
         barred_by: facts
             .unsupported_by(&run.setting().rules(release))
-            .or_else(|| barred_by(runner, release, auditor.clone())),
+            .or_else(|| barred_by(copy(), release, auditor.clone())),
     };
     earlier.map(rollback).collect()
 }
 
 /// Why a restart of all nodes on `release` fails, if it does.
 fn barred_by(
-    runner: &PlanRunner<'_>,
+    mut trial: PlanRunner<'_>,
     release: Release,
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
-    let mut trial = runner.clone();
     let before = trial.logs();
     let releases = trial.cluster.ids().into_iter().map(|id| (id, release));
     let exchange = Exchange {

@@ -77,8 +77,17 @@ fn run_phases(
     };
     let given_end = log_end(&runner);
     let last = operator.map_or(plan.steps.len(), |_| 0);
-    let phases =
-        (0..=last).map(|at| phase(&mut runner, &mut past_releases, &mut auditor, at, operator));
+    let origin = (plan.way_back == LookBack::Tried).then(|| (runner.clone(), auditor.clone()));
+    let phases = (0..=last).map(|at| {
+        let mut outcome = phase(&mut runner, &mut auditor, at, operator);
+        past_releases.add_running(runner.run());
+        if let Some(origin) = &origin {
+            let copy = || copy_after(at, &runner, origin, operator);
+            outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
+            outcome.tools = tools::outputs(copy());
+        }
+        outcome
+    });
     let phases = phases.collect();
     let run = runner.run();
     let (violations, hash) = (
@@ -95,6 +104,24 @@ fn run_phases(
         written_records: (log_end(&runner) - given_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,
     }
+}
+
+/// A copy of the cluster after the phase `last`. A real node cannot be cloned, so the phases are repeated from before the first start.
+fn copy_after<'a>(
+    last: usize,
+    runner: &PlanRunner<'a>,
+    origin: &(PlanRunner<'a>, Auditor<'_>),
+    operator: Option<Operator<'_>>,
+) -> PlanRunner<'a> {
+    if !runner.run().has_real_node() {
+        return runner.clone();
+    }
+    let (mut copy, mut auditor) = origin.clone();
+    for at in 0..=last {
+        phase(&mut copy, &mut auditor, at, operator);
+    }
+    copy.run().require_same_as(runner.run());
+    copy
 }
 
 /// The winner of the first election with the plan's seed, or `None` if there is none within one phase.
@@ -116,7 +143,6 @@ struct Before {
 /// Phase 0 is the first start, phase 1 the first step.
 fn phase(
     runner: &mut PlanRunner<'_>,
-    past_releases: &mut PastReleases,
     auditor: &mut Auditor<'_>,
     at: usize,
     operator: Option<Operator<'_>>,
@@ -179,13 +205,8 @@ fn phase(
             .findings
             .extend(crate::diagnose::resigning(runner.run().world()));
     }
-    past_releases.add_running(runner.run());
     if let Some(audit) = &mut runner.audit {
         audit.after(&mut runner.cluster, at == runner.plan.steps.len());
-    }
-    if runner.plan.way_back == LookBack::Tried {
-        outcome.way_back = rollbacks(runner, past_releases, auditor);
-        outcome.tools = tools::outputs(runner);
     }
     outcome
 }

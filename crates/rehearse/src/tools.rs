@@ -21,8 +21,7 @@ pub struct ToolOutput {
 }
 
 /// Queries a copy of the cluster. The result is empty if there is no leader.
-pub(super) fn outputs(runner: &PlanRunner<'_>) -> Vec<ToolOutput> {
-    let mut copy = runner.clone();
+pub(super) fn outputs(mut copy: PlanRunner<'_>) -> Vec<ToolOutput> {
     copy.send(ClientAction::DescribeQuorum);
     let run = copy.run();
     let mut outputs = Vec::new();

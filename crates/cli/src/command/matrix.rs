@@ -4,6 +4,7 @@ mod cell;
 mod cells;
 mod document;
 mod prepared;
+mod real_cells;
 mod report;
 mod table;
 
@@ -13,17 +14,19 @@ use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 
 use self::cells::Matrix;
+use self::real_cells::RealCells;
 use super::outcomes;
+use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputForm};
-use crate::release_args::release_parser;
+use crate::release_args::build_parser;
 use releases::{Release, RuleChange};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]
 pub struct MatrixArgs {
-    /// Compare only these releases and rule-set files, in words
-    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = release_parser())]
+    /// Compare only these releases, rule-set files and jars:DIR, in words
+    #[arg(long, visible_alias = "on", value_name = "RELEASE,…", value_delimiter = ',', value_parser = build_parser())]
     pub kafka: Vec<Release>,
     /// Compare each release of --kafka, or else the newest one, with itself under this rule
     #[arg(long = "rule", value_name = "RULE=BEHAVIOUR")]
@@ -45,22 +48,34 @@ pub struct MatrixArgs {
 /// Runs the command.
 pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let (jobs, typed) = (Jobs::uninterrupted(args.jobs)?, &console.typed);
+    let mut args = args.clone();
+    let builds = Builds::unify(&mut args.kafka);
+    if !builds.is_empty() && !args.rules.is_empty() {
+        return Err(builds::unchangeable().into());
+    }
     let chosen = args.chosen()?;
     let releases = if chosen.is_empty() {
         &Release::ALL[..]
     } else {
         &chosen
     };
-    let matrix = jobs
-        .install(|| Matrix::compute(releases))
-        .map_err(Diagnosis::new)?;
+    let matrix = jobs.install(|| Matrix::compute(releases));
+    builds.check()?;
+    let matrix = matrix.map_err(Diagnosis::new)?;
     if let Some(path) = &args.report {
-        jobs.install(|| report::save(path, &matrix, &chosen, typed))?;
+        jobs.install(|| report::save(path, &matrix, (&chosen, builds.releases()), typed))?;
     }
     outcomes::warn_not_consulted(console, &not_consulted(&matrix), "every cell is")?;
+    builds.print_notes(console)?;
+    let real = RealCells::of(&matrix);
     match args.output.form() {
         _ if args.csv => table::csv(&matrix, console.out)?,
-        OutputForm::Json => files::json::print(console, &document::document(&matrix))?,
+        OutputForm::Json => {
+            let mut document = document::document(&matrix);
+            builds.document(&mut document);
+            real.document(&mut document);
+            files::json::print(console, &document)?;
+        }
         OutputForm::Text => table::print(
             console,
             &matrix,
@@ -71,7 +86,18 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
             },
         )?,
     }
-    Ok(Exit::Held)
+    if !builds.is_empty() && !args.csv && args.output.form() == OutputForm::Text {
+        super::checks::print_gaps(console, &real.checks)?;
+        builds.print_limits(console)?;
+    }
+    for failure in &real.failures {
+        writeln!(
+            console.err,
+            "failed: {}",
+            engine::describe::visible(failure)
+        )?;
+    }
+    Ok(Exit::failed_if(real.failures.len() as u64))
 }
 
 impl MatrixArgs {

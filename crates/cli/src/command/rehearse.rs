@@ -5,6 +5,7 @@ mod arguments;
 pub(super) mod descriptions;
 mod document;
 pub(super) mod given;
+mod jars;
 mod junit;
 mod kept;
 mod logs;
@@ -33,6 +34,7 @@ use self::runner::{Runner, Runs};
 use self::summary::{COUNTS_NOTE, Summary};
 use self::typed_step::TypedStep;
 use super::outcomes;
+use crate::builds::Builds;
 use files::given::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
@@ -44,8 +46,12 @@ pub use self::args::{CopiesArgs, RehearseArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let mut args = args.clone();
+    let builds = jars::builds(&mut args);
+    let args = &args;
     let given = Given::read(&args.copies, &args.path.steps, console)?;
     check_options(args, &given)?;
+    jars::check_roles(&builds, &given.inputs.plans()[0])?;
     let _log = args.log.begin();
     let runner = Runner::new(given.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
@@ -57,6 +63,8 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let Some(runs) = runs else {
         return no_result(console);
     };
+    builds.check()?;
+    builds.print_notes(console)?;
     let releases = given::rules_named(&args.copies, &args.path.steps)?
         .into_iter()
         .map(|rules| rules.release);
@@ -82,18 +90,23 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut verdicts: Vec<Verdict> = verdicts.collect();
     // Of several orders of a roll, the worst is the verdict of the command.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
+    // A failed step can keep the later ones from reaching the jars.
+    if exit(&verdicts[0]) == Exit::Held {
+        builds.check_used()?;
+    }
     let summaries: Vec<Summary> = verdicts
         .iter()
         .map(|one| Summary::of(&given, one, &runs))
         .collect();
     // If something cannot be written, the results are printed first.
-    let written = write(args, console, &given, &runs, &summaries[0]);
+    let written = write(args, console, (&given, &builds), &runs, &summaries[0]);
     if args.output.form() == ReportForm::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
         let mut document =
             document::document(&given.subjects, given.inputs.plans(), &runs, secrets);
         document["rules_not_consulted"] = not_consulted.into();
         document["verdict"] = serde_json::json!(verdicts[0].report());
+        builds.document(&mut document);
         json::print(console, &document)?;
     } else {
         print(args, console, &given, &runs, &summaries)?;
@@ -180,7 +193,7 @@ fn check_absent_nodes(given: &Given, nodes: &[NodeId]) -> Result<(), Diagnosis> 
 fn write(
     args: &RehearseArgs,
     console: &mut Console,
-    given: &Given,
+    (given, builds): (&Given, &Builds),
     runs: &Runs,
     summary: &Summary,
 ) -> Result<(), CommandError> {
@@ -193,11 +206,15 @@ fn write(
         verdict: &summary.for_page(),
         secrets: Secrets::shown_if(args.show_secrets),
         typed: &typed,
+        jars: builds.releases(),
     };
     let written = args
         .write
         .as_deref()
         .map_or(Ok(()), |dir| kept::write(plans, runs, dir, &page, console));
+    if args.write.is_some() && written.is_ok() {
+        builds.print_bindings(console)?;
+    }
     let reported = args.report.as_deref().map_or(Ok(()), |file| {
         kept::report(plans, runs, file, &page, console)
     });

@@ -120,6 +120,18 @@ impl Run {
         used.find_map(|release| Runner::of(*release)?.failure())
     }
 
+    /// Fails the drivers unless this run has repeated `original`, because what follows would say nothing about that one.
+    #[doc(hidden)]
+    pub fn require_same_as(&self, original: &Run) {
+        if self.hash() != original.hash() && !self.is_stopped() {
+            for driver in self.used_jars.iter().copied().filter_map(Runner::of) {
+                driver.fail(DriverError(
+                    "the same seed has given two different runs".to_owned(),
+                ));
+            }
+        }
+    }
+
     /// [`Self::driver_failure`] as the error of a command.
     pub(crate) fn check_drivers(&self) -> Result<(), Problem> {
         self.driver_failure().map_or(Ok(()), |error| {

@@ -59,7 +59,8 @@ impl<'a> Verdict<'a> {
     pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
         let messages = Trial::of(timings).messages;
         let obligations = given.inventory.obligations_after(&timings.audits());
-        let not_checked = unchecked::all(given, &obligations, &messages);
+        let mut not_checked = unchecked::all(given, &obligations, &messages);
+        not_checked.extend(unchecked::on_real_nodes(timings));
         let unknown = obligations
             .iter()
             .filter(|log| matches!(log.doubt(), Some(Doubt::Gap | Doubt::NoOrigin)));

@@ -5,9 +5,10 @@ use std::fmt;
 
 use crate::inventory::{Doubt, Obligation, Standing};
 use crate::text::first_of;
-use crate::{Messages, UnknownReason, entity_list, sequence};
+use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
 use config::ServerConfig;
 use engine::describe::{counted, nodes};
+use invariants::Skip;
 use records::NodeId;
 
 use super::inputs::Inputs;
@@ -110,6 +111,20 @@ pub(super) fn all(
         None,
     );
     all
+}
+
+/// What the runs leave out, if they have a real node.
+pub(super) fn on_real_nodes(timings: &Timings) -> Option<Unchecked> {
+    let mut runs = timings.endings.iter().map(|ending| &ending.example);
+    runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
+        .then(|| Unchecked {
+            name: "real-nodes",
+            what: format!(
+                "the broker classes of the jars, because brokers are modelled. {}",
+                Skip::RealNode.reason().trim_end_matches('.')
+            ),
+            nodes: BTreeSet::new(),
+        })
 }
 
 fn add_messages(

@@ -1,5 +1,6 @@
 //! One start of one server with one disk.
 
+use engine::judge::{Judgement, Policy};
 use invariants::SourceKind;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -19,6 +20,7 @@ pub(super) struct Cell<T> {
     /// The release of the server.
     pub server: Release,
     pub outcome: CellOutcome,
+    pub judgement: Judgement,
 }
 
 /// The result of starting a server with a disk.
@@ -62,15 +64,19 @@ impl Write {
 
 impl CellOutcome {
     /// Starts `server` on a copy of a prepared disk.
-    pub(super) fn of(prepared: &Prepared, server: Release) -> Self {
+    pub(super) fn of(prepared: &Prepared, server: Release) -> (Self, Judgement) {
         let node = PlannedNode {
             config: prepared.config.clone(),
             disk: prepared.disk.clone(),
             release: server,
         };
         let id = prepared.config.node_id();
-        let mut phases = rehearse(&Plan::new(vec![node])).phases;
-        let mut phase = phases.pop().expect("a rehearsal has a phase");
+        let mut run = rehearse(&Plan::new(vec![node]));
+        // Some disks must be refused, so an exit is an outcome.
+        run.remarks.exits.clear();
+        run.remarks.process_exits.clear();
+        let judgement = Judgement::of(&run.violations, run.remarks, Policy::default());
+        let mut phase = run.phases.pop().expect("a rehearsal has a phase");
         let mut node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
         let records = activation
@@ -93,7 +99,7 @@ impl CellOutcome {
         } else {
             Write::AtomicBatch
         };
-        CellOutcome {
+        let outcome = CellOutcome {
             loses_formatted: phase.verdict == PhaseVerdict::Active
                 && prepared.formatted.is_some_and(|own| own != source),
             deletes_legacy_file: prepared.has_legacy_file_unlike(&node.disk),
@@ -101,9 +107,13 @@ impl CellOutcome {
             source,
             records: records.len(),
             write: Some(write).filter(|_| !records.is_empty()),
-            metadata_version: records.iter().rev().find_map(metadata_version),
+            metadata_version: records
+                .iter()
+                .rev()
+                .find_map(|record| metadata_version(record, server)),
             refusal: node.refusal,
-        }
+        };
+        (outcome, judgement)
     }
 
     /// `legacy-file`, …, `none`.
@@ -168,7 +178,7 @@ impl CellOutcome {
 }
 
 /// The name of the metadata.version, if the record sets one.
-fn metadata_version(record: &VersionedRecord) -> Option<&'static str> {
+fn metadata_version(record: &VersionedRecord, server: Release) -> Option<&'static str> {
     let MetadataRecord::FeatureLevel(feature) = &record.record else {
         return None;
     };
@@ -178,6 +188,7 @@ fn metadata_version(record: &VersionedRecord) -> Option<&'static str> {
         .iter()
         .rev()
         .find_map(known)
+        .or_else(|| server.rules().features.metadata_version(level))
         .filter(|_| feature.name == "metadata.version")?;
     Some(info.name)
 }

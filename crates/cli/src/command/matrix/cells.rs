@@ -61,11 +61,15 @@ impl Matrix {
 }
 
 fn started<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell<T>> {
-    let cell = |(row, quorum, server, prepared)| Cell {
-        row,
-        quorum,
-        server,
-        outcome: CellOutcome::of(&prepared, server),
+    let cell = |(row, quorum, server, prepared)| {
+        let (outcome, judgement) = CellOutcome::of(&prepared, server);
+        Cell {
+            row,
+            quorum,
+            server,
+            outcome,
+            judgement,
+        }
     };
     starts.into_par_iter().map(cell).collect()
 }

@@ -2,14 +2,15 @@
 
 use bytes::Bytes;
 use config::ServerConfig;
-use determinism::Rng;
+use determinism::{Rng, Time};
 use disk::{Disk as _, DiskError};
 use invariants::SourceKind;
 use node::NodeConfig;
+use node::external::{Driver, Format, Moment, Output, Runner};
 use raft_log::batch::read_batches;
 use releases::{Release, Rules};
 use scenario::action::QuorumKind;
-use storage_tool::{FormatRequest, QuorumFlag, SeededDraws, plan};
+use storage_tool::{Draws as _, FormatRequest, QuorumFlag, SeededDraws, plan};
 use world::SimDisk;
 
 const DIRECTORY: &str = "/kafka";
@@ -158,10 +159,21 @@ impl Prepared {
         // All disks have the same directory id, so that a zero checkpoint can be copied to another disk.
         let mut draws = SeededDraws::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
-        let plan = plan(&rules, &config, &request, &mut disk, &mut draws)
-            .map_err(|error| refused(error.to_string()))?;
-        plan.write(&mut disk, &mut draws)
-            .expect("a disk without faults can be formatted");
+        if let Some(driver) = Runner::of(formatter) {
+            format_with(
+                driver,
+                &config,
+                &request,
+                draws.directory_id(DIRECTORY),
+                &mut disk,
+            )
+            .map_err(refused)?;
+        } else {
+            let plan = plan(&rules, &config, &request, &mut disk, &mut draws)
+                .map_err(|error| refused(error.to_string()))?;
+            plan.write(&mut disk, &mut draws)
+                .expect("a disk without faults can be formatted");
+        }
         disk.settle();
         let source = if disk.has_entry(LEGACY_FILE) {
             SourceKind::LegacyFile
@@ -237,6 +249,45 @@ impl Prepared {
         disk.put(ZERO_CHECKPOINT, content);
         Ok(())
     }
+}
+
+/// Runs the storage tool of jars. The error is its refusal.
+fn format_with(
+    driver: &'static dyn Driver,
+    config: &ServerConfig,
+    request: &FormatRequest,
+    first_directory: records::Uuid,
+    disk: &mut SimDisk,
+) -> Result<(), String> {
+    let mut arguments = vec![format!("--cluster-id={}", request.cluster_id)];
+    arguments.extend((request.quorum == QuorumFlag::Standalone).then(|| "--standalone".to_owned()));
+    arguments.extend(
+        request
+            .release_version
+            .iter()
+            .map(|name| format!("--release-version={name}")),
+    );
+    let format = Format {
+        moment: Moment {
+            now: Time::ZERO,
+            wall_ms: NOW_MS,
+            seed: 1,
+        },
+        properties: &config.lines,
+        directories: config.all_directories(),
+        arguments,
+        first_directory,
+    };
+    let outputs = driver
+        .format(&format, disk)
+        .inspect_err(|error| driver.fail(error.clone()));
+    outputs
+        .map_err(|error| error.to_string())?
+        .into_iter()
+        .try_for_each(|output| match output {
+            Output::Fault(fault) => Err(fault.message),
+            _ => Ok(()),
+        })
 }
 
 /// A snapshot without its data batches.

@@ -33,7 +33,7 @@ struct Shown<'a> {
 pub(super) fn save(
     path: &Path,
     matrix: &Matrix,
-    chosen: &[Release],
+    (chosen, jars): (&[Release], &[Release]),
     typed: &[String],
 ) -> Result<(), Diagnosis> {
     let shown = if chosen.is_empty() {
@@ -83,8 +83,10 @@ pub(super) fn save(
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
     let cells: Vec<&Shown<'_>> = cells.flat_map(|(_, cells)| cells).collect();
-    let reports: Result<Vec<RunReport>, Diagnosis> =
-        cells.into_par_iter().map(Shown::report).collect();
+    let reports: Result<Vec<RunReport>, Diagnosis> = cells
+        .into_par_iter()
+        .map(|cell| cell.report(jars))
+        .collect();
     let mut number = 0;
     let grids = tables.iter().map(|(title, rows)| Grid {
         title: title.clone(),
@@ -185,7 +187,7 @@ fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String
 
 impl Shown<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
-    fn report(&self) -> Result<RunReport, Diagnosis> {
+    fn report(&self, jars: &[Release]) -> Result<RunReport, Diagnosis> {
         let Shown {
             title,
             commands,
@@ -207,7 +209,8 @@ impl Shown<'_> {
             .found(found)
             .advice("this is a bug in kraftsim: please report it")
         };
-        let report = run::report(source, &viewer::options())
+        let loader = files::loader::Loader::beside(&source.path);
+        let report = run::report_on(source, jars, &viewer::options(), loader)
             .map_err(|problem| defect(problem.rendered(terminal::Style::Plain)))?;
         let found = outcome_of(&report);
         let expected = match self.outcome.verdict {

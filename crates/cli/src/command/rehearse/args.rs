@@ -35,7 +35,7 @@ pub struct CopiesArgs {
     /// Their configurations, directories and clocks.
     #[command(flatten)]
     pub nodes: NodesArgs,
-    /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one
+    /// The release that the nodes run: RELEASE for all of them, ID=RELEASE for one. In rehearse, any release can be jars:DIR
     #[arg(
         long,
         visible_alias = "kafka",

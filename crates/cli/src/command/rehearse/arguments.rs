@@ -24,7 +24,7 @@ impl FromStr for Assignment {
     fn from_str(text: &str) -> Result<Self, String> {
         let (node, release) = match text
             .split_once('=')
-            .filter(|(id, _)| !id.contains(['+', '/']))
+            .filter(|(id, _)| !id.contains(['+', '/', ':']))
         {
             None => (None, text),
             Some((id, release)) => {
@@ -32,7 +32,7 @@ impl FromStr for Assignment {
                 (Some(NodeId(id)), release)
             }
         };
-        let release = files::rule_files::release(release)?;
+        let release = crate::builds::release(release)?;
         Ok(Assignment { node, release })
     }
 }

@@ -60,6 +60,14 @@ impl Given {
         copies: &CopiesArgs,
         console: &mut Console,
     ) -> Result<Self, CommandError> {
+        if copies.on.iter().any(|named| named.release.is_jars()) {
+            let error = Diagnosis::new(
+                "diagnose needs the model, whose exits tell it the cause and the recovery procedure",
+            );
+            return Err(error
+                .advice("name a modelled release; `kraftsim rehearse` takes jars")
+                .into());
+        }
         Self::read(copies, &[], console)
     }
 }

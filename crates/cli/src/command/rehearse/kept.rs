@@ -33,6 +33,8 @@ pub(super) struct Page<'a> {
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
     pub(super) typed: &'a [String],
+    /// The jars that its runs name.
+    pub(super) jars: &'a [releases::Release],
 }
 
 impl Page<'_> {
@@ -229,7 +231,7 @@ fn replays(
         };
         let mut loader = Loader::of_files(&source.path, found.clone());
         loader.shared = shared.clone();
-        let why = match run::report_with(source, &viewer::options(), loader) {
+        let why = match run::report_on(source, page.jars, &viewer::options(), loader) {
             Ok(report) if report.outcome.hash == group.example.hash => {
                 reports.push(report);
                 continue;

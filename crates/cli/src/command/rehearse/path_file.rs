@@ -170,6 +170,12 @@ fn arguments(
     value: &str,
     folder: &Path,
 ) -> Result<Vec<OsString>, Diagnosis> {
+    let mut parts = value.split(|c: char| c.is_whitespace() || ",=".contains(c));
+    if parts.any(|part| part.starts_with(crate::jars_args::PREFIX)) {
+        let error =
+            Diagnosis::new("a file cannot name jars, because it must not choose code to execute");
+        return Err(error.advice(format!("give --{name} on the command line")));
+    }
     let words = [
         vec![format!("--{name}").into()],
         values(name, value, folder),

@@ -57,9 +57,10 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
         .filter_map(TypedStep::release)
         .find(|release| release.is_jars())
     {
-        Some(_) => {
-            Err("a rehearsal cannot run real nodes; name the release without +jars".to_owned())
-        }
+        Some(_) => Err(
+            "a file cannot name jars; give this step as an option, such as --roll jars:DIR"
+                .to_owned(),
+        ),
         None => Ok(steps),
     }
 }

@@ -41,7 +41,7 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "roll-brokers",
         "RELEASE",
         "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
-        |text| files::rule_files::release(text).map(TypedStep::RollBrokers),
+        |text| crate::builds::release(text).map(TypedStep::RollBrokers),
     ),
     (
         "then-config",
@@ -224,7 +224,7 @@ fn roll(text: &str) -> Result<TypedStep, String> {
 /// `ID[=RELEASE]`
 fn start(text: &str) -> Result<TypedStep, String> {
     let (id, release) = match text.split_once('=') {
-        Some((id, release)) => (id, Some(files::rule_files::release(release)?)),
+        Some((id, release)) => (id, Some(crate::builds::release(release)?)),
         None => (text, None),
     };
     Ok(TypedStep::Start(Group::Ids(vec![node(id)?]), release))

@@ -1,0 +1,52 @@
+//! [`RealCells`]: the verdict on the cells in which jars have formatted or started.
+
+use engine::judge::Checks;
+use serde_json::Value;
+
+use super::cell::Cell;
+use super::cells::Matrix;
+
+/// The invariants in these cells. An exit or a missing leader is the content of a cell, and no failure.
+#[derive(Default)]
+pub(super) struct RealCells {
+    pub(super) checks: Checks,
+    /// Each violation, after the name of its cell.
+    pub(super) failures: Vec<String>,
+}
+
+impl RealCells {
+    pub(super) fn of(matrix: &Matrix) -> Self {
+        let mut real = RealCells::default();
+        for cell in &matrix.formatters {
+            if cell.row.is_jars() || cell.server.is_jars() {
+                real.add(&format!("formatted by {}", cell.row), cell);
+            }
+        }
+        for cell in matrix.states.iter().filter(|cell| cell.server.is_jars()) {
+            real.add(&format!("state {}", cell.row.number()), cell);
+        }
+        real
+    }
+
+    fn add<T>(&mut self, row: &str, cell: &Cell<T>) {
+        let name = format!(
+            "{row}, {} quorum, started on {}",
+            cell.quorum.name(),
+            cell.server
+        );
+        self.checks.merge(cell.judgement.checks());
+        self.failures.extend(
+            cell.judgement
+                .failures()
+                .map(|judged| format!("{name}: {}", judged.violation)),
+        );
+    }
+
+    /// Adds nothing if there is no such cell.
+    pub(super) fn document(&self, document: &mut Value) {
+        if self.checks != Checks::default() {
+            document["checks"] = crate::command::checks::document(&self.checks);
+            document["failures"] = self.failures.clone().into();
+        }
+    }
+}

@@ -1,0 +1,45 @@
+//! A rehearsal with Kafka's own classes as the controllers.
+
+use config::ProcessRole;
+use rehearse::Plan;
+use releases::Release;
+use terminal::Diagnosis;
+
+use super::args::RehearseArgs;
+use super::typed_step::TypedStep;
+use crate::builds::Builds;
+
+/// The jars that the arguments name. Each directory becomes one release in them.
+pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
+    let first = args.copies.on.iter_mut().map(|named| &mut named.release);
+    Builds::unify(first.chain(args.path.steps.iter_mut().flat_map(releases)))
+}
+
+/// The other steps come only from files, which cannot name jars.
+fn releases(step: &mut TypedStep) -> Vec<&mut Release> {
+    match step {
+        TypedStep::Then(all) | TypedStep::Roll(all) => {
+            all.0.iter_mut().map(|named| &mut named.release).collect()
+        }
+        TypedStep::RollBrokers(release) | TypedStep::Start(_, Some(release)) => vec![release],
+        _ => Vec::new(),
+    }
+}
+
+/// Refuses jars for a cluster that has a combined node at any time.
+pub(super) fn check_roles(builds: &Builds, plan: &Plan) -> Result<(), Diagnosis> {
+    let roles = [ProcessRole::Broker, ProcessRole::Controller];
+    let mut servers = plan.all_configs().map(node::NodeConfig::server);
+    match servers.find(|server| roles.iter().all(|role| server.has_role(*role))) {
+        Some(server) if !builds.is_empty() => {
+            let what = format!(
+                "node {} is a combined node, and jars can run only separate controllers",
+                server.node_id
+            );
+            Err(Diagnosis::new(what)
+                .found("process.roles=broker,controller")
+                .advice("name a modelled release"))
+        }
+        _ => Ok(()),
+    }
+}
