@@ -109,6 +109,14 @@ impl Cluster {
             .map_err(|problem| problem.located(commands))
     }
 
+    /// Lets [`Self::execute`] use a release of jars by its name. The methods that take a release do this themselves.
+    ///
+    /// # Errors
+    /// If that name stands for other jars already.
+    pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
+        self.session.run_mut().bind(release)
+    }
+
     /// The outer error is bad input, the inner one a failed expectation.
     fn with_expectations<T>(
         &mut self,
@@ -129,6 +137,7 @@ impl Cluster {
     /// # Errors
     /// If there are no such nodes, or they are running.
     pub fn format(&mut self, nodes: &str, tool: Release) -> Result<Vec<String>, Problem> {
+        self.bind(tool)?;
         let voters = match self.quorum {
             QuorumKind::Static => "",
             QuorumKind::Dynamic => " initial-controllers",
@@ -141,6 +150,7 @@ impl Cluster {
     /// # Errors
     /// If there are no such nodes.
     pub fn start(&mut self, nodes: &str, release: Release) -> Result<Vec<String>, Problem> {
+        self.bind(release)?;
         self.execute(&format!("start {nodes} on {release}"))
     }
 
@@ -166,6 +176,7 @@ impl Cluster {
     /// # Errors
     /// If a node does not come back within 30 seconds.
     pub fn roll(&mut self, release: Release) -> Result<bool, Problem> {
+        self.bind(release)?;
         let mut ids = self.nodes();
         ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {

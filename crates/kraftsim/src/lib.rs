@@ -27,16 +27,21 @@
 //! * `cli` (on unless you say `default-features = false`): the program, and [`run`], which is one command line of it. Without it the
 //!   library needs no
 //!   crate for terminals, archives or JSON.
+//! * `jars` (a part of `cli`): `Jars`, a build of Kafka whose own classes are the controllers.
 //! * `mutants` (on as well): the injected bugs that test the invariants. Without it, their names are refused.
 //! * `proptest` (on as well): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;
+#[cfg(feature = "jars")]
+mod jars;
 pub mod metadata;
 pub mod property;
 mod scenario;
 pub mod upgrade;
 
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
+#[cfg(feature = "jars")]
+pub use jars::{Jars, JarsError};
 pub use scenario::{judge, play, verify};
 pub use simulator::judge;
 pub use upgrade::Path;

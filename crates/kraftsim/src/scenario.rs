@@ -3,7 +3,7 @@ use simulator::scenario::run::{Given, Options, ScenarioOutcome, run};
 use simulator::scenario::{Problem, parse};
 use simulator::search::Repeatable;
 
-use crate::Error;
+use crate::{Error, Release};
 
 /// Runs the text of a scenario. Failed expectations are part of the outcome; an error means that the text cannot be run.
 ///
@@ -24,10 +24,15 @@ use crate::Error;
 ///
 /// If the text is not a valid scenario, or loads files, which only `kraftsim run` supports.
 pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
+    play_on(text, &[])
+}
+
+/// Like [`play`], with these releases of jars in the place of their names.
+pub(crate) fn play_on(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
     let located = |problem: Problem| problem.located(text);
     let mut outcome = parse(text)
-        .and_then(|scenario| run(&scenario, &Options::default(), no_files))
+        .and_then(|scenario| run(&scenario.with_jars(jars), &Options::default(), no_files))
         .map_err(located)?;
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
         *problem = located(problem.clone());

@@ -133,7 +133,8 @@ impl Run {
     }
 
     /// [`Self::driver_failure`] as the error of a command.
-    pub(crate) fn check_drivers(&self) -> Result<(), Problem> {
+    #[doc(hidden)]
+    pub fn check_drivers(&self) -> Result<(), Problem> {
         self.driver_failure().map_or(Ok(()), |error| {
             Err(Problem::new(
                 0..0,

@@ -173,6 +173,7 @@ impl Cluster {
 
     /// A violation comes first, because it is the likely reason for any other error.
     fn checked<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
+        self.session.run().check_drivers()?;
         match self.session.unexpected_violations().next() {
             Some(violation) => Err(Error::Violated(Box::new(violation.clone()))),
             None => Ok(result?),

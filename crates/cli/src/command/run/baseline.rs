@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use engine::playback::ScenarioOutcome;
+use engine::playback::{Options, ScenarioOutcome};
 use jvm::Jars;
 use releases::Release;
 use scenario::{Problem, Scenario, parse};
@@ -56,16 +56,27 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     let theirs = parse(&report.source.text)
         .expect("this text has just been run")
         .with_jars(&theirs);
-    let run = |scenario: &Scenario| -> Result<_, Problem> {
-        Ok(failures(&rerun(report, scenario, &report.options)?))
+    let swapped = |release: Release| {
+        if release.is_jars() {
+            jars.bind(release)
+        } else {
+            release
+        }
+    };
+    let their_options = Options {
+        release: report.options.release.map(swapped),
+        ..report.options.clone()
+    };
+    let run = |scenario: &Scenario, options: &Options| -> Result<_, Problem> {
+        Ok(failures(&rerun(report, scenario, options)?))
     };
     // Another schedule prints other lines, and one in which a command is impossible shows nothing.
-    let under = |scenario: &Scenario, schedule| {
-        let mut found = run(&scenario.with_schedule(schedule)).unwrap_or_default();
+    let under = |scenario: &Scenario, options: &Options, schedule| {
+        let mut found = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
         found.retain(|one| !matches!(one, Failed::Output(..)));
         found
     };
-    let first = run(&theirs);
+    let first = run(&theirs, &their_options);
     crate::jars_args::check([baseline])?;
     let first = first.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
@@ -75,8 +86,10 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     })?;
     let own = failures(&report.outcome);
     let mut compared = Comparison::of(
-        (own.clone(), |schedule| under(&report.scenario, schedule)),
-        (first, |schedule| under(&theirs, schedule)),
+        (own.clone(), |schedule| {
+            under(&report.scenario, &report.options, schedule)
+        }),
+        (first, |schedule| under(&theirs, &their_options, schedule)),
     );
     compared
         .shared

@@ -1,0 +1,114 @@
+//! [`Jars`]: a build of Kafka for the library.
+
+use std::fmt;
+use std::num::NonZeroU8;
+use std::path::Path;
+
+use invariants::Skip;
+use node::external::{Driver as _, DriverError};
+use simulator::judge::Judgement;
+
+use crate::{Problem, Release, scenario};
+
+/// A build of Kafka whose own classes are the storage tool and the controllers. It needs a JDK 17 or later.
+///
+/// It owns its JVMs, and threads can share it. After it is dropped, every run of its [release](Self::release) is an error.
+///
+/// ```no_run
+/// use kraftsim::property::{Checker, UpgradePath};
+/// use kraftsim::{Jars, Release};
+///
+/// let jars = Jars::open("kafka/libs")?;
+/// let path = UpgradePath::builder(Release::V4_3_1).roll(jars.release()).finalize().build()?;
+/// Checker::strict().check(&path)?;
+/// # Ok::<(), Box<dyn std::error::Error>>(())
+/// ```
+#[non_exhaustive]
+pub struct Jars {
+    driver: &'static jvm::Jars,
+    release: Release,
+}
+
+/// Why jars cannot be opened.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct JarsError(DriverError);
+
+impl Jars {
+    /// Opens the directory `libs` of a build.
+    ///
+    /// # Errors
+    /// If it does not have the jars of a supported release, or there is no JDK.
+    pub fn open(path: impl AsRef<Path>) -> Result<Self, JarsError> {
+        let driver = jvm::Jars::open(path.as_ref()).map_err(JarsError)?;
+        let release = driver.bind(driver.base().of_jars(1));
+        Ok(Jars { driver, release })
+    }
+
+    /// Names its release like `4.4.0+jars2`. Two builds with the same base release need different names in one cluster.
+    #[must_use]
+    pub fn numbered(mut self, number: NonZeroU8) -> Self {
+        self.release = self.driver.bind(self.driver.base().of_jars(number.get()));
+        self
+    }
+
+    /// The release for a [`Cluster`](crate::Cluster) or an [upgrade path](crate::property), with a name like `4.4.0+jars`.
+    ///
+    /// Its brokers are modelled. [`Release::with_rules`] gives a modelled release, because jars cannot be changed.
+    pub fn release(&self) -> Release {
+        self.release
+    }
+
+    /// Like [`judge`](crate::judge()), with these jars wherever the scenario names their release or its [base](Release::base).
+    /// Failures get no known causes.
+    ///
+    /// # Errors
+    /// If the text cannot be run, needs the model or starts no real node, or if the jars cannot be driven.
+    pub fn judge(&self, text: &str) -> Result<Judgement, Problem> {
+        let names = [self.release, self.driver.bind(self.release.base())];
+        let judgement = scenario::play_on(text, &names)?.judgement;
+        if judgement
+            .checks()
+            .skipped()
+            .any(|skip| skip == Skip::RealNode)
+        {
+            return Ok(judgement);
+        }
+        let problem = Problem::new(
+            0..0,
+            "the scenario starts no real node, so there is no verdict on the jars",
+        );
+        Err(problem.suggesting(format!("start a controller on {}", self.release)))
+    }
+
+    /// What the runs so far have shown about the jars and no verdict says, such as capped RPC versions.
+    pub fn notes(&self) -> Vec<String> {
+        self.driver.notes()
+    }
+}
+
+impl Drop for Jars {
+    fn drop(&mut self) {
+        // A copy of the release would otherwise start a JVM that nothing ends.
+        self.driver
+            .fail(DriverError("their `Jars` value was dropped".to_owned()));
+        self.driver.shut_down();
+    }
+}
+
+impl fmt::Debug for Jars {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Jars")
+            .field("path", &self.driver.path())
+            .field("release", &self.release.name())
+            .finish()
+    }
+}
+
+impl fmt::Display for JarsError {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+impl std::error::Error for JarsError {}
