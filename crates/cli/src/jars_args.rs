@@ -1,5 +1,6 @@
-//! The options that bind releases to directories of Kafka's jars, and what every command with real nodes does about them.
+//! The options that bind releases to builds of Kafka, and what every command with real nodes does about them.
 
+use std::io::Write as _;
 use std::path::Path;
 
 use clap::Args;
@@ -9,21 +10,25 @@ use jvm::Jars;
 use releases::Release;
 use terminal::{Console, Diagnosis};
 
-/// What begins a directory of jars in a list of releases.
+/// What begins a class path in a list of releases.
 pub(crate) const PREFIX: &str = "jars:";
 
 /// The releases of a scenario that are Kafka's own classes.
 #[derive(Clone, Debug, Default, Args)]
 #[non_exhaustive]
 pub struct JarsArgs {
-    /// Let Kafka's own classes in DIR be the tool and the controllers wherever a scenario names RELEASE; needs a JDK 17 or later
+    /// Run RELEASE on Kafka's own classes; DIR is a directory of jars, a class path, or a version that Maven fetches; needs a JDK 17 or later
     #[arg(long = "jars", value_name = "RELEASE=DIR", value_parser = binding)]
     pub bound: Vec<Release>,
 }
 
-fn open(directory: &str) -> Result<&'static Jars, String> {
-    Jars::open(Path::new(directory))
-        .map_err(|error| format!("{error}; name the directory `libs` of a build of Kafka"))
+fn open(class_path: &str) -> Result<&'static Jars, String> {
+    let class_path = Path::new(class_path);
+    for version in jvm::releases_to_fetch(class_path) {
+        // Options are parsed before there is a console, and a closed standard error must not stop the command.
+        let _ = writeln!(std::io::stderr(), "fetching Kafka {version} with Maven");
+    }
+    Jars::open(class_path).map_err(|error| error.to_string())
 }
 
 fn binding(text: &str) -> Result<Release, String> {
@@ -40,7 +45,7 @@ fn binding(text: &str) -> Result<Release, String> {
     Ok(open(directory)?.bind(release))
 }
 
-/// The release for a directory of jars, with or without [`PREFIX`].
+/// The release for a class path, with or without [`PREFIX`].
 pub(crate) fn release(text: &str) -> Result<Release, String> {
     let jars = open(text.strip_prefix(PREFIX).unwrap_or(text))?;
     Ok(jars.bind(jars.base().of_jars(1)))

@@ -119,6 +119,11 @@ pub(crate) fn step(target: Target, step: &Step) -> Vec<u8> {
     out.0
 }
 
+/// The same command, whose reply also has what Kafka logs.
+pub(crate) fn logged(command: &[u8]) -> Vec<u8> {
+    [&[command[0] | 0x80], &command[1..]].concat()
+}
+
 pub(crate) fn drop(id: u32) -> Vec<u8> {
     [&[DROP][..], &id.to_be_bytes()].concat()
 }

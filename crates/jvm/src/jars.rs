@@ -1,5 +1,6 @@
 //! [`Jars`]: a build of Kafka, with the JVMs that run it.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, OnceLock};
 
@@ -8,35 +9,42 @@ use node::external::{Driver, DriverError, Format, Handle, Output, Runner, Start}
 use releases::Release;
 
 use crate::command;
-use crate::directory::Directory;
-use crate::launch::{self, Jvm};
+use crate::launch::Launcher;
 use crate::mirror::Tree;
 use crate::process::{Connect, Process, Shared, Slot, lock};
 
-/// A directory of Kafka's jars. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
+/// The class path of a build of Kafka. Releases refer to it, so it lives as long as the program; [`Self::shut_down`] ends its JVMs.
 pub struct Jars {
     path: PathBuf,
     base: Release,
+    /// Empty if recorded replies stand in for the JVMs.
+    launcher: OnceLock<&'static Launcher>,
     shared: Shared,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
 }
 
 impl Jars {
-    /// Reads the names of the jars, and compiles the Java side if that was never done. No JVM starts before a node needs it.
+    /// Reads a class path, and compiles the Java side if that was never done. No JVM starts before a node needs it.
+    ///
+    /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version such as `4.4.0`, and no file has
+    /// that name, Maven fetches the release once.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
-        let Directory { jars, base } = Directory::read(path)?;
-        let classes = launch::compiled()?;
-        Ok(Jars::over(
+        let launcher: &Launcher = Box::leak(Box::new(Launcher::new(path)?));
+        let jars = Jars::over(
             path.to_owned(),
-            base,
-            Box::new(move || Ok(Box::new(Jvm::start(&classes, &jars)?))),
-        ))
+            launcher.class_path.base,
+            Box::new(move || Ok(Box::new(launcher.start()?))),
+        );
+        jars.launcher.get_or_init(|| launcher);
+        lock(&jars.shared.notes).extend(launcher.class_path.notes());
+        Ok(jars)
     }
 
     pub(crate) fn over(path: PathBuf, base: Release, connect: Box<Connect>) -> &'static Jars {
         Box::leak(Box::new(Jars {
             path,
             base,
+            launcher: OnceLock::new(),
             shared: Shared {
                 connect,
                 failure: OnceLock::new(),
@@ -51,7 +59,7 @@ impl Jars {
         (Runner::of(release)? as &dyn std::any::Any).downcast_ref()
     }
 
-    /// The directory, as the user has named it.
+    /// The class path, as the user has named it.
     pub fn path(&self) -> &Path {
         &self.path
     }
@@ -68,7 +76,9 @@ impl Jars {
 
     /// Fails if any run could not be simulated. All results with these jars are unknown then.
     pub fn check(&self) -> Result<(), DriverError> {
-        self.shared.check()
+        self.shared.check()?;
+        let launcher = self.launcher.get();
+        launcher.map_or(Ok(()), |launcher| launcher.class_path.check_unchanged())
     }
 
     /// Whether they have run a tool or a node.
@@ -79,6 +89,30 @@ impl Jars {
     /// What the user should know about the runs so far, and what no verdict says.
     pub fn notes(&self) -> Vec<String> {
         lock(&self.shared.notes).iter().cloned().collect()
+    }
+
+    fn launcher(&self) -> Result<&Launcher, DriverError> {
+        let launcher = self.launcher.get().copied();
+        launcher.ok_or_else(|| DriverError("these jars have no class path".to_owned()))
+    }
+
+    /// A digest of the files on the class path, the bridge, the JDK's version and the JVM's options. Paths and timestamps do not count.
+    pub fn digest(&self) -> Result<String, DriverError> {
+        Ok(self.launcher()?.digest())
+    }
+
+    /// The classes that `baseline` lacks or has with other code, named like `kafka.Outer$Inner`. Debug information does not count.
+    ///
+    /// Whole modules that the baseline lacks, such as Connect, are left out. So are interfaces without code, unless nothing else differs.
+    pub fn changed_classes(&self, baseline: &Jars) -> Result<BTreeSet<String>, DriverError> {
+        self.launcher()?
+            .class_path
+            .changed_classes(&baseline.launcher()?.class_path)
+    }
+
+    /// The classes of the class path that any JVM has initialized so far. No code of the other classes has run.
+    pub fn loaded_classes(&self) -> Result<BTreeSet<String>, DriverError> {
+        self.launcher()?.loaded_classes()
     }
 
     /// Kills the JVMs, and waits for them.
@@ -120,6 +154,7 @@ impl Driver for Jars {
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
         let (mut tool, tree) = (self.process(), Tree::read(disk, &format.directories)?);
+        tool.log_as(format.properties);
         tool.execute(command::format(tool.target(disk), format, &tree), disk)
     }
 
@@ -129,6 +164,7 @@ impl Driver for Jars {
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError> {
         let (mut process, tree) = (self.process(), Tree::read(disk, &start.directories)?);
+        process.log_as(start.properties);
         let outputs = process.execute(command::start(process.target(disk), start, &tree), disk)?;
         Ok((Box::new(process), outputs))
     }
@@ -138,6 +174,6 @@ impl Driver for Jars {
     }
 
     fn failure(&self) -> Option<DriverError> {
-        self.check().err()
+        self.shared.check().err()
     }
 }

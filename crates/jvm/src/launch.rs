@@ -1,16 +1,22 @@
-//! Compiles the Java side, starts a JVM, and exchanges frames with it.
+//! [`Launcher`]: compiles the Java side, and starts the JVMs of one build.
 
-use std::ffi::OsString;
-use std::io::{self, BufReader, Read as _, Write as _};
+use std::collections::BTreeSet;
+use std::io;
 use std::path::{Path, PathBuf};
-use std::process::{Child, ChildStdin, ChildStdout, Command, Stdio};
+use std::process::Command;
+use std::sync::{Arc, Mutex};
 
-use bytes::Bytes;
 use determinism::Digest;
 use node::external::DriverError;
 use tempfile::TempDir;
 
-use crate::directory::name_of;
+use crate::cache;
+use crate::class_log::ClassLogs;
+use crate::class_path::ClassPath;
+use crate::entry::name_of;
+use crate::jvm::{Jvm, NEEDS_JDK, reason};
+use crate::options::{self, JAVA_VARIABLES, Options};
+use crate::process::lock;
 
 macro_rules! sources {
     ($($name:literal)*) => {
@@ -22,82 +28,35 @@ const SOURCES: &[(&str, &str)] = sources!(
     "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "MetaProperties"
     "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "StreamSyncs" "Timers"
     "TracedChannel" "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
+    "Logs"
 );
 
-const OPTIONS: [&str; 16] = [
-    // The optimizing compiler needs more time than it saves in runs of up to a minute.
-    "-XX:TieredStopAtLevel=1",
-    "-XX:+UseSerialGC",
-    "-Xms512m",
-    "-XX:+UseTransparentHugePages",
-    "-Xmx2g",
-    "-XX:-UsePerfData",
-    // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
-    "-XX:+UnlockExperimentalVMOptions",
-    "-XX:hashCode=2",
-    // Compiled code would omit the stack trace that names the place of a fault.
-    "-XX:-OmitStackTraceInFastThrow",
-    // `Determinism` replaces the salt of these classes, which code that was compiled earlier would keep.
-    "-XX:CompileCommand=quiet",
-    "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,20.0",
-    // The JVM's own messages go to standard output by default.
-    "-XX:+DisplayVMOutputToStderr",
-    "-Xlog:disable",
-    "-Djava.nio.file.spi.DefaultFileSystemProvider=kraftsim.TracedProvider",
-    "-Duser.timezone=UTC",
-    "-Duser.language=en",
-];
-/// Further options of the JVM, separated by spaces. With it, the JVM's standard error is shown, and Kafka's logging is available.
-const USER_OPTIONS: &str = "KRAFTSIM_JAVA_OPTS";
-const NEEDS_JDK: &str =
-    "real nodes need a JDK 17 or later, in JAVA_HOME or, if that is not set, on the PATH";
-
-/// The two pipes to a JVM. Each frame that is sent has exactly one frame as its reply.
-pub(crate) trait Pipe: Send {
-    fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError>;
-}
-
-fn tool(name: &str) -> Command {
+/// A program of the JDK.
+fn tool(name: &str) -> PathBuf {
     let home = std::env::var_os("JAVA_HOME").filter(|home| !home.is_empty());
-    Command::new(home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name)))
+    home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
 }
 
-/// The first line of standard error that is not a notice.
-fn first_error(text: &str) -> Option<&str> {
-    const NOTICES: [&str; 4] = ["SLF4J", "WARNING", "Picked up ", "NOTE: "];
-    text.lines()
-        .find(|line| !NOTICES.iter().any(|notice| line.starts_with(notice)))
+/// The file in which the JDK states its vendor and version.
+fn jdk_release() -> Option<Vec<u8>> {
+    let java = tool("java").with_extension(std::env::consts::EXE_EXTENSION);
+    let path = std::env::var_os("PATH").unwrap_or_default();
+    let java = std::env::split_paths(&path)
+        .find_map(|directory| directory.join(&java).canonicalize().ok())?;
+    std::fs::read(java.parent()?.with_file_name("release")).ok()
 }
 
-/// The directory with the compiled Java side. It is compiled once for each user and version of the sources.
-pub(crate) fn compiled() -> Result<PathBuf, DriverError> {
+fn sources_digest() -> Digest {
     let mut digest = Digest::new();
     for (_, source) in SOURCES {
         digest.write_bytes(source.as_bytes());
     }
-    let cache = std::env::var_os("XDG_CACHE_HOME")
-        .filter(|dir| !dir.is_empty())
-        .map(PathBuf::from);
-    let cache = cache.or_else(|| Some(std::env::home_dir()?.join(".cache")));
-    let cache = cache
-        .ok_or_else(|| {
-            DriverError("set HOME or XDG_CACHE_HOME, for the compiled Java classes".to_owned())
-        })?
-        .join("kraftsim");
-    let classes = cache.join(format!("bridge-{:016x}", digest.value()));
-    if classes.is_dir() {
-        return Ok(classes);
-    }
-    let unwritable = |error: io::Error| {
-        DriverError(format!(
-            "{} cannot be written: {error}; XDG_CACHE_HOME names another place",
-            cache.display()
-        ))
-    };
-    let fresh = std::fs::create_dir_all(&cache)
-        .and_then(|()| TempDir::new_in(&cache))
-        .map_err(unwritable)?;
-    let mut javac = tool("javac");
+    digest
+}
+
+fn compile(directory: &Path) -> Result<(), DriverError> {
+    let mut javac = Command::new(tool("javac"));
+    javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
     javac
         .args([
             "--release",
@@ -108,126 +67,129 @@ pub(crate) fn compiled() -> Result<PathBuf, DriverError> {
             "-d",
             ".",
         ])
-        .current_dir(&fresh);
+        .current_dir(directory);
+    // The compiler must not wait for a debugger that is meant for Kafka.
+    for variable in JAVA_VARIABLES {
+        javac.env_remove(variable);
+    }
     for (name, source) in SOURCES {
-        std::fs::write(fresh.path().join(name), source).map_err(unwritable)?;
+        std::fs::write(directory.join(name), source).map_err(cache::unwritable)?;
         javac.arg(name);
     }
     let output = javac
         .output()
         .map_err(|error| DriverError(format!("javac does not start: {error}; {NEEDS_JDK}")))?;
-    if !output.status.success() {
-        let errors = String::from_utf8_lossy(&output.stderr);
-        return Err(DriverError(format!(
-            "javac fails: {}; {NEEDS_JDK}",
-            first_error(&errors).unwrap_or_default()
-        )));
+    if output.status.success() {
+        return Ok(());
     }
-    // Another process may have been faster.
-    match std::fs::rename(&fresh, &classes) {
-        Err(error) if !classes.is_dir() => Err(unwritable(error)),
-        _ => Ok(classes),
-    }
+    let printed = [output.stdout, output.stderr].concat();
+    Err(DriverError(format!(
+        "javac fails: {}; {NEEDS_JDK}",
+        reason(&String::from_utf8_lossy(&printed))
+    )))
 }
 
-/// A running JVM. It is killed when this is dropped, and exits by itself when its standard input closes.
-pub(crate) struct Jvm {
-    child: Child,
-    input: ChildStdin,
-    output: BufReader<ChildStdout>,
-    /// The files of its nodes, and its standard error.
-    directory: TempDir,
+/// Each running JVM with a debugger holds a clone.
+static DEBUGGED: Mutex<Option<Arc<()>>> = Mutex::new(None);
+
+/// Everything that determines the JVMs of one build.
+pub(crate) struct Launcher {
+    pub(crate) class_path: ClassPath,
+    /// The compiled Java side.
+    bridge: PathBuf,
+    options: Options,
+    class_logs: Mutex<ClassLogs>,
 }
 
-impl Jvm {
-    pub(crate) fn start(classes: &Path, jars: &[PathBuf]) -> Result<Self, DriverError> {
-        let failed =
-            |error: io::Error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}"));
+impl Launcher {
+    /// Reads a class path. The Java side is compiled once for each user and version of the sources.
+    pub(crate) fn new(class_path: &Path) -> Result<Self, DriverError> {
+        Ok(Launcher {
+            class_path: ClassPath::read(class_path)?,
+            bridge: cache::folder(
+                &format!("bridge-{:016x}", sources_digest().value()),
+                compile,
+            )?,
+            options: Options::from_environment(),
+            class_logs: Mutex::default(),
+        })
+    }
+
+    pub(crate) fn digest(&self) -> String {
+        let mut digest = sources_digest();
+        digest.write_u64(self.class_path.digest());
+        digest.write_bytes(&jdk_release().unwrap_or_default());
+        for option in self
+            .options
+            .arguments()
+            .into_iter()
+            .chain(self.options.given())
+        {
+            digest.write_bytes(option.as_bytes());
+        }
+        format!("{:016x}", digest.value())
+    }
+
+    pub(crate) fn loaded_classes(&self) -> Result<BTreeSet<String>, DriverError> {
+        let mut classes = lock(&self.class_logs).initialized()?;
+        let files = self.class_path.classes();
+        classes.retain(|class| files.contains_key(class));
+        Ok(classes)
+    }
+
+    pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
+        self.class_path.check_unchanged()?;
+        let unwritable = |error: io::Error| {
+            DriverError(format!(
+                "the JVM's temporary files cannot be written: {error}"
+            ))
+        };
         // Kafka syncs its small files in a way that the bridge cannot turn off, which is slow on a real disk.
         let in_memory = TempDir::with_prefix_in("kraftsim-", "/dev/shm");
         let directory = in_memory
             .or_else(|_| TempDir::with_prefix("kraftsim-"))
-            .map_err(failed)?;
-        let own = std::env::var(USER_OPTIONS).ok();
-        // Without a binding, SLF4J discards every message before it is formatted.
+            .map_err(unwritable)?;
+        std::fs::write(
+            directory.path().join("classes"),
+            self.class_path.kafka_files().join("\n"),
+        )
+        .map_err(unwritable)?;
+        let (class_log, log_lease) = lock(&self.class_logs)
+            .add(directory.path())
+            .map_err(unwritable)?;
+        let mut leases = vec![log_lease];
+        let mut arguments = self.options.arguments();
+        if self.options.has_debugger() {
+            let mut debugged = lock(&DEBUGGED);
+            let lease = debugged.get_or_insert_default();
+            if Arc::strong_count(lease) > 1 {
+                arguments = arguments.into_iter().map(options::on_free_port).collect();
+            }
+            leases.push(lease.clone());
+        }
+        // Starting a logging framework takes longer than a run.
         let is_binding =
             |jar: &Path| name_of(jar).contains("slf4j") && !name_of(jar).starts_with("slf4j-api");
-        let jars = jars
-            .iter()
-            .map(PathBuf::as_path)
-            .filter(|jar| own.is_some() || !is_binding(jar));
-        let path: OsString = std::env::join_paths(std::iter::once(classes).chain(jars))
-            .map_err(io::Error::other)
-            .map_err(failed)?;
-        let errors = match own {
-            Some(_) => Stdio::inherit(),
-            None => std::fs::File::create(directory.path().join("stderr"))
-                .map_err(failed)?
-                .into(),
-        };
-        let mut java = tool("java");
-        java.args(OPTIONS)
-            .args(own.iter().flat_map(|options| options.split_whitespace()));
-        java.arg("-cp")
+        let entries = self
+            .class_path
+            .paths()
+            .filter(|entry| self.options.shows_output() || !is_binding(entry));
+        let path = std::env::join_paths(std::iter::once(self.bridge.as_path()).chain(entries))
+            .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))?;
+        let mut java = Command::new(tool("java"));
+        java.arg(format!(
+            "-XX:ErrorFile={}",
+            std::env::temp_dir()
+                .join("kraftsim-hs_err_%p.log")
+                .display()
+        ));
+        java.args(arguments)
+            .arg(class_log)
+            .arg("-cp")
             .arg(path)
             .arg("kraftsim.Bridge")
             .arg(directory.path());
-        // Ctrl-C is for kraftsim, which then ends the run in order.
-        #[cfg(unix)]
-        std::os::unix::process::CommandExt::process_group(&mut java, 0);
-        let mut child = java
-            .stdin(Stdio::piped())
-            .stdout(Stdio::piped())
-            .stderr(errors)
-            .spawn()
-            .map_err(failed)?;
-        Ok(Jvm {
-            input: child.stdin.take().expect("it is piped"),
-            output: BufReader::with_capacity(1 << 16, child.stdout.take().expect("it is piped")),
-            child,
-            directory,
-        })
-    }
-
-    fn transfer(&mut self, frame: &[u8]) -> io::Result<Bytes> {
-        let size = u32::try_from(frame.len()).map_err(io::Error::other)?;
-        self.input
-            .write_all(&[&size.to_be_bytes(), frame].concat())?;
-        let mut size = [0; 4];
-        self.output.read_exact(&mut size)?;
-        // Text on standard output, such as that of a Java agent, would read as a size of at least 512 MiB.
-        if size[0] >= b' ' {
-            return Err(io::Error::other(
-                "something else writes to its standard output",
-            ));
-        }
-        let mut reply = vec![0; u32::from_be_bytes(size) as usize];
-        self.output.read_exact(&mut reply)?;
-        Ok(reply.into())
-    }
-}
-
-impl Pipe for Jvm {
-    fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError> {
-        self.transfer(frame).map_err(|error| {
-            let log =
-                std::fs::read_to_string(self.directory.path().join("stderr")).unwrap_or_default();
-            let why = first_error(&log).map_or(error.to_string(), str::to_owned);
-            let is_too_old = log.contains("UnsupportedClassVersionError");
-            let advice = is_too_old.then(|| format!("; {NEEDS_JDK}"));
-            DriverError(format!(
-                "the JVM has failed: {why}{}",
-                advice.unwrap_or_default()
-            ))
-        })
-    }
-}
-
-impl Drop for Jvm {
-    fn drop(&mut self) {
-        // It may have exited already.
-        let _ = self.child.kill();
-        let _ = self.child.wait();
+        Jvm::start(java, &self.options, directory, leases)
     }
 }
 
@@ -241,9 +203,8 @@ mod tests {
             std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/java/kraftsim")).unwrap();
         let mut names: Vec<_> = folder.map(|entry| entry.unwrap().file_name()).collect();
         names.sort();
-        assert_eq!(
-            names,
-            SOURCES.iter().map(|(name, _)| *name).collect::<Vec<_>>()
-        );
+        let mut shipped: Vec<_> = SOURCES.iter().map(|(name, _)| *name).collect();
+        shipped.sort_unstable();
+        assert_eq!(names, shipped);
     }
 }

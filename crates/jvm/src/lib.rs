@@ -1,17 +1,33 @@
 //! Runs Kafka's own classes in a JVM, as nodes of the simulated world. It is no stable API.
 //!
-//! Reading order: [`Jars`] (a build of Kafka as a driver), `directory` (which jars, and which release), `launch` (compiles the Java
-//! sources in `java/`, and starts a JVM), `process` (one node in a JVM), `command` and `reply` (the frames on its pipes), `mirror` (its
-//! file operations on the simulated disk).
+//! Reading order:
+//!
+//! * [`Jars`] is a build of Kafka as a driver.
+//! * `class_path`, `entry`, `class_file` and `version` say what a build consists of. `maven` fetches a release into the `cache`.
+//! * `launch` compiles the Java sources in `java/`, and starts a `jvm` with its `options` and its `class_log`.
+//! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` has its file operations on the simulated
+//!   disk, and `logs` what it logs.
 
+mod cache;
+mod class_file;
+mod class_log;
+mod class_path;
 mod command;
-mod directory;
+mod entry;
 mod jars;
+mod jvm;
 mod launch;
+mod logs;
+mod maven;
 mod mirror;
+mod options;
 mod process;
 #[cfg(test)]
 mod recorded;
 mod reply;
+mod version;
 
+pub use cache::cache_directory;
+pub use class_path::releases_to_fetch;
 pub use jars::Jars;
+pub use logs::{LogEntry, Logs};

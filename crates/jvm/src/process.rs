@@ -1,6 +1,6 @@
 //! [`Process`]: one node, or one call of the storage tool, in a JVM.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::panic::RefUnwindSafe;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::thread::ThreadId;
@@ -9,7 +9,8 @@ use disk::{Disk, DiskError};
 use node::external::{DriverError, Fault, Handle, Output, Severity, Step};
 
 use crate::command::{self, Target};
-use crate::launch::Pipe;
+use crate::jvm::Pipe;
+use crate::logs;
 use crate::mirror;
 use crate::reply::{Item, Reader};
 
@@ -55,6 +56,8 @@ pub(crate) struct Process {
     generation: Option<u32>,
     /// All frames that it has received. They alone determine its state, so they rebuild it in another JVM.
     history: Vec<Vec<u8>>,
+    /// Its node id, if its log is being recorded.
+    logged_node: Option<i32>,
 }
 
 impl Process {
@@ -70,7 +73,14 @@ impl Process {
             id,
             generation: None,
             history: Vec::new(),
+            logged_node: None,
         }
+    }
+
+    /// Turns on its log, if this thread records logs.
+    pub(crate) fn log_as(&mut self, properties: &BTreeMap<String, String>) {
+        let id = || properties.get("node.id")?.trim().parse().ok();
+        self.logged_node = logs::is_recording().then(|| id().unwrap_or(-1));
     }
 
     pub(crate) fn target(&self, disk: &dyn Disk) -> Target {
@@ -90,9 +100,14 @@ impl Process {
         let mut slot = lock(&shared);
         self.revive(&mut slot)?;
         let (mut outputs, mut result) = (Vec::new(), Ok(()));
+        let mut is_command = true;
         loop {
             let pipe = slot.pipe.as_mut().expect("it was revived");
-            let mut reply = Reader(pipe.exchange(&frame)?);
+            let mut reply = Reader(match self.logged_node {
+                Some(_) if is_command => pipe.exchange(&command::logged(&frame))?,
+                _ => pipe.exchange(&frame)?,
+            });
+            is_command = false;
             self.history.push(frame);
             frame = loop {
                 let malformed = || {
@@ -101,6 +116,7 @@ impl Process {
                 match reply.item().ok_or_else(malformed)? {
                     Item::End => return Ok(outputs),
                     Item::Confirm => break command::verdict(&result),
+                    Item::Log(entry) => logs::add(self.logged_node, entry),
                     Item::Failure(what) => return Err(DriverError(what)),
                     Item::Hang(stack) => {
                         (slot.pipe, self.generation) = (None, None);

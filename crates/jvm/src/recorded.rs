@@ -13,8 +13,8 @@ use node::external::DriverError;
 use releases::Release;
 
 use crate::Jars;
-use crate::directory::Directory;
-use crate::launch::{self, Jvm, Pipe};
+use crate::jvm::Pipe;
+use crate::launch::Launcher;
 use crate::process::lock;
 
 const FIXTURE: &str = concat!(
@@ -57,14 +57,11 @@ fn play_text(text: &str, jars: &'static Jars) -> Option<ScenarioOutcome> {
 }
 
 fn record(directory: &Path) {
-    let (classes, paths) = (
-        launch::compiled().unwrap(),
-        Directory::read(directory).unwrap().jars,
-    );
+    let launcher = Launcher::new(directory).unwrap();
     let recorded = Arc::new(Mutex::new(Vec::new()));
     let shared = recorded.clone();
     let connect = move || -> Result<Box<dyn Pipe>, DriverError> {
-        let (mut jvm, out) = (Jvm::start(&classes, &paths)?, shared.clone());
+        let (mut jvm, out) = (launcher.start()?, shared.clone());
         Ok(Box::new(With(move |frame: &[u8]| {
             let (reply, mut out) = (jvm.exchange(frame)?, lock(&out));
             out.put_u64(digest(frame));

@@ -11,6 +11,7 @@ use node::{Callback, Listener};
 use raft::{Address, Endpoints, ListenerName, Role, SupportedVersionRange, VoterNode};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 
+use crate::logs::LogEntry;
 use crate::mirror::Operation;
 
 /// A part of a reply.
@@ -23,6 +24,7 @@ pub(crate) enum Item {
     Failure(String),
     /// The step does not end, and the JVM exits. The text has the top of the stack.
     Hang(String),
+    Log(LogEntry),
     Disk(Operation),
     /// The real files with their sizes.
     Listing(Vec<(String, i64)>),
@@ -95,6 +97,11 @@ impl Reader {
 
     pub(crate) fn item(&mut self) -> Option<Item> {
         Some(match self.number()? {
+            -1 => Item::Log(LogEntry {
+                at: Time::from_micros(self.small()?),
+                is_fault: self.flag()?,
+                text: self.string()?,
+            }),
             0 => Item::End,
             1 => Item::Confirm,
             2 => Item::Failure(self.string()?),

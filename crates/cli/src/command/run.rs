@@ -3,6 +3,7 @@
 pub(crate) mod baseline;
 pub(crate) mod document;
 pub(crate) mod inserted;
+pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 pub(crate) mod page;
 pub(crate) mod report;

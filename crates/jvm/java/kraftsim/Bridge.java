@@ -1,7 +1,9 @@
 package kraftsim;
 
+import java.io.FileDescriptor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
@@ -17,21 +19,31 @@ public final class Bridge {
     static final Pipe PIPE = new Pipe();
     private static final Command[] COMMANDS = Command.values();
     private static final Map<Integer, Server> SERVERS = new HashMap<>();
+    /** The bit of a tag that turns on the log. */
+    private static final int LOGGED = 0x80;
     private static Path root;
 
     private Bridge() {
     }
 
-    /** The argument is an empty directory, which the bridge deletes when it exits. */
+    /**
+     * The first argument is a directory with the list of Kafka's classes, which the bridge deletes when it exits. A second argument says that
+     * standard input is a socket, which also takes the replies.
+     */
     public static void main(String[] args) throws IOException, ReflectiveOperationException {
         System.setOut(System.err);
+        Pipe.replyTo(args.length > 1 ? FileDescriptor.in : FileDescriptor.out);
         Determinism.install();
         root = Path.of(args[0]).toRealPath();
-        Classes.index();
+        Classes.index(Files.readAllLines(root.resolve("classes")));
+        Logs.install();
+        Reflect.onProxyFailure = Faults::checkCaught;
         Watchdog watchdog = new Watchdog();
         while (true) {
             ByteBuffer in = Pipe.read();
-            Command command = COMMANDS[in.get()];
+            int tag = in.get();
+            Logs.isOn = (tag & LOGGED) != 0;
+            Command command = COMMANDS[tag & LOGGED - 1];
             int id = in.getInt();
             watchdog.begin();
             try {
@@ -44,7 +56,7 @@ public final class Bridge {
             if (problem != null) {
                 PIPE.discard().item(Pipe.Item.FAILURE).string(problem);
             }
-            PIPE.flush(Pipe.Item.END);
+            Logs.drainTo(PIPE).flush(Pipe.Item.END);
         }
     }
 

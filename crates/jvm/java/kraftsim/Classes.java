@@ -1,7 +1,5 @@
 package kraftsim;
 
-import java.io.File;
-import java.io.IOException;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Executable;
 import java.lang.reflect.InvocationTargetException;
@@ -12,7 +10,6 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.zip.ZipFile;
 
 /** Finds Kafka's classes in whatever package a build has them, and calls the constructors that it has. */
 final class Classes {
@@ -23,16 +20,8 @@ final class Classes {
     private Classes() {
     }
 
-    static void index() throws IOException {
-        for (String entry : System.getProperty("java.class.path").split(File.pathSeparator)) {
-            if (new File(entry).getName().startsWith("kafka") && entry.endsWith(".jar")) {
-                try (ZipFile jar = new ZipFile(entry)) {
-                    jar.stream().map(file -> file.getName()).filter(name -> name.endsWith(".class")).forEach(Classes::add);
-                } catch (IOException error) {
-                    throw new IOException(entry + " cannot be read: " + error.getMessage(), error);
-                }
-            }
-        }
+    static void index(List<String> classFiles) {
+        classFiles.forEach(Classes::add);
     }
 
     private static void add(String file) {

@@ -1,6 +1,7 @@
 package kraftsim;
 
 import java.util.Arrays;
+import java.util.List;
 import java.util.Objects;
 
 /** Kafka's fault handlers, and the distinction between its exceptions and those of the bridge. */
@@ -16,6 +17,11 @@ final class Faults {
             super(null, null, false, false);
         }
     }
+
+    /** Causes can form a cycle. */
+    private static final int MAX_CAUSES = 100;
+    /** Java has no error numbers, so these are the C library's texts for EMFILE, ENFILE and ENOMEM. */
+    private static final List<String> HOST_LIMITS = List.of("Too many open files", "No file descriptors available", "Cannot allocate memory");
 
     private Faults() {
     }
@@ -46,16 +52,14 @@ final class Faults {
     }
 
     private static void report(Mirror mirror, Severity severity, String context, Throwable thrown, boolean wasThrown) {
-        Throwable root = thrown;
-        while (root.getCause() != null && root.getCause() != root) {
-            root = root.getCause();
-        }
+        Throwable root = rootOf(thrown);
         if (mirror.hasHalted || root instanceof Halt) {
             return;
         }
         if (wasThrown && isOfBridge(root)) {
             ofBridge(root);
         }
+        Logs.fault(severity == Severity.LOGGED ? "ERROR" : "FATAL", context, thrown);
         String place = Arrays.stream(root.getStackTrace()).filter(Faults::isOfKafka).findFirst()
             .map(frame -> frame.getClassName().replaceAll(".*\\.", "") + "." + frame.getMethodName()).orElse("");
         String message = Objects.requireNonNullElse(root.getMessage(), context);
@@ -64,13 +68,39 @@ final class Faults {
         mirror.hasHalted = severity != Severity.LOGGED;
     }
 
+    private static Throwable rootOf(Throwable thrown) {
+        Throwable root = thrown;
+        for (int depth = 0; root.getCause() != null && depth < MAX_CAUSES; depth++) {
+            root = root.getCause();
+        }
+        return root;
+    }
+
+    /** Checks an exception that Kafka catches. The bridge also throws on purpose, so only the signs of a defect count. */
+    static void checkCaught(Throwable thrown) {
+        Throwable root = rootOf(thrown);
+        boolean isDefect = root instanceof NullPointerException || root instanceof ClassCastException
+            || root instanceof IndexOutOfBoundsException || root instanceof java.util.NoSuchElementException;
+        // Kafka also logs that an optional library is missing.
+        boolean lacksOwnClass = thrown instanceof LinkageError && root instanceof ClassNotFoundException && root.toString().contains("kafka.");
+        if (lacksOwnClass || isOfHost(root) || isDefect && isOfBridge(root)) {
+            ofBridge(root);
+        }
+    }
+
+    /** Whether the classes do not fit together, or the machine lacks a resource that is never simulated. */
+    private static boolean isOfHost(Throwable thrown) {
+        return thrown instanceof LinkageError || thrown instanceof OutOfMemoryError || thrown instanceof InternalError
+            || thrown instanceof java.io.IOException && HOST_LIMITS.stream().anyMatch(String.valueOf(thrown.getMessage())::contains);
+    }
+
     static boolean isOfKafka(StackTraceElement frame) {
         return frame.getClassName().startsWith("org.apache.kafka.") || frame.getClassName().startsWith("kafka.");
     }
 
     /** An error of the bridge or of the JVM says nothing about Kafka, so it must not count as the exit of a node. */
     private static boolean isOfBridge(Throwable thrown) {
-        if (thrown instanceof LinkageError || thrown instanceof ClassNotFoundException || thrown instanceof OutOfMemoryError) {
+        if (isOfHost(thrown) || thrown instanceof ClassNotFoundException) {
             return true;
         }
         for (StackTraceElement frame : thrown.getStackTrace()) {
@@ -88,6 +118,7 @@ final class Faults {
     static void ofBridge(Throwable thrown) {
         thrown.printStackTrace();
         StackTraceElement[] stack = thrown.getStackTrace();
-        new Undrivable(thrown + (stack.length > 0 ? " at " + stack[0] : ""));
+        Throwable root = rootOf(thrown);
+        new Undrivable(thrown + (stack.length > 0 ? " at " + stack[0] : "") + (root == thrown ? "" : ", caused by " + root));
     }
 }

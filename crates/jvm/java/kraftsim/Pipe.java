@@ -1,7 +1,6 @@
 package kraftsim;
 
 import java.io.BufferedInputStream;
-import java.io.BufferedOutputStream;
 import java.io.DataInputStream;
 import java.io.FileDescriptor;
 import java.io.FileInputStream;
@@ -24,9 +23,13 @@ final class Pipe {
     }
 
     private static final DataInputStream IN = new DataInputStream(new BufferedInputStream(new FileInputStream(FileDescriptor.in)));
-    private static final OutputStream OUT = new BufferedOutputStream(new FileOutputStream(FileDescriptor.out), 1 << 16);
+    private static OutputStream replies;
 
     private ByteBuffer reply = ByteBuffer.allocate(1 << 16).position(Integer.BYTES);
+
+    static void replyTo(FileDescriptor descriptor) {
+        replies = new FileOutputStream(descriptor);
+    }
 
     /** Waits for the next frame. The end of the input means that kraftsim has exited. */
     static ByteBuffer read() {
@@ -120,9 +123,8 @@ final class Pipe {
     void flush(Item last) {
         item(last);
         try {
-            synchronized (OUT) {
-                OUT.write(reply.putInt(0, reply.position() - Integer.BYTES).array(), 0, reply.position());
-                OUT.flush();
+            synchronized (Pipe.class) {
+                replies.write(reply.putInt(0, reply.position() - Integer.BYTES).array(), 0, reply.position());
             }
         } catch (IOException closed) {
             Bridge.exit();

@@ -15,6 +15,7 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 
 /** Access to members by name, including private ones. Kafka's internal classes change in every release. */
 public final class Reflect {
@@ -81,6 +82,9 @@ public final class Reflect {
     private static final Found[] FOUND = new Found[1 << 12];
 
     private static final Object UNSAFE = get(maybeClass("sun.misc.Unsafe"), "theUnsafe");
+
+    /** Sees what a proxy throws, before its caller can swallow it. */
+    static Consumer<Throwable> onProxyFailure = thrown -> { };
 
     private Reflect() {
     }
@@ -218,6 +222,9 @@ public final class Reflect {
                 return handler.invoke(self, method, args);
             } catch (InvocationTargetException e) {
                 throw e.getCause();
+            } catch (RuntimeException | LinkageError e) {
+                onProxyFailure.accept(e);
+                throw e;
             }
         };
         try {

@@ -1,0 +1,81 @@
+//! [`KafkaLogs`]: the logs and stack traces of the real nodes of a scenario.
+
+use std::collections::BTreeMap;
+
+use engine::describe::visible;
+use jvm::{LogEntry, Logs};
+use terminal::Diagnosis;
+
+use super::report::RunReport;
+use super::schedules::rerun;
+
+/// What Kafka's own classes have logged, in simulated time. It is empty for a scenario without jars.
+#[derive(Default)]
+pub(crate) struct KafkaLogs {
+    logs: Logs,
+    /// Whether logging has changed the run, which happens if a log statement has a side effect.
+    differs: bool,
+}
+
+fn lines(prefix: &str, entry: &LogEntry) -> String {
+    let text = format!(
+        "[{}] {prefix}{}",
+        entry.at,
+        entry.text.replace('\t', "    ")
+    );
+    text.lines()
+        .flat_map(|line| [visible(line), "\n".into()])
+        .collect()
+}
+
+impl KafkaLogs {
+    /// Runs the scenario of a report once more, with logging.
+    pub(crate) fn of(report: &RunReport) -> Result<Self, Diagnosis> {
+        if report.jars.is_empty() {
+            return Ok(KafkaLogs::default());
+        }
+        let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
+        crate::jars_args::check(report.jars.iter().copied())?;
+        let differs = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
+        Ok(KafkaLogs { logs, differs })
+    }
+
+    /// Every fault, uncaught exception and endless loop, with its stack trace and causes. It is empty if there was none.
+    pub(crate) fn stack_traces(&self) -> String {
+        let faults = self.logs.entries.iter().filter(|(_, entry)| entry.is_fault);
+        let traces: Vec<String> = faults
+            .map(|(node, entry)| lines(&format!("node {node}: "), entry))
+            .collect();
+        traces.join("\n")
+    }
+
+    /// The name and the text of each node's log, and of the stack traces.
+    pub(crate) fn files(&self) -> BTreeMap<String, String> {
+        let caveats = [
+            (
+                self.differs,
+                "# Logging has changed the run: a log statement of this build has a side effect.\n",
+            ),
+            (
+                self.logs.dropped > 0,
+                "# The earliest messages are omitted, because there are too many.\n",
+            ),
+        ];
+        let header: String = caveats
+            .into_iter()
+            .filter_map(|(applies, line)| applies.then_some(line))
+            .collect();
+        let mut files = BTreeMap::new();
+        for (node, entry) in &self.logs.entries {
+            let file = files
+                .entry(format!("kafka-{node}.log"))
+                .or_insert_with(|| header.clone());
+            file.push_str(&lines("", entry));
+        }
+        let traces = self.stack_traces();
+        if !traces.is_empty() {
+            files.insert("stack-traces.txt".to_owned(), header + &traces);
+        }
+        files
+    }
+}

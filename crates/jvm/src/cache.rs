@@ -1,0 +1,110 @@
+//! The folders that are filled once for each user.
+
+use std::fs::{self, File};
+use std::io;
+use std::path::{Path, PathBuf};
+
+use node::external::DriverError;
+use tempfile::TempDir;
+
+use crate::entry::files_below;
+
+/// Lists the other files of a folder with their sizes, because cleaners delete old files and leave the folders.
+const MANIFEST: &str = ".manifest";
+
+/// kraftsim's directory in the user's cache, which may not exist yet; `None` if the user has no home.
+pub fn cache_directory() -> Option<PathBuf> {
+    let named = std::env::var_os("XDG_CACHE_HOME").filter(|directory| !directory.is_empty());
+    let cache = named
+        .map(PathBuf::from)
+        .or_else(|| Some(std::env::home_dir()?.join(".cache")))?;
+    std::path::absolute(cache.join("kraftsim")).ok()
+}
+
+pub(crate) fn unwritable(error: impl std::error::Error) -> DriverError {
+    let cache = cache_directory().unwrap_or_default();
+    DriverError(format!(
+        "{} cannot be written: {error}; XDG_CACHE_HOME names another place",
+        cache.display()
+    ))
+}
+
+fn manifest(folder: &Path) -> io::Result<String> {
+    let files = files_below(folder)?.into_iter();
+    files
+        .map(|name| {
+            Ok(format!(
+                "{name} {}\n",
+                fs::metadata(folder.join(&name))?.len()
+            ))
+        })
+        .collect()
+}
+
+fn is_complete(folder: &Path) -> bool {
+    matches!((fs::read_to_string(folder.join(MANIFEST)), manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
+}
+
+/// The folder with this name, if it is complete.
+pub(crate) fn find(name: &str) -> Option<PathBuf> {
+    Some(cache_directory()?.join(name)).filter(|folder| is_complete(folder))
+}
+
+/// The folder with this name. If it is missing or damaged, `fill` writes it, and it appears as a whole.
+pub(crate) fn folder(
+    name: &str,
+    fill: impl FnOnce(&Path) -> Result<(), DriverError>,
+) -> Result<PathBuf, DriverError> {
+    let cache = cache_directory().ok_or_else(|| {
+        DriverError("set HOME or XDG_CACHE_HOME, for the cached Java classes".to_owned())
+    })?;
+    folder_in(&cache, name, fill)
+}
+
+fn folder_in(
+    cache: &Path,
+    name: &str,
+    fill: impl FnOnce(&Path) -> Result<(), DriverError>,
+) -> Result<PathBuf, DriverError> {
+    let folder = cache.join(name);
+    if is_complete(&folder) {
+        return Ok(folder);
+    }
+    fs::create_dir_all(cache).map_err(unwritable)?;
+    let lock = File::create(cache.join(format!(".{name}.lock"))).map_err(unwritable)?;
+    // On a file system without locks, several processes fill a folder each, and the first one wins.
+    let _ = lock.lock();
+    if is_complete(&folder) {
+        return Ok(folder);
+    }
+    if folder.exists() {
+        fs::remove_dir_all(&folder).map_err(unwritable)?;
+    }
+    let fresh = TempDir::new_in(cache).map_err(unwritable)?;
+    fill(fresh.path())?;
+    let listed =
+        manifest(fresh.path()).and_then(|list| fs::write(fresh.path().join(MANIFEST), list));
+    match listed.and_then(|()| fs::rename(&fresh, &folder)) {
+        Err(error) if !is_complete(&folder) => Err(unwritable(error)),
+        _ => Ok(folder),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_is_filled_once_and_again_after_damage() {
+        let cache = tempfile::tempdir().unwrap();
+        let write = |folder: &Path| fs::write(folder.join("A.class"), "code").map_err(unwritable);
+        let fail = |folder: &Path| write(folder).and(Err(DriverError(String::new())));
+        assert!(folder_in(cache.path(), "x", fail).is_err());
+        assert!(!cache.path().join("x").exists());
+        let file = folder_in(cache.path(), "x", write).unwrap().join("A.class");
+        assert!(folder_in(cache.path(), "x", fail).is_ok());
+        fs::remove_file(&file).unwrap();
+        folder_in(cache.path(), "x", write).unwrap();
+        assert_eq!(fs::read(&file).unwrap(), b"code");
+    }
+}

@@ -1,0 +1,217 @@
+//! [`ClassFile`]: what a compiled class does, without its debug information (JVM specification, chapter 4).
+//!
+//! An edit moves the line numbers of every later class in its source file, and `javac -g` renumbers the constants. Neither is a change.
+
+use bytes::Buf as _;
+use determinism::Digest;
+
+/// Constants and annotations nest less deeply than this.
+const MAX_DEPTH: u8 = 8;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(crate) struct ClassFile {
+    /// With slashes.
+    pub(crate) name: String,
+    pub(crate) has_code: bool,
+    digest: Digest,
+}
+
+impl ClassFile {
+    /// `None` if the file is malformed.
+    pub(crate) fn parse(bytes: &[u8]) -> Option<Self> {
+        let rest = bytes.strip_prefix(b"\xca\xfe\xba\xbe")?.get(4..)?;
+        let mut parser = Parser {
+            rest,
+            constants: vec![(0, &[][..])],
+            digest: Digest::new(),
+            has_code: false,
+        };
+        parser.constant_pool()?;
+        parser.plain(2)?;
+        let own = parser.index()?;
+        let name = parser
+            .constants
+            .get(own)?
+            .1
+            .try_into()
+            .ok()
+            .map(u16::from_be_bytes)?;
+        let name = String::from_utf8_lossy(parser.constants.get(usize::from(name))?.1).into_owned();
+        parser.reference()?;
+        parser.list(Parser::reference)?;
+        parser.list(Parser::member)?;
+        parser.list(Parser::member)?;
+        parser.attributes()?;
+        Some(ClassFile {
+            name,
+            has_code: parser.has_code,
+            digest: parser.digest,
+        })
+    }
+}
+
+/// Adds what it reads to a digest, with each constant in the place of its index.
+struct Parser<'a> {
+    rest: &'a [u8],
+    /// The tag and the content of each.
+    constants: Vec<(u8, &'a [u8])>,
+    digest: Digest,
+    has_code: bool,
+}
+
+impl<'a> Parser<'a> {
+    fn index(&mut self) -> Option<usize> {
+        self.rest.try_get_u16().ok().map(usize::from)
+    }
+
+    fn sized(&mut self) -> Option<&'a [u8]> {
+        let length = self.rest.try_get_u32().ok()? as usize;
+        self.rest.split_off(..length)
+    }
+
+    fn plain(&mut self, length: usize) -> Option<&'a [u8]> {
+        self.rest
+            .split_off(..length)
+            .inspect(|bytes| self.digest.write_bytes(bytes))
+    }
+
+    fn list(&mut self, read: impl Fn(&mut Self) -> Option<()>) -> Option<()> {
+        (0..self.plain(2)?.get_u16()).try_for_each(|_| read(self))
+    }
+
+    fn within(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
+        let after = std::mem::replace(&mut self.rest, part);
+        read(self)?;
+        self.rest = after;
+        Some(())
+    }
+
+    fn constant_pool(&mut self) -> Option<()> {
+        let count = self.index()?;
+        while self.constants.len() < count {
+            let tag = self.rest.try_get_u8().ok()?;
+            let length = match tag {
+                1 => self.index()?,
+                7 | 8 | 16 | 19 | 20 => 2,
+                15 => 3,
+                3 | 4 | 9..=12 | 17 | 18 => 4,
+                5 | 6 => 8,
+                _ => return None,
+            };
+            self.constants.push((tag, self.rest.split_off(..length)?));
+            // A long and a double take two indexes.
+            if matches!(tag, 5 | 6) {
+                self.constants.push((0, &[]));
+            }
+        }
+        Some(())
+    }
+
+    fn constant(&mut self, index: usize, depth: u8) -> Option<()> {
+        let (tag, content) = *self.constants.get(index)?;
+        let (value, references) = content.split_at(match tag {
+            0..=6 => content.len(),
+            15 => 1,
+            17 | 18 => 2,
+            _ => 0,
+        });
+        self.digest.write_u64(tag.into());
+        self.digest.write_bytes(value);
+        references
+            .chunks(2)
+            .try_for_each(|mut index| self.constant(index.get_u16().into(), depth.checked_sub(1)?))
+    }
+
+    fn reference(&mut self) -> Option<()> {
+        let index = self.index()?;
+        self.constant(index, MAX_DEPTH)
+    }
+
+    /// A field or a method.
+    fn member(&mut self) -> Option<()> {
+        self.plain(2)?;
+        self.reference()?;
+        self.reference()?;
+        self.attributes()
+    }
+
+    fn attributes(&mut self) -> Option<()> {
+        for _ in 0..self.index()? {
+            let (name, content) = (self.index()?, self.sized()?);
+            self.within(content, |parser| match parser.constants.get(name)?.1 {
+                b"Code" => parser.code(),
+                b"ConstantValue" => parser.reference(),
+                b"BootstrapMethods" => {
+                    parser.list(|method| method.reference().and(method.list(Self::reference)))
+                }
+                b"RuntimeVisibleAnnotations" => {
+                    parser.list(|annotation| annotation.annotation(MAX_DEPTH))
+                }
+                _ => Some(()),
+            })?;
+        }
+        Some(())
+    }
+
+    fn annotation(&mut self, depth: u8) -> Option<()> {
+        self.reference()?;
+        self.list(|pair| pair.reference().and(pair.element(depth)))
+    }
+
+    fn element(&mut self, depth: u8) -> Option<()> {
+        let depth = depth.checked_sub(1)?;
+        match self.plain(1)?[0] {
+            b'@' => self.annotation(depth),
+            b'[' => self.list(|array| array.element(depth)),
+            b'e' => self.reference().and(self.reference()),
+            _ => self.reference(),
+        }
+    }
+
+    fn code(&mut self) -> Option<()> {
+        self.has_code = true;
+        self.rest.split_off(..4)?;
+        let code = self.sized()?;
+        self.within(code, |parser| {
+            while !parser.rest.is_empty() {
+                parser.instruction(code.len() - parser.rest.len())?;
+            }
+            Some(())
+        })?;
+        self.list(|handler| handler.plain(6).and(handler.reference()))
+    }
+
+    fn instruction(&mut self, offset: usize) -> Option<()> {
+        const LDC: u8 = 18;
+        const IINC: u8 = 132;
+        const TABLE_SWITCH: u8 = 170;
+        const LOOKUP_SWITCH: u8 = 171;
+        const WIDE: u8 = 196;
+        let opcode = self.plain(1)?[0];
+        match opcode {
+            LDC => {
+                let index = self.rest.try_get_u8().ok()?;
+                self.constant(index.into(), MAX_DEPTH)?;
+            }
+            // These name a constant, a field, a method or a class.
+            19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.reference()?,
+            // The padding, and the default target.
+            TABLE_SWITCH | LOOKUP_SWITCH => _ = self.plain(7 - offset % 4)?,
+            _ => {}
+        }
+        let operand_bytes = match opcode {
+            16 | 21..=25 | 54..=58 | 169 | 188 | 197 => 1,
+            17 | IINC | 153..=168 | 185 | 186 | 198 | 199 => 2,
+            200 | 201 => 4,
+            TABLE_SWITCH => {
+                let mut bounds = self.plain(8)?;
+                4 * (u64::from(bounds.get_i32().abs_diff(bounds.get_i32())) + 1)
+            }
+            LOOKUP_SWITCH => 8 * u64::from(self.plain(4)?.get_u32()),
+            WIDE if self.rest.first() == Some(&IINC) => 5,
+            WIDE => 3,
+            _ => 0,
+        };
+        self.plain(operand_bytes.try_into().ok()?).map(drop)
+    }
+}

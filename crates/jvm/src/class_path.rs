@@ -1,0 +1,322 @@
+//! [`ClassPath`]: the jars and class directories of one build, and how it differs from another.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
+
+use determinism::Digest;
+use node::external::DriverError;
+use releases::Release;
+
+use crate::class_file::ClassFile;
+use crate::entry::{Entry, files_below, has_extension, name_of, unreadable};
+use crate::{maven, version};
+
+/// The modules without which no controller starts: the beginning of the jar's name, and a class that identifies it without the jar.
+const MODULES: [(&str, &str); 4] = [
+    ("kafka-clients-", "org/apache/kafka/common/Uuid.class"),
+    ("kafka-raft-", "org/apache/kafka/raft/RaftClient.class"),
+    (
+        "kafka-metadata-",
+        "org/apache/kafka/controller/Controller.class",
+    ),
+    ("kafka_2.", "kafka/Kafka.class"),
+];
+const PACKAGES: [&str; 2] = ["org/apache/kafka/", "kafka/"];
+const VERSION_FILE: &str = "kafka/kafka-version.properties";
+const ADVICE: &str = "name the directory `libs` of a build of Kafka, a version such as 4.4.0, or a class path such as classes:4.4.0";
+
+/// The entries as the user has written them. A separator at the end is ignored.
+fn split(class_path: &Path) -> Vec<PathBuf> {
+    let mut parts: Vec<PathBuf> = std::env::split_paths(class_path).collect();
+    parts.pop_if(|last| last.as_os_str().is_empty());
+    parts
+}
+
+/// The releases that opening this class path would fetch.
+pub fn releases_to_fetch(class_path: &Path) -> Vec<String> {
+    let parts = split(class_path);
+    let versions = parts.iter().filter_map(|part| maven::version_in(part));
+    versions
+        .filter(|version| maven::would_fetch(version))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// What follows the name of a module in the name of its jar.
+fn version_of<'a>(jar: &'a Path, module: &str) -> Option<&'a str> {
+    let rest = name_of(jar).strip_prefix(module)?.strip_suffix(".jar")?;
+    rest.starts_with(|first: char| first.is_ascii_digit())
+        .then_some(rest)
+}
+
+/// The jars with code in a directory, sorted.
+fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
+    let children = std::fs::read_dir(directory)
+        .and_then(|children| children.map(|child| Ok(child?.path())).collect());
+    let mut jars: Vec<PathBuf> = children.map_err(|error| unreadable(directory, &error))?;
+    let is_code = |stem: &str| {
+        !["-sources", "-javadoc", "-test", "-test-fixtures"]
+            .iter()
+            .any(|end| stem.ends_with(end))
+    };
+    jars.retain(|jar| {
+        !name_of(jar).starts_with('.') && name_of(jar).strip_suffix(".jar").is_some_and(is_code)
+    });
+    jars.sort();
+    for (module, _) in MODULES {
+        if jars
+            .iter()
+            .filter_map(|jar| version_of(jar, module))
+            .count()
+            > 1
+        {
+            return Err(DriverError(format!(
+                "{} has several {module}*.jar, of which Java would use only one",
+                directory.display()
+            )));
+        }
+    }
+    jars.iter().map(|jar| Entry::jar(jar)).collect()
+}
+
+/// A directory of classes or resources. Java would ignore a wrong directory, and the unpatched classes would pass in its place.
+fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
+    let names = files_below(directory).map_err(|error| unreadable(directory, &error))?;
+    let has = |extension: &str| names.iter().any(|name| has_extension(name, extension));
+    if !has("class") && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(has)) {
+        return Err(DriverError(format!(
+            "{} has neither jars nor compiled classes",
+            directory.display()
+        )));
+    }
+    let entry = Entry::directory(directory, names)?;
+    if let Some(file) = entry.class_files().next()
+        && let Some(class) = ClassFile::parse(&entry.read(file)?)
+        && let expected = format!("{}.class", class.name)
+        && file != expected
+    {
+        let remedy = match file.strip_suffix(&expected) {
+            Some(root) => format!("its class directory is {}", directory.join(root).display()),
+            None => format!("it must be {expected} below the entry"),
+        };
+        return Err(DriverError(format!(
+            "Java would not find {file} in {}: {remedy}",
+            directory.display()
+        )));
+    }
+    Ok(entry)
+}
+
+/// The entries for which one part of the user's class path stands.
+fn expand(part: &Path) -> Result<Vec<Entry>, DriverError> {
+    if part.as_os_str().is_empty() {
+        return Err(DriverError("the class path has an empty entry".to_owned()));
+    }
+    // A shell expands `~` only at the start of a word.
+    let path = match (part.strip_prefix("~"), std::env::home_dir()) {
+        (Ok(rest), Some(home)) if !part.exists() => home.join(rest),
+        _ => std::path::absolute(part).map_err(|error| unreadable(part, &error))?,
+    };
+    if matches!(name_of(&path), "*" | "*.jar") {
+        let jars = Some(jars_in(&path.with_file_name(""))?).filter(|jars| !jars.is_empty());
+        return jars.ok_or_else(|| DriverError(format!("no jar matches {}", part.display())));
+    }
+    if path.is_file() {
+        return Ok(vec![Entry::jar(&path)?]);
+    }
+    let mut entries = jars_in(&path)?;
+    if entries.is_empty() && path.join("libs").is_dir() {
+        entries = jars_in(&path.join("libs"))?;
+    }
+    if entries.is_empty()
+        || PACKAGES
+            .iter()
+            .any(|package| has_classes(&path.join(package)))
+    {
+        entries.insert(0, classes_in(&path)?);
+    }
+    Ok(entries)
+}
+
+fn has_classes(directory: &Path) -> bool {
+    files_below(directory).is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
+}
+
+/// The version of the first entry that states one for the clients, or else of any module's jar.
+fn kafka_version(entries: &[Entry]) -> Option<String> {
+    let of_clients = entries.iter().find_map(|entry| {
+        version_of(&entry.path, MODULES[0].0)
+            .map(str::to_owned)
+            .or_else(|| {
+                entry.files.get(VERSION_FILE)?;
+                let text = String::from_utf8(entry.read(VERSION_FILE).ok()?).ok()?;
+                text.lines()
+                    .find_map(|line| Some(line.strip_prefix("version=")?.trim().to_owned()))
+            })
+    });
+    let of_module = |entry: &Entry| {
+        MODULES[1..3]
+            .iter()
+            .find_map(|(module, _)| version_of(&entry.path, module))
+            .map(str::to_owned)
+    };
+    of_clients.or_else(|| entries.iter().find_map(of_module))
+}
+
+fn package_of(file: &str) -> &str {
+    file.rsplit_once('/').map_or("", |(package, _)| package)
+}
+
+/// The code of one build. Of several classes with the same name, the first one counts.
+pub(crate) struct ClassPath {
+    entries: Vec<Entry>,
+    pub(crate) base: Release,
+}
+
+impl ClassPath {
+    pub(crate) fn read(class_path: &Path) -> Result<Self, DriverError> {
+        let mut entries = Vec::new();
+        for part in split(class_path) {
+            entries.extend(match maven::version_in(&part) {
+                Some(version) => jars_in(&maven::release(version)?)?,
+                None => expand(&part).map_err(|error| DriverError(format!("{error}; {ADVICE}")))?,
+            });
+        }
+        for (module, class) in MODULES {
+            if !entries.iter().any(|entry| {
+                version_of(&entry.path, module).is_some() || entry.files.contains_key(class)
+            }) {
+                return Err(DriverError(format!("it has no {module}*.jar; {ADVICE}")));
+            }
+        }
+        let version = kafka_version(&entries).ok_or_else(|| {
+            DriverError(format!("its version is unknown; add kafka-clients-*.jar, or a directory with {VERSION_FILE}"))
+        })?;
+        Ok(ClassPath {
+            entries,
+            base: version::base_of(&version)?,
+        })
+    }
+
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+        self.entries.iter().map(|entry| entry.path.as_path())
+    }
+
+    /// Fails if a compiler has replaced classes since they were read, because the runs would then mix two builds.
+    pub(crate) fn check_unchanged(&self) -> Result<(), DriverError> {
+        self.entries
+            .iter()
+            .find(|entry| entry.has_changed())
+            .map_or(Ok(()), |entry| {
+                Err(DriverError(format!(
+                    "{} has changed during the command; repeat it",
+                    entry.path.display()
+                )))
+            })
+    }
+
+    /// Names the directories of classes that have no effect.
+    pub(crate) fn notes(&self) -> Vec<String> {
+        let hidden = self.entries.iter().enumerate().filter(|(at, entry)| {
+            let is_hidden = |file: &str| {
+                self.entries[..*at]
+                    .iter()
+                    .any(|earlier| earlier.files.contains_key(file))
+            };
+            entry.path.is_dir()
+                && entry.class_files().next().is_some()
+                && entry.class_files().all(is_hidden)
+        });
+        hidden
+            .map(|(_, entry)| {
+                format!(
+                    "no class of {} is used, because earlier entries have them all",
+                    entry.path.display()
+                )
+            })
+            .collect()
+    }
+
+    /// The class files in Kafka's packages.
+    pub(crate) fn kafka_files(&self) -> Vec<&str> {
+        let files = self.entries.iter().flat_map(Entry::class_files);
+        files
+            .filter(|file| PACKAGES.iter().any(|package| file.starts_with(package)))
+            .collect()
+    }
+
+    /// For the dotted name of each class, the entry and the file from which Java loads it.
+    pub(crate) fn classes(&self) -> BTreeMap<String, (&Entry, &str)> {
+        let mut classes = BTreeMap::new();
+        for entry in &self.entries {
+            for file in entry.class_files() {
+                classes
+                    .entry(file.trim_end_matches(".class").replace('/', "."))
+                    .or_insert((entry, file));
+            }
+        }
+        classes
+    }
+
+    pub(crate) fn digest(&self) -> u64 {
+        let mut digest = Digest::new();
+        digest.write_bytes(self.base.name().as_bytes());
+        for (name, member) in self.entries.iter().flat_map(|entry| &entry.files) {
+            digest.write_bytes(name.as_bytes());
+            digest.write_u64(member.checksum);
+        }
+        digest.value()
+    }
+
+    pub(crate) fn changed_classes(
+        &self,
+        baseline: &ClassPath,
+    ) -> Result<BTreeSet<String>, DriverError> {
+        let old = baseline.classes();
+        let packages: BTreeSet<&str> = old.values().map(|(_, file)| package_of(file)).collect();
+        // A release's tarball has many more modules than its server needs. A new module runs only if a changed class refers to it.
+        let is_further_module = |entry: &&Entry| {
+            let has_version = name_of(&entry.path)
+                .split('-')
+                .skip(1)
+                .any(|part| part.starts_with(|first: char| first.is_ascii_digit()));
+            has_version
+                && entry.path.is_file()
+                && !entry
+                    .class_files()
+                    .any(|file| packages.contains(package_of(file)))
+        };
+        let further: BTreeSet<_> = self
+            .entries
+            .iter()
+            .filter(is_further_module)
+            .map(|entry| entry.path.as_os_str())
+            .collect();
+        let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
+        for (name, (entry, file)) in self.classes() {
+            let before = match old.get(&name) {
+                Some((other, file_before))
+                    if other.files[*file_before].checksum == entry.files[file].checksum =>
+                {
+                    continue;
+                }
+                Some((other, file_before)) => ClassFile::parse(&other.read(file_before)?),
+                None if further.contains(entry.path.as_os_str()) => continue,
+                None => None,
+            };
+            match ClassFile::parse(&entry.read(file)?) {
+                Some(class) if before.as_ref() == Some(&class) => continue,
+                Some(class) if !class.has_code => without_code.insert(name),
+                _ => with_code.insert(name),
+            };
+        }
+        Ok(if with_code.is_empty() {
+            without_code
+        } else {
+            with_code
+        })
+    }
+}
+
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,178 @@
+use std::fs;
+
+use bytes::BufMut as _;
+use tempfile::TempDir;
+
+use super::*;
+
+/// A class whose method loads the string `text`. `debug` stands for debug information, which also renumbers the constants.
+fn class(name: &str, text: &str, debug: u8) -> Vec<u8> {
+    let mut file = b"\xca\xfe\xba\xbe\0\0\0\x3d\0".to_vec();
+    file.push(7 + debug);
+    for utf8 in [name, text, "Code", "LineNumberTable"]
+        .into_iter()
+        .chain(std::iter::repeat_n("local", debug.into()))
+    {
+        file.push(1);
+        file.put_u16(utf8.len().try_into().unwrap());
+        file.extend(utf8.bytes());
+    }
+    let (own, string) = (5 + debug, 6 + debug);
+    file.extend([7, 0, 1, 8, 0, 2]);
+    // The header, without interfaces or fields, and one method with one attribute.
+    file.extend([0, 0, 0, own, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 1, 0, 1]);
+    file.extend([
+        0, 3, 0, 0, 0, 22, 0, 1, 0, 1, 0, 0, 0, 3, 18, string, 176, 0, 0,
+    ]);
+    file.extend([0, 1, 0, 4, 0, 0, 0, 1, debug, 0, 0]);
+    file
+}
+
+/// A directory with empty jars in `kafka/libs`.
+struct Build(TempDir);
+
+impl Build {
+    fn new() -> Self {
+        let build = Build(tempfile::tempdir().unwrap());
+        for name in [
+            "-clients-4.3.1",
+            "-clients-4.3.1-test",
+            "-raft-4.3.1",
+            "-metadata-4.3.1",
+            "_2.13-4.3.1",
+        ] {
+            build.jar(&format!("kafka/libs/kafka{name}.jar"));
+        }
+        build
+    }
+
+    fn write(&self, name: &str, content: &[u8]) {
+        let path = self.0.path().join(name);
+        fs::create_dir_all(path.parent().unwrap()).unwrap();
+        fs::write(path, content).unwrap();
+    }
+
+    fn jar(&self, name: &str) {
+        self.write(name, &[&b"PK\x05\x06"[..], &[0; 18]].concat());
+    }
+
+    fn class(&self, directory: &str, name: &str, text: &str, debug: u8) {
+        self.write(
+            &format!("{directory}/{name}.class"),
+            &class(name, text, debug),
+        );
+    }
+
+    fn read(&self, entries: &str) -> Result<ClassPath, DriverError> {
+        let entries = entries.split(' ').map(|entry| self.0.path().join(entry));
+        ClassPath::read(Path::new(&std::env::join_paths(entries).unwrap()))
+    }
+}
+
+#[test]
+fn every_spelling_of_a_directory_gives_its_jars() {
+    let build = Build::new();
+    for spelling in [
+        "kafka",
+        "kafka/libs",
+        "kafka/libs/",
+        "kafka/libs/*",
+        "kafka/libs/*.jar",
+    ] {
+        let read = build.read(spelling).unwrap();
+        assert_eq!(
+            (read.base, read.paths().count()),
+            (Release::V4_3_1, 4),
+            "{spelling}"
+        );
+    }
+}
+
+#[test]
+fn a_module_may_repeat_only_in_another_entry() {
+    let build = Build::new();
+    build.jar("new/kafka-clients-4.4.0.jar");
+    assert!(build.read("new").is_err());
+    assert_eq!(
+        build
+            .read("new/kafka-clients-4.4.0.jar kafka")
+            .unwrap()
+            .base,
+        Release::V4_4_0
+    );
+    assert_eq!(build.read("kafka new").unwrap().base, Release::V4_3_1);
+    build.jar("kafka/libs/kafka-raft-4.4.0.jar");
+    assert!(build.read("kafka").is_err());
+}
+
+#[test]
+fn an_entry_that_java_would_ignore_is_refused() {
+    let build = Build::new();
+    build.class("classes/main", "a/A", "", 0);
+    build.write("src/a/A.java", b"");
+    build.write("resources/a.json", b"");
+    build.write("cut.jar", b"PK");
+    for entry in [
+        "missing",
+        "classes",
+        "classes/main/a",
+        "classes/main/*",
+        "src",
+        "cut.jar",
+    ] {
+        assert!(build.read(&format!("{entry} kafka")).is_err(), "{entry}");
+    }
+    assert!(build.read("classes/main resources kafka").is_ok());
+}
+
+#[test]
+fn a_class_is_changed_if_the_first_of_its_name_has_other_code() {
+    let build = Build::new();
+    build.class("old", "a/A", "old", 0);
+    build.class("old", "a/A$Moved", "old", 0);
+    build.class("new", "a/A", "new", 0);
+    build.class("new", "a/A$Moved", "old", 2);
+    build.class("new", "b/Added", "new", 0);
+    let baseline = build.read("old kafka").unwrap();
+    let changed = |entries| {
+        Vec::from_iter(
+            build
+                .read(entries)
+                .unwrap()
+                .changed_classes(&baseline)
+                .unwrap(),
+        )
+    };
+    assert_eq!(changed("new old kafka"), ["a.A", "b.Added"]);
+    assert_eq!(changed("old new kafka"), ["b.Added"]);
+    assert_eq!(build.read("new old kafka").unwrap().notes().len(), 1);
+}
+
+#[test]
+fn the_digest_follows_content_and_order_but_not_paths() {
+    let build = Build::new();
+    for (directory, text) in [("old", "old"), ("copy", "old"), ("new", "new")] {
+        build.class(directory, "a/A", text, 0);
+    }
+    let digest = |entries| build.read(entries).unwrap().digest();
+    assert_eq!(digest("old kafka"), digest("copy kafka/libs"));
+    assert_ne!(digest("old kafka"), digest("new kafka"));
+    assert_ne!(digest("old new kafka"), digest("new old kafka"));
+}
+
+#[test]
+fn a_class_that_vanishes_during_a_command_is_noticed() {
+    let build = Build::new();
+    build.class("classes", "a/A", "", 0);
+    let read = build.read("classes kafka").unwrap();
+    read.check_unchanged().unwrap();
+    fs::remove_file(build.0.path().join("classes/a/A.class")).unwrap();
+    assert!(read.check_unchanged().is_err());
+}
+
+#[test]
+fn a_truncated_class_is_malformed() {
+    let file = class("a/A", "", 1);
+    assert_eq!(ClassFile::parse(&file).unwrap().name, "a/A");
+    assert!((0..file.len()).all(|length| ClassFile::parse(&file[..length]).is_none()));
+}

@@ -1,0 +1,193 @@
+//! [`Entry`]: the files in a jar or in a directory of classes.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::{self, Read as _};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
+
+use node::external::DriverError;
+use rawzip::{CompressionMethod, ZipArchive, ZipArchiveEntryWayfinder};
+
+/// All of Kafka has a tenth of this.
+const MAX_FILES: usize = 200_000;
+const MAX_FILE_BYTES: u64 = 64 << 20;
+
+pub(crate) fn name_of(path: &Path) -> &str {
+    path.file_name()
+        .and_then(|name| name.to_str())
+        .unwrap_or_default()
+}
+
+pub(crate) fn has_extension(path: impl AsRef<Path>, extension: &str) -> bool {
+    path.as_ref()
+        .extension()
+        .is_some_and(|own| own == extension)
+}
+
+pub(crate) fn unreadable(path: &Path, error: &io::Error) -> DriverError {
+    DriverError(format!("{} cannot be read: {error}", path.display()))
+}
+
+/// The relative names of the regular files below a directory, sorted. Hidden ones are left out.
+pub(crate) fn files_below(root: &Path) -> io::Result<Vec<String>> {
+    let (mut files, mut directories, mut seen) = (Vec::new(), vec![String::new()], 0);
+    while let Some(directory) = directories.pop() {
+        for child in fs::read_dir(root.join(&directory))? {
+            let path = child?.path();
+            seen += 1;
+            match name_of(&path) {
+                _ if seen > MAX_FILES => {
+                    return Err(io::Error::other(format!(
+                        "it has more than {MAX_FILES} files"
+                    )));
+                }
+                name if name.is_empty() || name.starts_with('.') => {}
+                name if path.is_file() => files.push(format!("{directory}{name}")),
+                name if path.is_dir() => directories.push(format!("{directory}{name}/")),
+                _ => {}
+            }
+        }
+    }
+    files.sort();
+    Ok(files)
+}
+
+fn read_limited(reader: impl io::Read) -> io::Result<Vec<u8>> {
+    let mut bytes = Vec::new();
+    reader.take(MAX_FILE_BYTES).read_to_end(&mut bytes)?;
+    Ok(bytes)
+}
+
+/// A file of an entry.
+pub(crate) struct Member {
+    /// The size and the CRC-32, which a jar lists without being unpacked.
+    pub(crate) checksum: u64,
+    in_jar: Option<(ZipArchiveEntryWayfinder, CompressionMethod)>,
+}
+
+/// An entry of the JVM's class path.
+pub(crate) struct Entry {
+    /// Absolute.
+    pub(crate) path: PathBuf,
+    pub(crate) files: BTreeMap<String, Member>,
+    modified: Option<SystemTime>,
+}
+
+fn archive(path: &Path, buffer: &mut [u8]) -> io::Result<ZipArchive<rawzip::FileReader>> {
+    ZipArchive::from_file(File::open(path)?, buffer).map_err(io::Error::other)
+}
+
+impl Entry {
+    pub(crate) fn jar(path: &Path) -> Result<Self, DriverError> {
+        let list = || {
+            if !fs::metadata(path)?.is_file() {
+                return Err(io::Error::other("it is not a regular file"));
+            }
+            let (mut files, mut buffer) =
+                (BTreeMap::new(), vec![0; rawzip::RECOMMENDED_BUFFER_SIZE]);
+            let archive = archive(path, &mut buffer)?;
+            let mut headers = archive.entries(&mut buffer);
+            while let Some(header) = headers.next_entry().map_err(io::Error::other)? {
+                if !header.is_dir() {
+                    let member = Member {
+                        checksum: header.uncompressed_size_hint() << 32 | u64::from(header.crc32()),
+                        in_jar: Some((header.wayfinder(), header.compression_method())),
+                    };
+                    files.insert(
+                        String::from_utf8_lossy(header.file_path().as_ref()).into_owned(),
+                        member,
+                    );
+                }
+            }
+            Ok(files)
+        };
+        let files = list().map_err(|error| {
+            DriverError(format!(
+                "{} cannot be read as a jar: {error}",
+                path.display()
+            ))
+        })?;
+        Ok(Entry::new(path, files))
+    }
+
+    /// The files with these names below a directory.
+    pub(crate) fn directory(path: &Path, names: Vec<String>) -> Result<Self, DriverError> {
+        let member = |name: String| {
+            let (file, mut crc) = (path.join(&name), flate2::Crc::new());
+            crc.update(
+                &File::open(&file)
+                    .and_then(read_limited)
+                    .map_err(|error| unreadable(&file, &error))?,
+            );
+            let checksum = u64::from(crc.amount()) << 32 | u64::from(crc.sum());
+            Ok((
+                name,
+                Member {
+                    checksum,
+                    in_jar: None,
+                },
+            ))
+        };
+        Ok(Entry::new(
+            path,
+            names
+                .into_iter()
+                .map(member)
+                .collect::<Result<_, DriverError>>()?,
+        ))
+    }
+
+    fn new(path: &Path, files: BTreeMap<String, Member>) -> Self {
+        let mut entry = Entry {
+            path: path.to_owned(),
+            files,
+            modified: None,
+        };
+        entry.modified = entry.last_modified();
+        entry
+    }
+
+    /// The names of its class files, without those for other Java versions.
+    pub(crate) fn class_files(&self) -> impl Iterator<Item = &str> {
+        let is_class = |name: &&str| {
+            name.strip_suffix(".class")
+                .is_some_and(|class| !class.contains('-'))
+        };
+        self.files.keys().map(String::as_str).filter(is_class)
+    }
+
+    /// When the jar or the newest class was written; `None` if one is missing.
+    fn last_modified(&self) -> Option<SystemTime> {
+        let modified = |path: &Path| fs::metadata(path).ok()?.modified().ok();
+        if self.path.is_dir() {
+            self.class_files()
+                .try_fold(SystemTime::UNIX_EPOCH, |newest, name| {
+                    Some(newest.max(modified(&self.path.join(name))?))
+                })
+        } else {
+            modified(&self.path)
+        }
+    }
+
+    pub(crate) fn has_changed(&self) -> bool {
+        self.modified != self.last_modified()
+    }
+
+    /// The content of one of its files.
+    pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, DriverError> {
+        let read = || {
+            let Some((place, method)) = self.files[name].in_jar else {
+                return read_limited(File::open(self.path.join(name))?);
+            };
+            let archive = archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;
+            let file = archive.get_entry(place).map_err(io::Error::other)?;
+            if method == CompressionMethod::Store {
+                read_limited(file.reader())
+            } else {
+                read_limited(flate2::read::DeflateDecoder::new(file.reader()))
+            }
+        };
+        read().map_err(|error| unreadable(&self.path.join(name), &error))
+    }
+}

@@ -1,0 +1,208 @@
+//! [`Jvm`]: exchanges frames with a running JVM, and says why it has failed.
+
+use std::io::{self, BufRead as _, BufReader, PipeReader, PipeWriter, Read, Write};
+use std::process::{Child, Command, ExitStatus};
+use std::sync::{Arc, mpsc};
+use std::time::Duration;
+
+use bytes::Bytes;
+use node::external::DriverError;
+use tempfile::TempDir;
+
+use crate::options::Options;
+
+pub(crate) const NEEDS_JDK: &str =
+    "real nodes need a JDK 17 or later, in JAVA_HOME or, if that is not set, on the PATH";
+/// How much of the end of a JVM's output is kept.
+const MAX_OUTPUT_BYTES: usize = 1 << 16;
+const MAX_REASON_LINES: usize = 8;
+/// How long a JVM that has failed gets to finish its message.
+const EXIT_TIMEOUT: Duration = Duration::from_secs(3);
+
+/// The two pipes to a JVM. Each frame that is sent has exactly one frame as its reply.
+pub(crate) trait Pipe: Send {
+    fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError>;
+}
+
+/// The last lines of a JVM's output that are neither notices nor stack frames.
+pub(crate) fn reason(output: &str) -> String {
+    const NOTICES: [&str; 7] = [
+        "SLF4J",
+        "WARNING",
+        "Picked up ",
+        "NOTE: ",
+        "Listening for ",
+        "at ",
+        "... ",
+    ];
+    let lines = output
+        .lines()
+        .map(|line| line.trim_matches(['#', ' ', '\t']));
+    let lines: Vec<&str> = lines
+        .filter(|line| !line.is_empty() && !NOTICES.iter().any(|notice| line.starts_with(notice)))
+        .collect();
+    lines[lines.len().saturating_sub(MAX_REASON_LINES)..].join("; ")
+}
+
+/// Reads a JVM's output until it exits, copies it to `shown`, and returns its end.
+fn follow(mut output: PipeReader, mut shown: Option<io::Stderr>) -> Vec<u8> {
+    let (mut end, mut buffer) = (Vec::new(), [0; 8192]);
+    while let Ok(length @ 1..) = output.read(&mut buffer) {
+        shown.take_if(|stderr| stderr.write_all(&buffer[..length]).is_err());
+        end.extend_from_slice(&buffer[..length]);
+        end.drain(..end.len().saturating_sub(MAX_OUTPUT_BYTES));
+    }
+    end
+}
+
+type Channel = (Box<dyn Write + Send>, Box<dyn Read + Send>);
+
+/// Connects the commands and the replies, and sends everything else that the JVM prints to `output`.
+fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Result<Channel> {
+    java.stderr(output.try_clone()?);
+    // Agents such as the debugger's print to standard output. A socket leaves it to them, but is slower than pipes.
+    #[cfg(unix)]
+    if !options.variables().is_empty() {
+        let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
+        java.arg("socket")
+            .stdin(std::os::fd::OwnedFd::from(theirs))
+            .stdout(output);
+        return Ok((Box::new(ours.try_clone()?), Box::new(ours)));
+    }
+    let ((stdin, commands), (replies, stdout)) = (io::pipe()?, io::pipe()?);
+    java.stdin(stdin).stdout(stdout);
+    Ok((Box::new(commands), Box::new(replies)))
+}
+
+/// A running JVM. It is killed when this is dropped, and exits by itself when its standard input closes.
+pub(crate) struct Jvm {
+    child: Child,
+    commands: Box<dyn Write + Send>,
+    replies: BufReader<Box<dyn Read + Send>>,
+    /// Receives the end of its output when it has exited.
+    output: mpsc::Receiver<Vec<u8>>,
+    /// The variables that have given it options.
+    variables: Vec<&'static str>,
+    failure: Option<DriverError>,
+    /// The files of its nodes.
+    _directory: TempDir,
+    /// These tell their other holders that it still runs.
+    _leases: Vec<Arc<()>>,
+}
+
+impl Jvm {
+    pub(crate) fn start(
+        mut java: Command,
+        options: &Options,
+        directory: TempDir,
+        leases: Vec<Arc<()>>,
+    ) -> Result<Self, DriverError> {
+        let failed = |error: io::Error| match error.kind() {
+            io::ErrorKind::NotFound => {
+                DriverError(format!("java does not start: {error}; {NEEDS_JDK}"))
+            }
+            _ => DriverError(format!("java does not start: {error}")),
+        };
+        let (reader, writer) = io::pipe().map_err(failed)?;
+        let (commands, replies) = connect(&mut java, options, writer).map_err(failed)?;
+        let ((sender, output), shown) = (mpsc::channel(), options.shows_output().then(io::stderr));
+        std::thread::Builder::new()
+            .spawn(move || sender.send(follow(reader, shown)))
+            .map_err(failed)?;
+        // Ctrl-C is for kraftsim, which then ends the run in order. A suspended JVM would not notice that, so it gets the signal too.
+        #[cfg(unix)]
+        if !options.has_debugger() {
+            std::os::unix::process::CommandExt::process_group(&mut java, 0);
+        }
+        Ok(Jvm {
+            child: java.spawn().map_err(failed)?,
+            commands,
+            replies: BufReader::with_capacity(1 << 16, replies),
+            output,
+            variables: options.variables(),
+            failure: None,
+            _directory: directory,
+            _leases: leases,
+        })
+    }
+
+    fn transfer(&mut self, frame: &[u8]) -> io::Result<Bytes> {
+        let size = u32::try_from(frame.len()).map_err(io::Error::other)?;
+        self.commands
+            .write_all(&[&size.to_be_bytes(), frame].concat())?;
+        // Text, such as the report of a crash, would read as a size of at least 512 MiB.
+        if self
+            .replies
+            .fill_buf()
+            .is_ok_and(|bytes| bytes.first() >= Some(&b' '))
+        {
+            return Err(io::Error::other(
+                "something else writes to its standard output",
+            ));
+        }
+        let mut size = [0; 4];
+        self.replies.read_exact(&mut size)?;
+        let mut reply = vec![0; u32::from_be_bytes(size) as usize];
+        self.replies.read_exact(&mut reply)?;
+        Ok(reply.into())
+    }
+
+    fn end(&mut self) -> io::Result<ExitStatus> {
+        // It may have exited already.
+        let _ = self.child.kill();
+        self.child.wait()
+    }
+
+    /// Ends the JVM after a failed transfer, and collects what is known about the reason.
+    fn diagnose(&mut self, error: &io::Error) -> DriverError {
+        let (how, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.end()) {
+            (Ok(mut printed), Ok(status)) => {
+                // A socket may have been reset, which leaves nothing to add.
+                let _ = self.replies.read_to_end(&mut printed);
+                (status.to_string(), printed)
+            }
+            _ => (error.to_string(), self.replies.buffer().to_vec()),
+        };
+        let printed = String::from_utf8_lossy(&printed);
+        let mut parts = vec![reason(&printed)];
+        if parts[0].is_empty() {
+            "it printed no reason; a machine that is short of memory kills processes, and --jobs limits the JVMs".clone_into(&mut parts[0]);
+        } else if printed.contains("UnsupportedClassVersionError") {
+            parts.push(NEEDS_JDK.to_owned());
+        } else if printed.contains("OutOfMemoryError") || printed.contains("object heap") {
+            parts.push("-Xmx in KRAFTSIM_JAVA_OPTS sets the size of the heap".to_owned());
+        }
+        if !self.variables.is_empty() {
+            parts.push(format!(
+                "it has options from {}",
+                self.variables.join(" and ")
+            ));
+        }
+        DriverError(format!("the JVM has failed ({how}): {}", parts.join("; ")))
+    }
+}
+
+impl Pipe for Jvm {
+    fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError> {
+        self.transfer(frame).map_err(|error| {
+            let failure = self.failure.take().unwrap_or_else(|| self.diagnose(&error));
+            self.failure.insert(failure).clone()
+        })
+    }
+}
+
+impl Drop for Jvm {
+    fn drop(&mut self) {
+        // Nothing depends on the exit status of a JVM that is no longer needed.
+        let _ = self.end();
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_reason_has_every_line_but_notices_and_frames() {
+        let output = "Picked up JAVA_TOOL_OPTIONS: -ea\nfirst\n\tat a.B.c(B.java:1)\n#\n# second\n";
+        assert_eq!(super::reason(output), "first; second");
+    }
+}

@@ -1,0 +1,67 @@
+//! [`Logs`]: what Kafka logs during a run.
+
+use std::cell::RefCell;
+
+use determinism::Time;
+
+/// Beyond this, the older half of the entries is dropped.
+const MAX_BYTES: usize = 64 << 20;
+
+/// A message of Kafka.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct LogEntry {
+    /// The simulated time.
+    pub at: Time,
+    /// Whether it is a fault, an uncaught exception or an endless loop.
+    pub is_fault: bool,
+    /// The level, the message and the logger. A stack trace follows on further lines.
+    pub text: String,
+}
+
+/// The messages of all real nodes of a run, and of their storage tools.
+#[derive(Debug, Default)]
+#[non_exhaustive]
+pub struct Logs {
+    /// Each with its node id, in the order of the run.
+    pub entries: Vec<(i32, LogEntry)>,
+    /// The number of early entries that were dropped to limit the size.
+    pub dropped: usize,
+    bytes: usize,
+}
+
+thread_local! {
+    static RECORDING: RefCell<Option<Logs>> = const { RefCell::new(None) };
+}
+
+impl Logs {
+    /// Calls `run`, with logging turned on in the real nodes that it starts on this thread.
+    pub fn record<T>(run: impl FnOnce() -> T) -> (T, Logs) {
+        let outer = RECORDING.replace(Some(Logs::default()));
+        let result = run();
+        (result, RECORDING.replace(outer).unwrap_or_default())
+    }
+
+    fn push(&mut self, node: i32, entry: LogEntry) {
+        self.bytes += entry.text.len();
+        self.entries.push((node, entry));
+        if self.bytes > MAX_BYTES {
+            for (_, old) in self.entries.drain(..self.entries.len() / 2) {
+                self.bytes -= old.text.len();
+                self.dropped += 1;
+            }
+        }
+    }
+}
+
+pub(crate) fn is_recording() -> bool {
+    RECORDING.with_borrow(Option::is_some)
+}
+
+pub(crate) fn add(node: Option<i32>, entry: LogEntry) {
+    RECORDING.with_borrow_mut(|logs| {
+        if let (Some(logs), Some(node)) = (logs, node) {
+            logs.push(node, entry);
+        }
+    });
+}

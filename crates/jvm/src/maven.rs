@@ -1,0 +1,101 @@
+//! Fetches a published release with the user's Maven, whose mirrors and proxies apply. Nothing else uses the network.
+
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use node::external::DriverError;
+
+use crate::{cache, version};
+
+/// The version that an entry of a class path names, such as `4.4.0`. A directory with that name takes precedence.
+pub(crate) fn version_in(entry: &Path) -> Option<&str> {
+    let is_number = |part: &str| !part.is_empty() && part.bytes().all(|byte| byte.is_ascii_digit());
+    entry.to_str().filter(|text| {
+        text.split('.').map(is_number).eq([true; 3]) && entry.symlink_metadata().is_err()
+    })
+}
+
+fn folder_name(version: &str) -> String {
+    format!("kafka-{version}")
+}
+
+/// Whether [`release`] would run Maven.
+pub(crate) fn would_fetch(version: &str) -> bool {
+    version::base_of(version).is_ok() && cache::find(&folder_name(version)).is_none()
+}
+
+/// The directory with the jars of a release's server.
+pub(crate) fn release(version: &str) -> Result<PathBuf, DriverError> {
+    version::base_of(version)?;
+    Ok(cache::folder(&folder_name(version), |folder| fetch(version, folder))?.join("libs"))
+}
+
+fn fetch(version: &str, folder: &Path) -> Result<(), DriverError> {
+    let pom = format!(
+        "<project><modelVersion>4.0.0</modelVersion><groupId>kraftsim</groupId><artifactId>jars</artifactId><version>1</version>\
+         <dependencies><dependency><groupId>org.apache.kafka</groupId><artifactId>kafka_2.13</artifactId><version>{version}</version>\
+         </dependency></dependencies></project>\n"
+    );
+    std::fs::write(folder.join("pom.xml"), pom).map_err(cache::unwritable)?;
+    let failed = |why: &str| {
+        DriverError(format!(
+            "Kafka {version} cannot be fetched: {why}, or name the directory `libs` of a download"
+        ))
+    };
+    let output = Command::new(if cfg!(windows) { "mvn.cmd" } else { "mvn" })
+        .args([
+            "--quiet",
+            "--batch-mode",
+            "--update-snapshots",
+            "dependency:copy-dependencies",
+            "-DoutputDirectory=libs",
+        ])
+        .current_dir(folder)
+        .output()
+        .map_err(|error| failed(&format!("mvn does not start: {error}; install Maven")))?;
+    if output.status.success()
+        && folder
+            .join(format!("libs/kafka-raft-{version}.jar"))
+            .is_file()
+    {
+        return Ok(());
+    }
+    let printed = [output.stdout, output.stderr].concat();
+    let printed = String::from_utf8_lossy(&printed);
+    let errors = printed
+        .lines()
+        .filter_map(|line| Some(line.split_once("[ERROR]")?.1.trim()));
+    // An empty line separates the reason from general advice.
+    let mut lines: Vec<&str> = errors.take_while(|line| !line.is_empty()).take(4).collect();
+    if lines.is_empty() {
+        lines.extend(printed.lines().take(4));
+    }
+    Err(failed(&format!(
+        "mvn gives no jars ({}): {}; check the version and Maven's settings",
+        output.status,
+        lines.join(" ")
+    )))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_plain_version_is_fetched() {
+        assert_eq!(version_in(Path::new("4.10.0")), Some("4.10.0"));
+        for other in [
+            "./4.4.0",
+            "4.4.0/",
+            "4.4",
+            "4.4.",
+            "4.4.0.1",
+            "4.5.0-SNAPSHOT",
+            "libs",
+            "..",
+        ] {
+            assert_eq!(version_in(Path::new(other)), None, "{other}");
+        }
+        assert!(!would_fetch("3.8.1"));
+    }
+}

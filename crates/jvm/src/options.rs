@@ -1,0 +1,119 @@
+//! [`Options`]: the options of a JVM, which are kraftsim's and the user's.
+
+const OPTIONS: &[&str] = &[
+    // The optimizing compiler needs more time than it saves in runs of up to a minute.
+    "-XX:TieredStopAtLevel=1",
+    "-XX:+UseTransparentHugePages",
+    "-Xmx2g",
+    // The default causes full collections while the classes are loaded.
+    "-XX:MetaspaceSize=128m",
+    // Kafka would catch the error, and turn it into a fault or a response.
+    "-XX:+ExitOnOutOfMemoryError",
+    "-XX:-UsePerfData",
+    // Kafka iterates over maps whose keys have identity hashes, such as its listeners. This makes all of those hashes equal.
+    "-XX:+UnlockExperimentalVMOptions",
+    "-XX:hashCode=2",
+    // Compiled code would omit the stack trace that names the place of a fault.
+    "-XX:-OmitStackTraceInFastThrow",
+    // `Determinism` replaces the salt of these classes, which code that was compiled earlier would keep.
+    "-XX:CompileCommand=quiet",
+    "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,20.0",
+    // The JVM's own messages go to standard output by default.
+    "-XX:+DisplayVMOutputToStderr",
+    "-Xlog:disable",
+    "-Djava.nio.file.spi.DefaultFileSystemProvider=kraftsim.TracedProvider",
+    "-Duser.timezone=UTC",
+    "-Duser.language=en",
+];
+/// Further options, separated by spaces. With it, the JVM's output is shown, and the build's own logging is available.
+const OWN_VARIABLE: &str = "KRAFTSIM_JAVA_OPTS";
+/// The variables that every JVM reads by itself.
+pub(crate) const JAVA_VARIABLES: [&str; 3] =
+    ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"];
+
+/// The variables with JVM options that are set, each with its value.
+pub(crate) struct Options(Vec<(&'static str, String)>);
+
+fn is_debugger(option: &str) -> bool {
+    option.starts_with("-agentlib:jdwp=") || option.starts_with("-Xrunjdwp:")
+}
+
+impl Options {
+    pub(crate) fn from_environment() -> Self {
+        let names = JAVA_VARIABLES.into_iter().chain([OWN_VARIABLE]);
+        Options(
+            names
+                .filter_map(|name| Some((name, std::env::var(name).ok()?)))
+                .collect(),
+        )
+    }
+
+    /// The names of the variables that are set.
+    pub(crate) fn variables(&self) -> Vec<&'static str> {
+        self.0.iter().map(|(name, _)| *name).collect()
+    }
+
+    /// The options in all variables.
+    pub(crate) fn given(&self) -> impl Iterator<Item = &str> {
+        self.0
+            .iter()
+            .flat_map(|(_, value)| value.split_whitespace())
+    }
+
+    pub(crate) fn has_debugger(&self) -> bool {
+        self.given().any(is_debugger)
+    }
+
+    pub(crate) fn shows_output(&self) -> bool {
+        self.variables().contains(&OWN_VARIABLE) || self.has_debugger()
+    }
+
+    /// The command line. It omits the defaults with which the JVM would refuse an option of the user.
+    pub(crate) fn arguments(&self) -> Vec<&str> {
+        let collectors = ["Serial", "Parallel", "G1", "Z", "Shenandoah", "Epsilon"]
+            .map(|name| format!("-XX:+Use{name}GC"));
+        let has = |prefix: &str| self.given().any(|option| option.starts_with(prefix));
+        let mut arguments = OPTIONS.to_vec();
+        if !collectors.iter().any(|collector| has(collector)) {
+            arguments.push("-XX:+UseSerialGC");
+        }
+        if !has("-Xmx") && !has("-XX:MaxHeapSize=") {
+            arguments.push("-Xms512m");
+        }
+        let own = self.0.iter().filter(|(name, _)| *name == OWN_VARIABLE);
+        arguments.extend(own.flat_map(|(_, value)| value.split_whitespace()));
+        arguments
+    }
+}
+
+/// An option for a JVM that starts while another one has the debugger's address.
+pub(crate) fn on_free_port(option: &str) -> &str {
+    if is_debugger(option) && option.contains("server=y") {
+        "-agentlib:jdwp=transport=dt_socket,server=y,suspend=n,address=127.0.0.1:0"
+    } else {
+        option
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_default_gives_way_to_a_conflicting_option_in_any_variable() {
+        for variable in JAVA_VARIABLES.into_iter().chain([OWN_VARIABLE]) {
+            let defaults = |given: &str| {
+                let options = Options(vec![(variable, given.to_owned())]);
+                ["-XX:+UseSerialGC", "-Xms"].map(|prefix| {
+                    options
+                        .arguments()
+                        .iter()
+                        .any(|option| option.starts_with(prefix))
+                })
+            };
+            assert_eq!(defaults("-ea"), [true, true]);
+            assert_eq!(defaults("-ea -XX:+UseG1GC"), [false, true]);
+            assert_eq!(defaults("-Xmx256m"), [true, false]);
+        }
+    }
+}

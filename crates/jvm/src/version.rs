@@ -1,0 +1,55 @@
+//! The modelled release that is nearest to a build.
+
+use node::external::DriverError;
+use releases::Release;
+
+const OLDEST_LINE: (u32, u32) = (3, 9);
+
+/// The release that says what is expected of a build with this version.
+pub(crate) fn base_of(version: &str) -> Result<Release, DriverError> {
+    nearest(version).ok_or_else(|| {
+        DriverError(format!(
+            "its jars are of Kafka {version}, and real nodes need 3.9 or later"
+        ))
+    })
+}
+
+fn numbers(version: &str) -> Option<(u32, u32, u32)> {
+    let mut parts = version.split(['.', '-']).map(str::parse);
+    Some((
+        parts.next()?.ok()?,
+        parts.next()?.ok()?,
+        parts.next()?.ok()?,
+    ))
+}
+
+/// The newest modelled release that is not newer than this version.
+fn nearest(version: &str) -> Option<Release> {
+    let own = match numbers(version)? {
+        // Confluent's builds have the major version plus four, and their own patch numbers.
+        (major, minor, _) if version.ends_with("-ccs") => (major.checked_sub(4)?, minor, u32::MAX),
+        own => own,
+    };
+    let mut all = Release::ALL.into_iter();
+    all.rfind(|release| numbers(release.name()).is_some_and(|known| known <= own))
+        .filter(|_| (own.0, own.1) >= OLDEST_LINE)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_build_gets_the_newest_release_that_is_not_newer() {
+        for (version, expected) in [
+            ("4.0.2", Some(Release::V4_0_2)),
+            ("4.1.9-SNAPSHOT", Some(Release::V4_1_2)),
+            ("4.5.0-SNAPSHOT", Some(Release::V4_4_0)),
+            ("8.0.1-0-ccs", Some(Release::V4_0_2)),
+            ("3.8.1", None),
+            ("trunk", None),
+        ] {
+            assert_eq!(nearest(version), expected, "{version}");
+        }
+    }
+}
