@@ -31,9 +31,11 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
 pub(crate) fn play_on(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
     let located = |problem: Problem| problem.located(text);
-    let mut outcome = parse(text)
-        .and_then(|scenario| run(&scenario.with_jars(jars), &Options::default(), no_files))
-        .map_err(located)?;
+    let scenario = parse(text).map_err(located)?.with_jars(jars);
+    let mut outcome = run(&scenario, &Options::default(), no_files).map_err(located)?;
+    if !jars.is_empty() {
+        outcome.excuse_timing(&scenario, no_files);
+    }
     for problem in outcome.failures.iter_mut().chain(&mut outcome.warnings) {
         *problem = located(problem.clone());
     }

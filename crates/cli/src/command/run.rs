@@ -234,6 +234,7 @@ fn run_each(
                 if args.insert.is_some() {
                     report.outcome.ignore_transcript();
                 }
+                schedules::excuse_timing(&mut report);
                 let baseline = args.baseline.filter(|_| report.has_real_node());
                 report.change = baseline
                     .map(|baseline| baseline::compare(&report, baseline))
@@ -426,6 +427,7 @@ fn unexplained(
     }
     Ok(RunReport {
         schedules: None,
+        timing_lines: Vec::new(),
         inserted: None,
         change: None,
         jars: jars.to_vec(),

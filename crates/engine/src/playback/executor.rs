@@ -15,6 +15,7 @@ use scenario::action::{
 use scenario::check::check;
 use scenario::command::Command;
 use scenario::document::{Scenario, ScenarioLine, Statement, statements};
+use scenario::verbs::judging::Judging;
 use scenario::verbs::looking::Looking;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span, VersionDefault};
@@ -194,6 +195,9 @@ impl<'l, 's> Executor<'l, 's> {
             return self.declaration(declaration, span);
         }
         self.in_preamble = false;
+        if let Command::Judging(Judging::Expect(condition, _)) = command {
+            self.run.check_exit_texts(condition, span)?;
+        }
         if self
             .run
             .setting()

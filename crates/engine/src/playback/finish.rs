@@ -11,7 +11,7 @@ use world::Machine;
 use super::demands::Ineffective;
 use super::executor::{Executor, Options, unchecked, unreached_format};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
-use super::real_output::comparable;
+use super::real_output;
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, Status};
 use crate::run::{Echo, Effect, Run};
@@ -183,7 +183,7 @@ pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
 /// The statements whose printed output differs from the expected output.
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
     let echo = run.setting().echo;
-    let is_real = run.has_real_node();
+    let is_real = run.has_used_jars();
     let shown = |line: &String| {
         if echo == Echo::Verbatim {
             line.clone()
@@ -193,8 +193,8 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mi
     };
     let differs = |(statement, printed): (&Statement, &Vec<String>)| {
         let expected = &statement.expected.value;
-        let is_same = is_expected(expected, printed)
-            || is_real && is_expected(&comparable(expected), &comparable(printed));
+        let is_same =
+            is_expected(expected, printed) || is_real && real_output::is_same(expected, printed);
         (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
             expected: expected.iter().map(shown).collect(),

@@ -29,6 +29,7 @@ mod outcome;
 pub(crate) mod partial;
 mod pitfalls;
 mod real_output;
+mod real_timing;
 mod recorder;
 mod roll;
 mod scenario_agent;

@@ -1,44 +1,109 @@
-//! Compares the output of real nodes with a transcript of the model. Three things may differ, because Kafka does not determine them.
+//! Compares the output of real nodes with a transcript of the model, apart from Kafka's wording and from races between threads.
+//!
+//! A transcript is stored text, so this works on its lines.
+
+use super::finish::is_expected;
 
 /// The start of the line for a fault that Kafka has logged. The model has no such line.
-const LOGGED: &str = "warns: Kafka logs ";
-/// What precedes the model's own description of an exception.
-const BEFORE_DESCRIPTION: [&str; 4] = [
-    " thread: ",
+const LOGGED: &str = " warns: Kafka logs ";
+const EXITS: &str = " exits with ";
+const EXITS_AT_STARTUP: &str = " exits at startup";
+/// A line with one of these describes an exception after its next colon.
+const BEFORE_DESCRIPTION: [&str; 7] = [
+    " thread:",
+    EXITS_AT_STARTUP,
     "does not start",
-    "format refused: ",
+    "format refused:",
     "refuses to start",
+    "the controller renounced epoch",
+    "without an injected cause",
 ];
 
-/// The lines without what may differ: the description of an exception after its class and thread, Kafka's own log messages, and the order
-/// between the callbacks of different listeners, which is a race between their threads.
+/// Whether real nodes have printed the lines of a transcript.
+pub(super) fn is_same(expected: &[String], printed: &[String]) -> bool {
+    is_expected(&comparable(expected), &comparable_to(expected, printed))
+}
+
+/// The lines without descriptions of exceptions and of error codes, Kafka's log messages and the widths of columns. Neighbouring
+/// callbacks of different listeners are sorted, because their threads race.
 pub(super) fn comparable(lines: &[String]) -> Vec<String> {
-    let shortened = |line: &String| {
-        let end = BEFORE_DESCRIPTION
-            .iter()
-            .find_map(|mark| Some(line.find(mark)? + mark.len()));
-        line[..end.unwrap_or(line.len())].to_owned()
-    };
-    let mut lines: Vec<String> = lines
-        .iter()
-        .filter(|line| !line.contains(LOGGED))
-        .map(shortened)
-        .collect();
-    let is_callback =
-        |line: &String| line.starts_with("loader ") || line.starts_with("controller  ");
-    for callbacks in lines.chunk_by_mut(|one, next| is_callback(one) && is_callback(next)) {
+    let mut lines: Vec<&String> = lines.iter().filter(|line| !line.contains(LOGGED)).collect();
+    let is_callback = |line: &str| line.starts_with("loader ") || line.starts_with("controller  ");
+    for callbacks in lines.chunk_by_mut(|line, next| is_callback(line) && is_callback(next)) {
         callbacks.sort_by_key(|line| line.starts_with("loader "));
     }
-    lines
+    let words = |line: &&String| {
+        without_description(line)
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ")
+    };
+    lines.iter().map(words).collect()
+}
+
+/// Like [`comparable`], and an exit that the transcript describes in another way becomes the line of the transcript.
+pub(super) fn comparable_to(expected: &[String], printed: &[String]) -> Vec<String> {
+    let lines = printed.iter().map(|line| {
+        expected
+            .iter()
+            .find(|model| is_same_exit(model, line, printed))
+            .unwrap_or(line)
+    });
+    comparable(&lines.cloned().collect::<Vec<_>>())
+}
+
+fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
+    if let Some((node, rest)) = model.split_once(EXITS_AT_STARTUP) {
+        // The model names no class if a fault stands for several.
+        return rest.starts_with(':') && real.starts_with(&format!("{node}{EXITS_AT_STARTUP}"));
+    }
+    let Some((node, rest)) = model.split_once(EXITS) else {
+        return false;
+    };
+    // The controller and the loader can both fail at the same record, and either can be first.
+    let logged = format!("{node}{LOGGED}");
+    let faults: Vec<&str> = printed
+        .iter()
+        .filter_map(|line| line.strip_prefix(&logged))
+        .collect();
+    real.starts_with(&format!("{node}{EXITS}"))
+        && faults.len() > 1
+        && faults
+            .iter()
+            .any(|fault| fault.split([' ', ':']).next() == rest.split(':').next())
+}
+
+fn without_description(line: &str) -> &str {
+    let up_to_colon = |from: usize| line[from..].find(':').map_or(line, |at| &line[..from + at]);
+    if line.contains(" responds to `")
+        && let Some((_, outcome)) = line.split_once("`: ")
+    {
+        let code = outcome.split(':').next().unwrap_or_default();
+        let is_code = code
+            .bytes()
+            .all(|byte| byte.is_ascii_uppercase() || byte == b'_');
+        // What follows a success is its content, unless Kafka repeats the code as the message.
+        let has_message = is_code && (code != "NONE" || outcome == "NONE: NONE");
+        return if has_message {
+            up_to_colon(line.len() - outcome.len())
+        } else {
+            line
+        };
+    }
+    BEFORE_DESCRIPTION
+        .iter()
+        .filter_map(|mark| line.find(mark))
+        .min()
+        .map_or(line, up_to_colon)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn same(one: &str, other: &str) -> bool {
-        let lines = |text: &str| comparable(&text.lines().map(str::to_owned).collect::<Vec<_>>());
-        lines(one) == lines(other)
+    fn same(model: &str, real: &str) -> bool {
+        let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
+        is_same(&lines(model), &lines(real))
     }
 
     #[test]
@@ -57,6 +122,41 @@ mod tests {
         assert!(same(&model, &exit("A", "raft", "another")));
         assert!(
             !same(&model, &exit("B", "raft", "one")) && !same(&model, &exit("A", "loader", "one"))
+        );
+        let race = |second| {
+            format!(
+                "node 1{LOGGED}B in f\nnode 1{LOGGED}{second} in g\n{}",
+                exit("B", "loader", "one")
+            )
+        };
+        assert!(same(&model, &race("A")) && !same(&model, &race("C")));
+        assert!(same(
+            "node 1 exits at startup: one",
+            "node 1 exits at startup with B: another"
+        ));
+        assert!(!same(
+            "node 1 exits at startup with A: one",
+            "node 1 exits at startup with B: one"
+        ));
+    }
+
+    #[test]
+    fn a_response_keeps_its_code_and_its_content() {
+        let agree = |model, real| {
+            same(
+                &format!("node 1 responds to `x`: {model}"),
+                &format!("node 1 responds to `x`: {real}"),
+            )
+        };
+        assert!(
+            agree("A_B: one", "A_B: another")
+                && agree("A_B", "A_B: one")
+                && agree("NONE", "NONE: NONE")
+        );
+        assert!(
+            !agree("A_B: one", "A_C: one")
+                && !agree("NONE: one", "NONE: another")
+                && !agree("voters: 1", "voters: 2")
         );
     }
 }

@@ -6,7 +6,8 @@ use node::external::{DriverError, ExternalNode, Runner};
 use records::NodeId;
 use releases::Release;
 use scenario::action::{Action, ClientAction, DiskAction, DiskPoint, ProcessAction};
-use scenario::{Problem, Span};
+use scenario::condition::Fact;
+use scenario::{Condition, Problem, Span};
 use world::Machine;
 
 use super::Run;
@@ -25,6 +26,44 @@ impl Run {
         self.observer()
             .invariants()
             .has_skipped(invariants::Skip::RealNode)
+    }
+
+    /// Whether jars were named for a tool or a process.
+    pub(crate) fn has_used_jars(&self) -> bool {
+        !self.used_jars.is_empty()
+    }
+
+    /// Refuses a condition that does not hold if it looks for the model's words in the exit of a real node.
+    pub(crate) fn check_exit_texts(
+        &self,
+        condition: &Condition,
+        span: &Span,
+    ) -> Result<(), Problem> {
+        let quotes_model = |fact: &Fact| {
+            let Fact::Exited(nodes, Some(text)) = fact else {
+                return false;
+            };
+            let mut machines = self
+                .select_all(nodes)
+                .into_iter()
+                .filter_map(|id| self.world().machine(id));
+            text.contains(' ')
+                && machines.any(|machine| {
+                    is_real(machine) && machine.down().is_some_and(world::Down::by_itself)
+                })
+        };
+        if self.has_used_jars()
+            && condition
+                .clauses
+                .iter()
+                .any(|clause| quotes_model(&clause.fact))
+            && !self.holds(condition)
+        {
+            let problem = only_modelled("the description of an exit", span);
+            return Err(problem
+                .suggesting("name the class of the exception instead, or run it without jars"));
+        }
+        Ok(())
     }
 
     /// Whether a real node is in an endless loop, and the run has failed. EXIT-1 excuses such a loop after a disk fault.

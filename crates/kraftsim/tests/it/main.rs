@@ -15,6 +15,7 @@ mod live_nodes;
 mod lost_logs;
 mod own_paths;
 mod real_nodes;
+mod real_timing;
 mod rule_sets;
 mod scenario_versions;
 mod terminal_and_signals;

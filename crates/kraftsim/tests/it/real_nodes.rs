@@ -36,6 +36,10 @@ fn without_usable_jars_there_is_no_verdict() {
         "explore --seeds 1 --kafka jars:old",
         "explore --seeds 1 --kafka jars:libs",
         "matrix --kafka jars:libs",
+        "run real.scenario --kafka jars:libs",
+        "sweep real.scenario --kafka jars:libs",
+        "sweep real.scenario --jars 4.4.0+jars=libs",
+        "exhaust real.scenario --kafka jars:libs",
     ] {
         let mut command = Command::new(env!("CARGO_BIN_EXE_kraftsim"));
         command

@@ -63,7 +63,9 @@ impl JudgedOutcome {
     }
 
     fn into_result(self) -> Result<Checks, Error> {
-        if self.judgement.passed() {
+        if let Some(why) = self.judgement.driver_failure() {
+            Err(Error::DriverFailed(why.to_owned()))
+        } else if self.judgement.passed() {
             Ok(self.judgement.checks())
         } else {
             Err(Error::ProfilePathFailed(Box::new(self.judgement)))

@@ -97,7 +97,9 @@ impl Checker {
     /// Runs a path. The result is [`Error::Failed`] unless it has passed, or hit only hazards that are accepted.
     pub fn check(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         let verdict = self.verdict(path)?;
-        if verdict.judgement.passed() {
+        if let Some(why) = verdict.judgement.driver_failure() {
+            Err(Error::DriverFailed(why.to_owned()))
+        } else if verdict.judgement.passed() {
             Ok(verdict)
         } else {
             Err(Error::Failed(Box::new(verdict)))

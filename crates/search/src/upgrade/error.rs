@@ -31,6 +31,9 @@ pub enum Error {
         "there is no upgrade between these releases; begin with the older one, because its paths include the rollbacks"
     )]
     NoUpgrade,
+    /// The jars of a real node cannot be driven, so the path has no verdict.
+    #[error("the jars cannot be driven, so there is no verdict: {0}")]
+    DriverFailed(String),
     /// A name, a level or a list is not valid. The text says which, and what to write instead.
     #[error("{0}")]
     InvalidArgument(String),

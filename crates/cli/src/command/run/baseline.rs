@@ -76,7 +76,15 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
         found.retain(|one| !matches!(one, Failed::Output(..)));
         found
     };
-    let first = run(&theirs, &their_options);
+    let first = rerun(report, &theirs, &their_options).map(|mut outcome| {
+        if report.inserted.is_some() {
+            outcome.ignore_transcript();
+        }
+        outcome.excuse_timing(&theirs, &mut |path| {
+            report.loaded.get(path).cloned().ok_or_else(String::new)
+        });
+        failures(&outcome)
+    });
     crate::jars_args::check([baseline])?;
     let first = first.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")

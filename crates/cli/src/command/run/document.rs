@@ -74,6 +74,7 @@ impl Serialize for Traced<'_> {
             map.serialize_entry(name, value)?;
         }
         if !self.report.all_jars().is_empty() {
+            map.serialize_entry("timing_lines", &self.report.timing_lines)?;
             map.serialize_entry("real_nodes", &self.report.has_real_node())?;
             map.serialize_entry(
                 "change",

@@ -88,6 +88,9 @@ fn verdict(report: &RunReport) -> (Tone, &'static str) {
         (RunStatus::Passed, _) if !report.all_jars().is_empty() && !report.has_real_node() => {
             (Tone::Faint, "passed (model)")
         }
+        (RunStatus::Passed, _) if !report.timing_lines.is_empty() => {
+            (Tone::Good, "passed (timing)")
+        }
         (RunStatus::Passed, _) => (Tone::Good, "passed"),
         (RunStatus::Interrupted, _) => (Tone::Warning, "interrupted"),
         (RunStatus::Shared, _) => (Tone::Warning, "shared"),
@@ -180,6 +183,14 @@ fn summary(
             console.out,
             "real nodes ran in {real} of {}. {limits}",
             counted(reports.len() as u64, "scenario")
+        )?;
+    }
+    let excused: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
+    if excused > 0 {
+        let commands = counted(excused as u64, "command");
+        writeln!(
+            console.out,
+            "timing: the output of {commands} differs, but only as it does between schedules of the model"
         )?;
     }
     Ok(())

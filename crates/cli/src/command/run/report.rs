@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use engine::describe::visible;
 use engine::judge::Checks;
-use engine::observer::{EventData, JournalEntry};
-use engine::playback::{Files, Left, Options, Refusals, ScenarioOutcome, States, converted};
+use engine::observer::JournalEntry;
+use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, converted};
 use scenario::Scenario;
 use scenario::{Problem, versioned};
 
@@ -29,6 +29,8 @@ pub(crate) struct RunReport {
     pub(crate) cause: Vec<JournalEntry>,
     /// The result of `--seeds`.
     pub(crate) schedules: Option<Schedules>,
+    /// The lines of the commands whose output on real nodes differs only as it does between schedules of the model.
+    pub(crate) timing_lines: Vec<usize>,
     /// The value of `--insert`.
     pub(crate) inserted: Option<String>,
     /// The result of `--baseline`.
@@ -191,24 +193,11 @@ impl RunReport {
 
     /// Whether Kafka's own classes have started as a node.
     pub(crate) fn has_real_node(&self) -> bool {
-        let is_controller = |left: &&Left| {
-            left.properties
-                .get("process.roles")
-                .is_some_and(|roles| roles.contains("controller"))
-        };
-        let controllers: Vec<_> = self
-            .outcome
-            .left
-            .iter()
-            .filter(is_controller)
-            .map(|left| Some(left.node))
-            .collect();
-        let mut starts = self
-            .outcome
-            .journal
-            .iter()
-            .filter(|entry| controllers.contains(&entry.node));
-        starts.any(|entry| matches!(entry.data, EventData::Start(release) if release.is_jars()))
+        self.outcome
+            .judgement
+            .checks()
+            .skipped()
+            .any(|skip| skip == invariants::Skip::RealNode)
     }
 
     pub(crate) fn status(&self) -> RunStatus {

@@ -139,3 +139,16 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     let causes = Vec::from_iter(judgement.causes());
     (what.map(|what| SeedFailure { what, causes }), Some(outcome))
 }
+
+/// Real nodes run another schedule than the model that has written the transcript.
+pub(super) fn excuse_timing(report: &mut RunReport) {
+    if report.outcome.mismatches.is_empty() || !report.has_real_node() {
+        return;
+    }
+    let mut load = |path: &str| report.loaded.get(path).cloned().ok_or_else(String::new);
+    let excused = report.outcome.excuse_timing(&report.scenario, &mut load);
+    let lines = excused
+        .iter()
+        .map(|mismatch| scenario::Place::of(&report.source.text, mismatch.span.start).line);
+    report.timing_lines = lines.collect();
+}

@@ -195,6 +195,8 @@ impl Run {
             committed.is_none_or(|committed| committed < end)
                 || node.log_end_offset() < end
                 || node.next_at(Thread::Loader) <= now
+                // Kafka's raft client tells its listeners of a lost leadership only in its next poll.
+                || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
         let behind = running().find(is_behind);
         found.describe(|| match behind {

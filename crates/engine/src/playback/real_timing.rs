@@ -1,0 +1,142 @@
+//! Excuses the differences from a transcript that the model has too under other schedules.
+//!
+//! Real nodes draw other random numbers than the model, so the same seed is another schedule on them. Only schedules in which all
+//! assertions hold count, so a scenario that expects a bug is compared with runs that have the bug.
+
+use scenario::action::Declaration;
+use scenario::{Command, Scenario, ScenarioLine};
+
+use super::executor::{LoadFiles, Options, run};
+use super::outcome::{Mismatch, ScenarioOutcome};
+use super::real_output::{comparable, comparable_to};
+
+/// The highest number of schedules that the model runs.
+const SCHEDULES: u64 = 64;
+
+/// The output of one command.
+struct Difference {
+    position: usize,
+    expected: Vec<String>,
+    printed: Vec<String>,
+    /// What the model prints under other schedules.
+    others: Vec<Vec<String>>,
+}
+
+impl ScenarioOutcome {
+    /// Removes the mismatches that only depend on the schedule, and returns them. It is meant for a run of `scenario` on real nodes.
+    #[doc(hidden)]
+    pub fn excuse_timing(
+        &mut self,
+        scenario: &Scenario,
+        load: &mut LoadFiles<'_>,
+    ) -> Vec<Mismatch> {
+        let mut open: Vec<Difference> = self.mismatches.iter().map(Difference::of).collect();
+        let model = on_model(scenario);
+        for seed in 1..=SCHEDULES {
+            if open.is_empty() {
+                break;
+            }
+            let other = model.with_schedule(seed);
+            let outcome = run(&other, &Options::default(), load).ok();
+            let Some(outcome) = outcome.filter(ScenarioOutcome::expectations_hold) else {
+                continue;
+            };
+            for (statement, printed) in other.statements().zip(&outcome.printed) {
+                if let Some(difference) = open
+                    .iter_mut()
+                    .find(|open| open.position == statement.command.span.end)
+                {
+                    difference.others.push(comparable(printed));
+                }
+            }
+            open.retain(|difference| !difference.is_timing());
+        }
+        let is_open = |position| open.iter().any(|open| open.position == position);
+        self.judgement
+            .output
+            .retain(|(problem, _)| is_open(problem.span.end));
+        self.mismatches
+            .extract_if(.., |mismatch| !is_open(mismatch.span.end))
+            .collect()
+    }
+}
+
+fn on_model(scenario: &Scenario) -> Scenario {
+    let mut model = scenario.clone();
+    for line in &mut model.lines {
+        if let ScenarioLine::Statement(statement) = line
+            && let Command::Declaration(Declaration::Release(release)) =
+                &mut statement.command.value
+            && release.runner().is_some()
+        {
+            *release = release.base();
+        }
+    }
+    model
+}
+
+impl Difference {
+    fn of(mismatch: &Mismatch) -> Self {
+        Difference {
+            position: mismatch.span.end,
+            expected: comparable(&mismatch.expected),
+            printed: comparable_to(&mismatch.expected, &mismatch.printed),
+            others: Vec::new(),
+        }
+    }
+
+    fn of_model(&self) -> impl Iterator<Item = &Vec<String>> + Clone {
+        self.others.iter().chain([&self.expected])
+    }
+
+    /// Whether one run of the model has printed the same kinds of lines, and the real nodes agree with all that is constant in its runs.
+    fn is_timing(&self) -> bool {
+        let count =
+            |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();
+        let may_lack = |line: &String| {
+            self.of_model()
+                .any(|lines| count(lines, line) <= count(&self.printed, line))
+        };
+        let printed = shapes(&self.printed);
+        self.others.iter().any(|lines| *lines != self.expected)
+            && self.of_model().any(|lines| shapes(lines) == printed)
+            && self.expected.iter().all(may_lack)
+            && self
+                .printed
+                .iter()
+                .all(|line| self.has_constant_numbers(line))
+    }
+
+    /// Whether a line has each number that is the same in all of the model's lines of its shape.
+    fn has_constant_numbers(&self, line: &str) -> bool {
+        let own = shape(line);
+        let similar: Vec<&String> = self
+            .of_model()
+            .flatten()
+            .filter(|other| shape(other) == own)
+            .collect();
+        line.split(' ').enumerate().all(|(at, word)| {
+            let mut known = similar.iter().map(|other| other.split(' ').nth(at));
+            known
+                .next()
+                .is_some_and(|first| first == Some(word) || known.any(|other| other != first))
+        })
+    }
+}
+
+/// The words of a line, with `#` for each one that has a digit. A violation keeps the name of its invariant.
+fn shape(line: &str) -> Vec<&str> {
+    let is_number = |word: &str| {
+        word.contains(|c: char| c.is_ascii_digit())
+            && !word.starts_with(|c: char| c.is_ascii_uppercase())
+    };
+    line.split(' ')
+        .map(|word| if is_number(word) { "#" } else { word })
+        .collect()
+}
+
+fn shapes(lines: &[String]) -> Vec<Vec<&str>> {
+    let mut shapes: Vec<_> = lines.iter().map(|line| shape(line)).collect();
+    shapes.sort_unstable();
+    shapes
+}
