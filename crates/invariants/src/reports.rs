@@ -12,6 +12,7 @@ use crate::checker_groups::Definition;
 use crate::inspection::{Damage, Exit};
 use crate::known_failures::{Circumstance, is_outside_version_1};
 use crate::remarks::{Remarks, Skip};
+use crate::signature::signature;
 use crate::strict::exits::excuse;
 use crate::violation::Violation;
 use crate::{ExitExcuse, ProcessExit, StrictProperty};
@@ -73,6 +74,14 @@ impl Reports {
         }
         let has_id = |list: &[Violation]| list.iter().any(|known| known.id == id);
         if has_id(&self.violations) {
+            // A failure that a baseline shares, or that the user accepts, must not hide another one of its invariant.
+            if self.remarks.skipped.contains(&Skip::RealNode) {
+                let later = violation(at, node, definition, breach);
+                let mut known = self.violations.iter().chain(&self.remarks.exits);
+                if known.all(|known| known.id != id || signature(known) != signature(&later)) {
+                    self.remarks.exits.push(later);
+                }
+            }
             return false;
         }
         let is_unhashed = node.is_some_and(|node| self.unhashed_nodes.contains(&node))
@@ -152,4 +161,34 @@ fn is_unhashed(exit: &Exit) -> bool {
 /// A crash loop is one failure, although only its first process is no restart.
 fn without_restart(held: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
     held.iter().filter(|held| **held != Circumstance::Restart)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn with_real_nodes_an_invariant_reports_each_way_to_fail_once() {
+        let mut reports = Reports::default();
+        reports.remarks.skipped.insert(Skip::RealNode);
+        for request in [
+            "add voter 1",
+            "add voter 2",
+            "remove voter 1",
+            "remove voter 2",
+        ] {
+            reports.add(
+                Time::ZERO,
+                None,
+                ("LIN-2", "", ""),
+                Breach::WrongResult {
+                    request: request.to_owned(),
+                },
+            );
+        }
+        assert_eq!(
+            (reports.violations.len(), reports.remarks.exits.len()),
+            (1, 1)
+        );
+    }
 }

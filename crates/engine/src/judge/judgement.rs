@@ -54,6 +54,15 @@ impl Judgement {
         Self::expecting(violations, remarks, policy, Expected::default())
     }
 
+    /// The known bugs and findings that one of its violations resembles, in a run of these releases. Jars allow no proof by a rerun.
+    pub fn likely_causes(
+        &self,
+        violation: &Violation,
+        releases: &[releases::Release],
+    ) -> Vec<&'static str> {
+        invariants::likely_causes(violation, &self.remarks, releases)
+    }
+
     pub(crate) fn expecting(
         violations: &[Violation],
         remarks: Remarks,

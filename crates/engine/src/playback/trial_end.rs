@@ -1,6 +1,7 @@
 //! [`TrialEnd`]: the violation at which a run stops early.
 
-use invariants::Violation;
+use determinism::Digest;
+use invariants::{Violation, signature};
 use node::ExitReason;
 
 /// The violation that ends a trial, even if the scenario expects it.
@@ -12,12 +13,21 @@ pub enum TrialEnd {
     Violation(&'static str, Option<ExitReason>),
     /// No violation ends it.
     EndOfScenario,
+    /// A violation of this invariant whose signature has this digest.
+    Signature(&'static str, u64),
 }
 
 impl TrialEnd {
     /// Ends at a violation like this one.
     pub fn at(violation: &Violation) -> Self {
         TrialEnd::Violation(violation.id, violation.breach.exit_reason())
+    }
+
+    /// Like [`Self::at`], but the violation must also have the same [`signature`].
+    pub fn like(violation: &Violation) -> Self {
+        let mut digest = Digest::new();
+        digest.write_bytes(signature(violation).as_bytes());
+        TrialEnd::Signature(violation.id, digest.value())
     }
 
     /// Whether this violation ends the trial.
@@ -27,6 +37,7 @@ impl TrialEnd {
             TrialEnd::Violation(id, exit) => {
                 id == violation.id && (exit.is_none() || exit == violation.breach.exit_reason())
             }
+            TrialEnd::Signature(id, _) => id == violation.id && self == Self::like(violation),
             TrialEnd::EndOfScenario => false,
         }
     }

@@ -1,0 +1,77 @@
+//! The known failures that a violation in a run with real nodes resembles. No rerun can confirm them, so they excuse nothing by themselves.
+
+use node::ExitReason;
+use raft::Assertion;
+use releases::{Quirk, Release};
+
+use crate::known_failures::{KNOWN_FAILURES, KnownFailure};
+use crate::remarks::Remarks;
+use crate::signature::signature;
+use crate::violation::Violation;
+
+/// The methods of Kafka that throw where the model has an assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, and `3.9`).
+const THROWN: [(&str, Assertion); 7] = [
+    ("QuorumState.followerStateOrThrow", Assertion::IsFollower),
+    ("QuorumState.transitionToCandidate", Assertion::IsNotLeader),
+    ("CandidateState.<init>", Assertion::IsVoter),
+    (
+        "QuorumState.transitionToFollower",
+        Assertion::LeaderHasEndpoints,
+    ),
+    (
+        "KafkaRaftClient.maybeTransition",
+        Assertion::LeaderIsConsistent,
+    ),
+    ("LeaderState.ensureValidVoter", Assertion::ResponderIsVoter),
+    (
+        "KafkaRaftClient.maybeHandleCommonResponse",
+        Assertion::RequestIsValid,
+    ),
+];
+
+/// The signatures with which bugs first show. Their rows list all that can follow from them, which would fit most new bugs too.
+const FIRST_SIGNS: &[(&str, &[&str])] = &[
+    (
+        "DUR-3/voters-not-stored",
+        &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
+    ),
+    ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
+];
+
+/// The known bugs and findings that probably cause a violation in a run of these releases.
+pub fn likely_causes(
+    violation: &Violation,
+    remarks: &Remarks,
+    releases: &[Release],
+) -> Vec<&'static str> {
+    let is_present = |name: &&str| {
+        Quirk::named(name)
+            .ok()
+            .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
+    };
+    let own = signature(violation);
+    if let Some((_, names)) = FIRST_SIGNS.iter().find(|(sign, _)| own.starts_with(sign)) {
+        return names.iter().copied().filter(is_present).collect();
+    }
+    let exit = violation.breach.exit_reason();
+    let held = remarks.circumstances_at(violation.at, exit);
+    let thrown = THROWN
+        .iter()
+        .find(|(place, _)| exit == Some(ExitReason::Thrown(place)));
+    let exit = thrown
+        .map(|(_, assertion)| ExitReason::Assertion(*assertion))
+        .or(exit);
+    let fits = |row: &&KnownFailure| {
+        row.matches(violation.breach.symptom(), exit)
+            && (row.finding.is_some() || !row.needs.is_empty())
+            && row.needs.iter().all(|needed| held.contains(needed))
+    };
+    let names = KNOWN_FAILURES.iter().filter(fits).flat_map(|row| {
+        let finding = row.finding.filter(|_| row.bugs.is_empty());
+        row.bugs
+            .iter()
+            .copied()
+            .chain(finding.map(|(name, _)| name))
+    });
+    names.filter(is_present).collect()
+}

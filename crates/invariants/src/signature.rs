@@ -1,0 +1,160 @@
+//! The name of one way to fail. Two builds of Kafka are compared by these names, because no bug can be switched off in them.
+
+use node::ExitReason;
+use raft::message::Errors;
+
+use crate::breach::Breach;
+use crate::violation::Violation;
+
+/// The words that classify a difference. The released breaches hold it only as text, which run hashes have frozen.
+const DIFFERENCES: &str = "feature features fencing broker controller controllers topic partition config acl quota credential token producer \
+                           missing another not exist";
+
+/// The invariant, the symptom, and what else stays the same in all runs that fail in this way, such as
+/// `LIN-2/wrong-response/delete-topic/UNKNOWN_TOPIC_ID`. It needs no quoting in a shell.
+pub fn signature(violation: &Violation) -> String {
+    let mut parts = vec![
+        violation.id.to_owned(),
+        violation.breach.symptom().name().to_owned(),
+    ];
+    parts.extend(
+        details(&violation.breach)
+            .iter()
+            .map(|detail| hyphenated(detail)),
+    );
+    parts.retain(|part| !part.is_empty());
+    parts.join("/")
+}
+
+fn details(breach: &Breach) -> Vec<String> {
+    // A request that succeeds by mistake is identified by the check that it should have failed.
+    let response = |request: String, found: String, expected: String| {
+        let expected = (found == Errors::NONE.to_string()).then_some(expected);
+        [request, found].into_iter().chain(expected).collect()
+    };
+    match breach {
+        // The compiler numbers the lambdas of a class.
+        Breach::ProcessExits {
+            reason: ExitReason::Thrown(place),
+            ..
+        } => vec![place.replace(char::is_numeric, "")],
+        Breach::ProcessExits {
+            reason: ExitReason::Assertion(assertion),
+            ..
+        } => vec![assertion.name().to_owned()],
+        Breach::ProcessExits { reason, .. } => vec![reason.name().to_owned()],
+        Breach::UnexpectedError { error, .. } => vec![
+            error
+                .split(' ')
+                .take(3)
+                .collect::<Vec<_>>()
+                .join(" ")
+                .replace(char::is_numeric, ""),
+        ],
+        Breach::WrongResponse {
+            request,
+            found,
+            expected,
+        } => response(
+            operation(request),
+            found.to_string(),
+            expected
+                .first()
+                .map(ToString::to_string)
+                .unwrap_or_default(),
+        ),
+        Breach::OtherResponse {
+            request,
+            found,
+            expected,
+        } => response(operation(request), error_code(found), error_code(expected)),
+        Breach::WrongResult { request } => vec![operation(request)],
+        Breach::OtherEffect {
+            request,
+            difference,
+        } => vec![operation(request), kind_of(difference)],
+        Breach::ReplayDiffers { difference, .. } | Breach::SnapshotDiffers { difference, .. } => {
+            vec![kind_of(difference)]
+        }
+        Breach::RequestNotRefused { api, found, .. } | Breach::RequestRefused { api, found } => {
+            vec![api.to_string(), found.to_string()]
+        }
+        Breach::RequestVersion { api, .. } => vec![api.to_string()],
+        Breach::RecordVersion { record: detail, .. }
+        | Breach::NotDurable { what: detail }
+        | Breach::PartitionState { what: detail, .. }
+        | Breach::FormatAccepted { reason: detail } => vec![(*detail).to_owned()],
+        Breach::FormattedLevel { name, .. } => vec![name.clone()],
+        _ => Vec::new(),
+    }
+}
+
+/// A request without its arguments: `delete topic orders` and `delete-topic orders` are both `delete-topic`.
+fn operation(request: &str) -> String {
+    let is_word = |word: &&str| word.chars().all(|c| c.is_ascii_alphabetic() || c == '-');
+    let words: Vec<&str> = request.split(' ').take(2).take_while(is_word).collect();
+    match words[..] {
+        [command, _] if command.contains('-') => command.to_owned(),
+        _ => words.join("-"),
+    }
+}
+
+/// Any response other than an error code is a success.
+fn error_code(response: &str) -> String {
+    if response.chars().all(|c| c.is_ascii_uppercase() || c == '_') {
+        response.to_owned()
+    } else {
+        Errors::NONE.to_string()
+    }
+}
+
+fn kind_of(difference: &str) -> String {
+    let is_kind = |word: &&str| {
+        word.ends_with("Record")
+            || DIFFERENCES
+                .split(' ')
+                .any(|kind| kind.eq_ignore_ascii_case(word))
+    };
+    difference
+        .split(' ')
+        .filter(is_kind)
+        .collect::<Vec<_>>()
+        .join("-")
+}
+
+fn hyphenated(text: &str) -> String {
+    let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"._".contains(c));
+    words
+        .filter(|word| !word.is_empty())
+        .collect::<Vec<_>>()
+        .join("-")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_response_is_identified_by_its_request_and_code_but_not_by_its_arguments() {
+        let of = |request: &str, found, expected| {
+            details(&Breach::WrongResponse {
+                request: request.to_owned(),
+                found,
+                expected: vec![expected],
+            })
+        };
+        let (none, invalid, stale) = (
+            Errors::NONE,
+            Errors::INVALID_REQUEST,
+            Errors::STALE_BROKER_EPOCH,
+        );
+        let first = of("delete topic a", invalid, none);
+        assert_eq!(first, of("delete topic b", invalid, stale));
+        assert_ne!(first, of("create topic a", invalid, none));
+        assert_ne!(first, of("delete topic a", stale, none));
+        assert_ne!(
+            of("add voter 1", none, invalid),
+            of("add voter 1", none, stale)
+        );
+    }
+}
