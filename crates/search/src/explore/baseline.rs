@@ -53,7 +53,8 @@ fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
 }
 
 impl Exploration {
-    /// Compares the outcome of a seed with the same seed, in which `baseline` replaces every release of jars.
+    /// Compares the outcome of a seed with the same seed, in which `baseline` replaces every release of jars. It remains for callers of 0.1.2;
+    /// `explore` compares whole campaigns.
     #[doc(hidden)]
     pub fn compare(&self, outcome: &SeedOutcome, baseline: Release) -> Comparison<Failure> {
         let theirs = self.with_jars(baseline);

@@ -171,6 +171,12 @@ impl Exploration {
         }
     }
 
+    /// Runs the cluster of a seed with other delays and faults.
+    #[doc(hidden)]
+    pub fn seed_under(&self, seed: u64, schedule: u64) -> SeedOutcome {
+        self.rerun(&[], Time::MAX, Some(schedule)).seed(seed)
+    }
+
     /// The bugs that were injected and removed.
     pub fn quirks(&self) -> &Quirks {
         &self.quirks

@@ -50,6 +50,9 @@ impl<'a> Execution<'a> {
         let states = Expected::along(path).expect("only supported paths can be built");
         let mut cluster = preamble::cluster(path, &states[0], bugs);
         cluster.add_invariants(invariants);
+        if path.has_jars() {
+            cluster.run.stop_at_endless_loop();
+        }
         let mut taken = Vec::new();
         for (planned, goal) in path.steps.iter().zip(&states).take(steps) {
             let (mut operator, mut fault) = (
@@ -61,7 +64,7 @@ impl<'a> Execution<'a> {
                 None,
             );
             let effects_before = effects(&operator.cluster);
-            let is_complete = take(&mut operator, *planned, &mut fault).is_some();
+            let is_complete = take(&mut operator, *planned, path.has_jars(), &mut fault).is_some();
             cluster = operator.cluster;
             if let Some(fault) = &mut fault {
                 fault.has_fired = effects(&cluster) > effects_before;
@@ -119,10 +122,16 @@ impl<'a> Execution<'a> {
 fn take(
     operator: &mut Operator<'_>,
     planned: PlannedStep,
+    has_jars: bool,
     injected: &mut Option<InjectedFault>,
 ) -> Option<()> {
     operator.prepare(planned.step)?;
-    if let Some(kind) = planned.fault {
+    if let Some(kind) = planned.fault.filter(|_| has_jars) {
+        let (nodes, mut rng) = (operator.goal.nodes(), operator.rng.fork("fault"));
+        let fault =
+            InjectedFault::estimate(kind, planned.step, &nodes, &operator.cluster.run, &mut rng);
+        injected.insert(fault).begin(&mut operator.cluster);
+    } else if let Some(kind) = planned.fault {
         let mut trial = operator.clone();
         // A fault could hide the failure of a step that fails without it.
         if trial.execute(planned.step).is_none() {
@@ -144,6 +153,10 @@ fn take(
 }
 
 impl Subject for Execution<'_> {
+    fn has_jars(&self) -> bool {
+        self.path.has_jars()
+    }
+
     fn may_reach(&self, bug: &Quirk) -> bool {
         let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_released = self

@@ -10,7 +10,7 @@ use scenario::action::{DiskPoint, NetworkAction, Nodes, ProcessAction};
 use scenario::duration;
 use world::{Direction, Machine};
 
-use super::step::Fault;
+use super::step::{Fault, Step};
 use crate::cluster::Cluster;
 
 /// A fault as it was injected. `Display` gives its moment.
@@ -89,6 +89,35 @@ impl InjectedFault {
             kind,
             has_fired: false,
             target: rng.pick(&targets).copied(),
+        }
+    }
+
+    /// Draws from what such a step usually does. A real node cannot be copied, and to repeat its past would double the cost of a path.
+    pub(super) fn estimate(
+        kind: Fault,
+        step: Step,
+        nodes: &[NodeId],
+        run: &Run,
+        rng: &mut Rng,
+    ) -> Self {
+        let restarts =
+            step.release().is_some() || matches!(step, Step::Start | Step::UseBootstrapServers);
+        let (operations, millis) = if restarts {
+            (40, 1_000 * nodes.len() as u64)
+        } else {
+            (3, 100)
+        };
+        let moment = match kind {
+            Fault::Crash => Moment::DiskOperation(rng.range(1, operations) as u32),
+            _ => Moment::Period {
+                start: run.now() + Time::from_millis(rng.below(millis)),
+                length: Time::from_millis(rng.range(1_000, 8_000)),
+            },
+        };
+        InjectedFault {
+            kind,
+            has_fired: false,
+            target: rng.pick(nodes).map(|node| (*node, moment)),
         }
     }
 

@@ -160,7 +160,8 @@ impl Generator {
                     .filter(|fault| faults.contains(fault))
                     .or(drawn);
             }
-            if path.steps().iter().any(|step| step.release() == Some(to)) {
+            let needs_model = path.has_jars() && path.setup.brokers == Brokers::Combined;
+            if !needs_model && path.steps().iter().any(|step| step.release() == Some(to)) {
                 return Ok(path);
             }
         }

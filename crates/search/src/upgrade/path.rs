@@ -139,6 +139,10 @@ impl UpgradePath {
         self.steps[1..].iter().map(|planned| planned.step).collect()
     }
 
+    pub(super) fn has_jars(&self) -> bool {
+        self.releases().into_iter().any(Release::is_jars)
+    }
+
     /// The releases that run on it, the oldest first.
     pub fn releases(&self) -> Vec<Release> {
         let later = self

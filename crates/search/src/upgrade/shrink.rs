@@ -1,10 +1,12 @@
 //! Shrinks a failed path by steps, then by faults and nodes.
 
 use records::NodeId;
+use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::checker::Checker;
 use super::error::Error;
+use super::execution::Execution;
 use super::expected::Expected;
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{RollOrder, Step};
@@ -18,6 +20,28 @@ const OTHER_SEEDS: u64 = 8;
 const SHORT: usize = 5;
 
 impl UpgradePath {
+    /// The same path with the second release of each pair in the place of the first; `None` if those do not support it.
+    #[doc(hidden)]
+    pub fn on_releases(&self, pairs: &[(Release, Release)]) -> Option<UpgradePath> {
+        let mut path = self.clone();
+        let of_steps = path
+            .steps
+            .iter_mut()
+            .filter_map(|planned| match &mut planned.step {
+                Step::Roll(release, _)
+                | Step::PartialRoll(release, ..)
+                | Step::Restart(release) => Some(release),
+                _ => None,
+            });
+        for release in of_steps.chain([&mut path.setup.release]) {
+            *release = pairs
+                .iter()
+                .find(|(old, _)| old == release)
+                .map_or(*release, |(_, new)| *new);
+        }
+        Expected::along(&path).is_ok().then_some(path)
+    }
+
     /// The supported paths that are simpler in one respect: fewer steps, then fewer faults, then a smaller cluster.
     pub fn simpler(&self) -> Vec<UpgradePath> {
         let mut paths: Vec<UpgradePath> = Vec::new();
@@ -99,15 +123,45 @@ impl Checker {
 
     /// Shrinks until nothing simpler fails, `effort` events were simulated, or `is_over` says so.
     #[doc(hidden)]
-    pub fn shrink(
+    pub fn shrink(&self, verdict: Verdict, effort: u64, is_over: &dyn Fn() -> bool) -> Verdict {
+        let Some(wanted) = signature(&verdict) else {
+            return verdict;
+        };
+        self.search(verdict, effort, is_over, |execution| {
+            let verdict = execution
+                .evidence()
+                .has(&wanted.0)
+                .then(|| self.judge(execution));
+            verdict.filter(|verdict| signature(verdict).as_ref() == Some(&wanted))
+        })
+    }
+
+    /// Like [`Self::shrink`], but keeps the violation with this signature, whatever else happens on the path.
+    #[doc(hidden)]
+    pub fn shrink_to(
+        &self,
+        verdict: Verdict,
+        wanted: &str,
+        effort: u64,
+        is_over: &dyn Fn() -> bool,
+    ) -> Verdict {
+        self.search(verdict, effort, is_over, |execution| {
+            Some(self.judge(execution)).filter(|verdict| {
+                verdict
+                    .judgement
+                    .violations()
+                    .any(|judged| invariants::signature(&judged.violation) == wanted)
+            })
+        })
+    }
+
+    fn search(
         &self,
         mut best: Verdict,
         mut effort: u64,
         is_over: &dyn Fn() -> bool,
+        failing: impl Fn(Execution<'_>) -> Option<Verdict>,
     ) -> Verdict {
-        let Some(wanted) = signature(&best) else {
-            return best;
-        };
         let mut attempt = 0;
         'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > SHORT {
             let mut candidates = best.path.simpler();
@@ -122,13 +176,7 @@ impl Checker {
                     .execute(&path)
                     .expect("the arguments were valid for the longer path");
                 effort = effort.saturating_sub(execution.events().max(1));
-                let verdict = execution
-                    .evidence()
-                    .has(&wanted.0)
-                    .then(|| self.judge(execution));
-                if let Some(simpler) = verdict
-                    .filter(|verdict| signature(verdict).as_ref() == Some(&wanted) && !is_over())
-                {
+                if let Some(simpler) = failing(execution).filter(|_| !is_over()) {
                     (best, attempt) = (simpler, 0);
                     continue 'search;
                 }

@@ -181,12 +181,19 @@ impl fmt::Display for Verdict {
             )?;
         }
         for judged in self.judgement.violations() {
-            write!(
-                f,
-                "\n  {}; {}",
-                judged.violation,
-                describe_causes(judged.causes.as_deref().unwrap_or_default())
-            )?;
+            write!(f, "\n  {}", judged.violation)?;
+            if !self.path.has_jars() {
+                write!(
+                    f,
+                    "; {}",
+                    describe_causes(judged.causes.as_deref().unwrap_or_default())
+                )?;
+            } else if let likely @ [_, ..] = &self
+                .judgement
+                .likely_causes(&judged.violation, &self.path.releases())[..]
+            {
+                write!(f, "; probably {}", likely.join(" or "))?;
+            }
         }
         Ok(())
     }
