@@ -33,8 +33,6 @@ struct Slot {
     /// The prefix of the description of its seeds.
     label: String,
     exploration: Arc<Exploration>,
-    /// The jars with which failures are compared.
-    baseline: Option<Release>,
 }
 
 fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
@@ -47,7 +45,6 @@ impl Campaign {
         let slot = Slot {
             label: String::new(),
             exploration: Arc::new(exploration),
-            baseline: None,
         };
         Campaign::of_slots(vec![slot], new_only)
     }
@@ -64,7 +61,6 @@ impl Campaign {
             let slot = Slot {
                 label: format!("profile {name}: "),
                 exploration: Arc::new(exploration),
-                baseline: None,
             };
             // Spread the slots of each profile over the round, so that even a few seeds are a fair sample.
             placed
@@ -90,24 +86,35 @@ impl Campaign {
         Campaign(self.0, Policy::of_random_runs(accepted))
     }
 
-    /// The same campaign, but only the failures that this release of jars lacks fail it.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_baseline(mut self, baseline: Release) -> Self {
-        if let Kind::Faults(slots) = &mut self.0 {
-            for slot in slots {
-                slot.baseline = Some(baseline);
-            }
-        }
-        self
+    pub(crate) fn accepted(&self) -> &Accepted {
+        &self.1.accepted
     }
 
-    /// Whether a driver of its jars has failed, so that further seeds would be in vain.
-    pub(crate) fn is_undriven(&self) -> bool {
-        let Kind::Faults(slots) = &self.0 else {
-            return false;
-        };
-        let releases = slots[0].exploration.releases().chain(slots[0].baseline);
+    pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
+        match &self.0 {
+            Kind::Faults(slots) => Some(&slot_of(slots, seed).exploration),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn upgrades(&self) -> Option<&Upgrades> {
+        match &self.0 {
+            Kind::Upgrades(paths) => Some(paths),
+            _ => None,
+        }
+    }
+
+    /// Whether a driver of its jars has failed, after which no run means anything.
+    pub(crate) fn has_driver_failure(&self) -> bool {
+        let of_paths = self
+            .upgrades()
+            .into_iter()
+            .flat_map(|paths| paths.releases.iter().copied());
+        let releases = self
+            .exploration(0)
+            .into_iter()
+            .flat_map(Exploration::releases)
+            .chain(of_paths);
         releases
             .filter_map(node::external::Runner::of)
             .any(|driver| driver.failure().is_some())
@@ -136,9 +143,13 @@ impl Campaign {
             .into_iter()
             .flat_map(<[Release; 2]>::from)
             .collect();
-        Checker::of(Accepted::Usual, quirks.clone()).validate(releases)?;
+        Checker::of(Accepted::Usual, quirks.clone()).validate(releases.clone())?;
         Ok(Campaign(
-            Kind::Upgrades(Upgrades { generator, quirks }),
+            Kind::Upgrades(Upgrades {
+                generator,
+                quirks,
+                releases,
+            }),
             Policy::of_random_runs(Accepted::Usual),
         ))
     }
@@ -200,27 +211,19 @@ impl Campaign {
         let taken = outcome.rules_taken(rules);
         outcome.reached.extend(taken.into_iter().map(Reached::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
-        let compared = slot
-            .baseline
-            .map(|baseline| exploration.compare(&outcome, baseline));
         let judgement = self.judge(exploration, &outcome);
         // The summary counts each record as a seed, so the same exit on two nodes gets one.
         let mut listed = BTreeSet::new();
         for judged in judgement.violations() {
             let (violation, causes) = (&judged.violation, judged.causes.iter().flatten().copied());
-            if compared
-                .as_ref()
-                .is_some_and(|it| it.shared.contains(&Failure::of(violation)))
-            {
-                has_hidden = true;
-            } else if judgement.status(judged) == Status::Accepted {
+            if judgement.status(judged) == Status::Accepted {
                 has_hidden |= judged.is_hashed();
                 excused.extend(causes);
             } else if listed.insert((Failure::of(violation), &judged.causes)) {
                 violations.push(ViolationRecord::of(violation, owned(causes)));
             }
         }
-        SeedResult {
+        let mut result = SeedResult {
             seed,
             hash: outcome.hash,
             violations,
@@ -228,17 +231,6 @@ impl Campaign {
             has_hidden,
             excused: owned(excused),
             skipped: owned(outcome.remarks.skipped.iter().map(|skip| skip.name())),
-            shared: compared
-                .iter()
-                .flat_map(|it| &it.shared)
-                .map(label_of)
-                .collect(),
-            fixed: compared
-                .iter()
-                .flat_map(|it| &it.fixed)
-                .map(label_of)
-                .collect(),
-            path: None,
             checks: StoredChecks::of(&judgement.checks()),
             reached: outcome.reached.into_iter().map(Point::from).collect(),
             events: outcome.events,
@@ -246,7 +238,16 @@ impl Campaign {
             faults: outcome.faults,
             simulated_us: outcome.simulated.as_micros(),
             recovery_us: outcome.recovered_in.map(determinism::Time::as_micros),
+            ..SeedResult::default()
+        };
+        if exploration.releases().any(Release::is_jars) {
+            result.judge_on_jars(
+                &judgement,
+                &Vec::from_iter(exploration.releases()),
+                self.accepted(),
+            );
         }
+        result
     }
 
     /// The hash of a seed, without the search for its causes.
@@ -259,12 +260,20 @@ impl Campaign {
     }
 
     /// The simplest upgrade path that fails like that of a seed, after a search of about `effort` events. Other runs stay as they are.
+    /// With jars, a signature selects the failure.
     #[doc(hidden)]
-    pub fn shrunk_path(&self, seed: u64, effort: u64, is_over: &dyn Fn() -> bool) -> Replay {
+    pub fn shrunk_path(
+        &self,
+        (seed, signature): (u64, Option<&str>),
+        effort: u64,
+        is_over: &dyn Fn() -> bool,
+    ) -> Replay {
         match &self.0 {
             Kind::Faults(_) => self.replay(seed),
             Kind::Paths(paths) => paths.shrunk(seed, effort, is_over),
-            Kind::Upgrades(paths) => paths.shrunk(seed, &self.1.accepted, effort, is_over),
+            Kind::Upgrades(paths) => {
+                paths.shrunk((seed, signature), &self.1.accepted, effort, is_over)
+            }
         }
     }
 
@@ -313,7 +322,9 @@ impl Campaign {
                     )
                 }
             }
-            Kind::Paths(_) | Kind::Upgrades(_) => return self.shrunk_path(seed, 0, &|| true),
+            Kind::Paths(_) | Kind::Upgrades(_) => {
+                return self.shrunk_path((seed, None), 0, &|| true);
+            }
         };
         Replay {
             seed,
@@ -324,15 +335,4 @@ impl Campaign {
             steps: Vec::new(),
         }
     }
-}
-
-/// The identity of a failure as text, such as `EXIT-1 process-exits EndlessLoop`.
-fn label_of(failure: &Failure) -> String {
-    let exit = failure.exit.map(|exit| format!(" {}", exit.stored_name()));
-    format!(
-        "{} {}{}",
-        failure.id,
-        failure.symptom.name(),
-        exit.unwrap_or_default()
-    )
 }

@@ -2,7 +2,8 @@
 //!
 //! Reading order: [`SeedKind`] (the profiles), [`Campaign`] (what a seed runs), [`SeedResult`], [`Summary`] (any set of seeds;
 //! merging is associative and commutative, so the result does not depend on threads or machines), [`Runner`] (threads and time
-//! limits), [`Ledger`] (the files of `--resume` and `--coverage`), [`shard`] (one campaign on many machines).
+//! limits), [`Ledger`] (the files of `--resume` and `--coverage`), [`shard`] (one campaign on many machines), [`Gate`] (the
+//! comparison with a baseline).
 //!
 //! ```
 //! use campaign::{Campaign, Summary};
@@ -17,8 +18,10 @@
 //! ```
 
 mod campaign;
+mod compared;
 mod counts;
 pub mod coverage;
+mod gate;
 pub mod jobs;
 mod ledger;
 mod profile;
@@ -30,6 +33,7 @@ mod runner;
 pub mod runs_hash;
 mod seeds;
 pub mod shard;
+mod sighting;
 mod stored_checks;
 mod summary;
 #[cfg(test)]
@@ -38,8 +42,10 @@ mod upgrades;
 mod wording;
 
 pub use self::campaign::Campaign;
+pub use compared::{Attempts, Change, ComparedFailure};
 pub use counts::{Count, Counts};
 pub use engine::judge::Accepted;
+pub use gate::{Gate, Replacement};
 pub use ledger::{Ledger, LedgerFiles};
 pub use profile::{SeedKind, shipped};
 pub use result::{

@@ -20,7 +20,7 @@ pub struct SeedResult {
     pub hash: u64,
     /// A description of what the seed generated.
     pub drawn: String,
-    /// The violations, for a fault profile.
+    /// The violations, for a fault profile or with jars.
     pub violations: Vec<ViolationRecord>,
     /// Whether violations with a known cause were left out.
     pub has_hidden: bool,
@@ -38,6 +38,9 @@ pub struct SeedResult {
     /// The failures that only a baseline has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fixed: Vec<String>,
+    /// The same seed on the baseline, as long as the two are not compared.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) baseline: Option<Sighting>,
     /// The result of the path, for the upgrade profile.
     pub path: Option<PathResult>,
     pub reached: Vec<Point>,
@@ -50,6 +53,43 @@ pub struct SeedResult {
 }
 
 impl SeedResult {
+    pub(crate) fn on_baseline(&self) -> &[ViolationRecord] {
+        self.baseline
+            .as_ref()
+            .map_or(&[], |sighting| &sighting.violations)
+    }
+
+    /// Whether its verdict depends on the comparison of all seeds with the baseline.
+    pub fn is_pending(&self) -> bool {
+        self.baseline.is_some() && self.violations.len() + self.on_baseline().len() > 0
+    }
+
+    /// Lets a run with jars fail for these of its violations, and for no others.
+    pub(crate) fn keep_violations(&mut self, kept: Vec<ViolationRecord>) {
+        self.has_hidden |= kept.len() < self.violations.len();
+        self.violations = kept;
+        self.checks
+            .fail_only(self.violations.iter().map(|record| &record.id));
+        let Some(path) = self
+            .path
+            .as_mut()
+            .filter(|path| path.end != PathEnd::AsAsked)
+        else {
+            return;
+        };
+        path.new_failure = self.violations.first().map(PathFailure::of_record);
+        if self.violations.is_empty() {
+            path.end = PathEnd::KnownCause;
+            for event in &mut path.events {
+                if let PathEvent::Rollback(_, Some(outcome)) = event
+                    && outcome == upgrade::Outcome::Failed.name()
+                {
+                    upgrade::Outcome::KnownHazard.name().clone_into(outcome);
+                }
+            }
+        }
+    }
+
     /// Whether it has a failure that is not [excused](Self::excused).
     pub fn has_failed(&self) -> bool {
         !self.violations.is_empty()
@@ -67,8 +107,16 @@ impl SeedResult {
     }
 }
 
+/// One seed on one build.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Sighting {
+    pub(crate) hash: u64,
+    /// The first violation with each signature, in the order of time.
+    pub(crate) violations: Vec<ViolationRecord>,
+}
+
 /// A violation with its cause.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct ViolationRecord {
     /// The id of the invariant.
@@ -86,6 +134,12 @@ pub struct ViolationRecord {
     pub exit: Option<String>,
     /// [`Self::what`] without its numbers.
     pub place: String,
+    /// With jars: the [name](invariants::signature) by which it is compared and accepted.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub signature: String,
+    /// With jars: the known bugs and findings that it resembles.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub probably: Vec<String>,
 }
 
 impl ViolationRecord {
@@ -101,12 +155,25 @@ impl ViolationRecord {
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
             place: failure.place,
+            ..Self::default()
         }
     }
 
+    /// Its key in the JSON objects `shared` and `fixed`, such as `EXIT-1 process-exits EndlessLoop`.
+    pub(crate) fn label(&self) -> String {
+        let exit = self.exit.as_ref().map(|exit| format!(" {exit}"));
+        format!("{} {}{}", self.id, self.symptom, exit.unwrap_or_default())
+    }
+
     /// The key that groups violations of the same failure. New failures sort first.
-    pub(crate) fn identity(&self) -> (&[String], &str, &str, &Option<String>) {
-        (&self.known_bugs, &self.id, &self.symptom, &self.exit)
+    pub(crate) fn identity(&self) -> (&[String], &str, &str, &Option<String>, &str) {
+        (
+            &self.known_bugs,
+            &self.id,
+            &self.symptom,
+            &self.exit,
+            &self.signature,
+        )
     }
 }
 
@@ -207,6 +274,11 @@ pub struct PathFailure {
     pub symptom: Option<String>,
     exit: Option<String>,
     ending: String,
+    /// This field and the next are those of [`ViolationRecord`].
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub probably: Vec<String>,
 }
 
 impl PathFailure {
@@ -216,6 +288,17 @@ impl PathFailure {
 
     pub(crate) fn of_violation(violation: &Violation) -> Self {
         Self::new(Some(violation), Ending::Violated)
+    }
+
+    fn of_record(record: &ViolationRecord) -> Self {
+        PathFailure {
+            invariant: Some(record.id.clone()),
+            symptom: Some(record.symptom.clone()),
+            exit: record.exit.clone(),
+            ending: Ending::Violated.name().to_owned(),
+            signature: Some(record.signature.clone()),
+            probably: record.probably.clone(),
+        }
     }
 
     fn new(violation: Option<&Violation>, ending: Ending) -> Self {
@@ -229,6 +312,8 @@ impl PathFailure {
                 .and_then(|failure| failure.exit)
                 .map(ExitReason::stored_name),
             ending: ending.name().to_owned(),
+            signature: None,
+            probably: Vec::new(),
         }
     }
 }

@@ -8,6 +8,7 @@ use serde::Serialize;
 use terminal::Diagnosis;
 
 use crate::campaign::Campaign;
+use crate::gate::Gate;
 use crate::jobs::Jobs;
 use crate::result::SeedResult;
 use crate::seeds::Seeds;
@@ -40,9 +41,11 @@ pub struct Runner {
     pub jobs: Jobs,
     /// The deadline that `--for` sets.
     pub until: Option<Instant>,
-    /// The time reserved for shrinking once a seed has failed.
+    /// The time reserved for shrinking and comparing once a seed has failed.
     pub for_shrinking: Duration,
     has_failed: AtomicBool,
+    /// The baseline on which each seed runs too.
+    pub gate: Option<Gate>,
     /// Whether to stop when coverage is saturated.
     pub until_saturated: bool,
     /// The rules to cover. A rule is covered by a seed whose run it affects.
@@ -59,6 +62,7 @@ impl Runner {
             until: length.and_then(|length| Instant::now().checked_add(length)),
             for_shrinking: Duration::ZERO,
             has_failed: AtomicBool::new(false),
+            gate: None,
             until_saturated: false,
             rules: Vec::new(),
             on_slow_seed: |_, _| (),
@@ -125,8 +129,10 @@ impl Runner {
             summary
                 .merge(Summary::of(&result))
                 .expect("each seed runs once");
-            self.has_failed
-                .fetch_or(result.has_failed(), Ordering::Relaxed);
+            self.has_failed.fetch_or(
+                result.has_failed() || result.is_pending(),
+                Ordering::Relaxed,
+            );
             is_saturated = self.until_saturated && summary.is_saturated();
             if is_saturated {
                 ControlFlow::Break(())
@@ -136,8 +142,22 @@ impl Runner {
         };
         let taken = self.jobs.stream_watched(
             seeds.from..seeds.to,
-            || !self.is_over() && !campaign.is_undriven(),
-            |seed| campaign.seed(seed, &open),
+            || {
+                !self.is_over()
+                    && !self
+                        .gate
+                        .iter()
+                        .map(|gate| &gate.baseline)
+                        .chain([campaign])
+                        .any(Campaign::has_driver_failure)
+            },
+            |seed| {
+                let mut result = campaign.seed(seed, &open);
+                if let Some(gate) = &self.gate {
+                    gate.add_to(&mut result, campaign);
+                }
+                result
+            },
             take,
             (SLOW_SEED_TIMEOUT, |seed| {
                 (self.on_slow_seed)(seed, SLOW_SEED_TIMEOUT);

@@ -43,6 +43,13 @@ impl StoredChecks {
         stored
     }
 
+    /// Accepts the violations of all other invariants.
+    pub(crate) fn fail_only<'a>(&mut self, ids: impl IntoIterator<Item = &'a String>) {
+        self.accepted.append(&mut self.failed);
+        self.failed
+            .extend(ids.into_iter().map(|id| (id.clone(), Vec::new())));
+    }
+
     pub(crate) fn merge(&mut self, other: StoredChecks) {
         self.is_strict |= other.is_strict;
         self.checked.extend(other.checked);

@@ -5,6 +5,7 @@ use engine::judge::Checks;
 use files::limits::MAX_FAILURES_KEPT;
 use serde::{Deserialize, Serialize};
 
+use crate::compared::ComparedFailure;
 use crate::counts::Counts;
 use crate::result::{
     PathEnd, PathEvent, PathFailure, Point, SeedResult, Transition, ViolationRecord,
@@ -58,7 +59,18 @@ pub struct Summary {
     pub skipped: Counts<String>,
     #[serde(default)]
     checks: StoredChecks,
-    /// Only runs with jars have this field and the next, and those are never stored.
+    /// The seeds that [wait](SeedResult::is_pending) for the comparison, in order.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) pending: Vec<SeedResult>,
+    /// How many seeds have another run on the baseline.
+    #[serde(default)]
+    pub diverged: u64,
+    /// The classes that differ from the baseline's, each with whether a run has loaded it.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub changed_classes: BTreeMap<String, bool>,
+    /// This field and the following ones are the result of the comparison, which comes after the merge of shards.
+    #[serde(skip)]
+    pub compared: Vec<ComparedFailure>,
     #[serde(skip)]
     pub shared: Counts<String>,
     #[serde(skip)]
@@ -87,13 +99,65 @@ pub struct Overlap(pub u64);
 impl Summary {
     /// The summary of one seed.
     pub fn of(result: &SeedResult) -> Self {
+        let mut summary = if result.is_pending() {
+            let mut checks = result.checks.clone();
+            checks.fail_only([]);
+            let pending = vec![SeedResult {
+                reached: Vec::new(),
+                checks: StoredChecks::default(),
+                ..result.clone()
+            }];
+            Summary {
+                checks,
+                pending,
+                ..Summary::default()
+            }
+        } else {
+            Summary::of_verdict(result)
+        };
+        summary.hashes.insert(result.seed, vec![result.hash]);
+        summary.coverage = Counts::of(result.seed, result.reached.iter().cloned());
+        summary.diverged = result
+            .baseline
+            .iter()
+            .any(|sighting| sighting.hash != result.hash)
+            .into();
+        summary
+    }
+
+    /// Adds the pending seeds, after `judge` has given each its verdict.
+    pub(crate) fn settle(&mut self, judge: impl Fn(&mut SeedResult)) {
+        for mut result in std::mem::take(&mut self.pending) {
+            judge(&mut result);
+            result.baseline = None;
+            self.merge(Summary::of_verdict(&result))
+                .expect("a verdict has no hashes");
+        }
+    }
+
+    /// Whether the builds differ, and no run has loaded any of the classes in which they do.
+    pub fn misses_patch(&self) -> bool {
+        self.changed_classes.values().max() == Some(&false)
+    }
+
+    /// Whether nothing has failed, but the comparison with a baseline lacks the evidence for a pass.
+    pub fn has_no_verdict(&self) -> bool {
+        self.failed == 0
+            && (self.misses_patch() || self.compared.iter().any(ComparedFailure::is_open))
+    }
+
+    fn of_verdict(result: &SeedResult) -> Self {
         let (seed, path) = (result.seed, result.path.as_ref());
-        let distinct = result.violations.iter().map(|violation| DistinctFailure {
-            count: 1,
-            seeds: vec![seed],
-            earliest: seed,
-            violation: violation.clone(),
-        });
+        let distinct = result
+            .violations
+            .iter()
+            .filter(|_| path.is_none())
+            .map(|violation| DistinctFailure {
+                count: 1,
+                seeds: vec![seed],
+                earliest: seed,
+                violation: violation.clone(),
+            });
         let mut distinct: Vec<_> = distinct.collect();
         distinct.sort_by(|one, other| one.violation.identity().cmp(&other.violation.identity()));
         let rejected = path
@@ -106,7 +170,6 @@ impl Summary {
             .chain(rejected);
         let failed_for: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
-            hashes: [(seed, vec![result.hash])].into(),
             failed: result.has_failed().into(),
             new: result.is_new().into(),
             hidden: result.has_hidden.into(),
@@ -128,7 +191,6 @@ impl Summary {
                     .map(|violation| violation.id.clone())
                     .collect::<BTreeSet<_>>(),
             ),
-            coverage: Counts::of(seed, result.reached.iter().cloned()),
             events: result.events,
             messages: result.messages,
             faults: result.faults,
@@ -146,6 +208,7 @@ impl Summary {
             checks: result.checks.clone(),
             shared: Counts::of(seed, result.shared.iter().cloned()),
             fixed: Counts::of(seed, result.fixed.iter().cloned()),
+            ..Summary::default()
         }
     }
 
@@ -200,6 +263,16 @@ impl Summary {
         self.failed_for.merge(other.failed_for);
         self.excused.merge(other.excused);
         self.checks.merge(other.checks);
+        self.diverged += other.diverged;
+        for result in other.pending {
+            let at = self
+                .pending
+                .partition_point(|known| known.seed < result.seed);
+            self.pending.insert(at, result);
+        }
+        for (class, is_loaded) in other.changed_classes {
+            *self.changed_classes.entry(class).or_default() |= is_loaded;
+        }
         self.shared.merge(other.shared);
         self.fixed.merge(other.fixed);
         self.skipped.merge(other.skipped);

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use engine::judge::{Accepted, Status};
 use engine::run::Quirks;
+use releases::Release;
 use search::upgrade::{Checker, Generator, Outcome, Verdict};
 
 use crate::result::{
@@ -15,10 +16,11 @@ use crate::stored_checks::StoredChecks;
 pub(crate) struct Upgrades {
     pub(crate) generator: Generator,
     pub(crate) quirks: Quirks,
+    pub(crate) releases: BTreeSet<Release>,
 }
 
 impl Upgrades {
-    fn checker(&self, accepted: &Accepted) -> Checker {
+    pub(crate) fn checker(&self, accepted: &Accepted) -> Checker {
         Checker::of(accepted.clone(), self.quirks.clone())
     }
 
@@ -32,14 +34,16 @@ impl Upgrades {
 
     pub(crate) fn shrunk(
         &self,
-        seed: u64,
+        (seed, signature): (u64, Option<&str>),
         accepted: &Accepted,
         effort: u64,
         is_over: &dyn Fn() -> bool,
     ) -> Replay {
-        let verdict = self
-            .checker(accepted)
-            .shrink(self.verdict(seed, accepted), effort, is_over);
+        let (checker, verdict) = (self.checker(accepted), self.verdict(seed, accepted));
+        let verdict = match signature {
+            Some(wanted) => checker.shrink_to(verdict, wanted, effort, is_over),
+            None => checker.shrink(verdict, effort, is_over),
+        };
         Replay {
             seed,
             hash: verdict.hash,
@@ -84,7 +88,7 @@ impl Upgrades {
                     .map(|fault| fault.kind.name()),
             )
         });
-        SeedResult {
+        let mut result = SeedResult {
             seed,
             hash: verdict.hash,
             drawn: verdict.path.to_string(),
@@ -108,7 +112,12 @@ impl Upgrades {
             messages: verdict.messages,
             simulated_us: verdict.duration.as_micros() as u64,
             ..SeedResult::default()
+        };
+        let releases = verdict.path.releases();
+        if releases.iter().any(|release| release.is_jars()) {
+            result.judge_on_jars(judgement, &releases, accepted);
         }
+        result
     }
 
     fn events(&self, verdict: &Verdict) -> Vec<PathEvent> {

@@ -3,7 +3,9 @@
 mod accept;
 mod arguments;
 mod as_scenario;
+mod baseline;
 mod chosen;
+mod comparison;
 mod coverage;
 mod document;
 mod effort;
@@ -17,6 +19,7 @@ mod release_set;
 mod report;
 mod rule_sets;
 mod shard;
+mod stored_options;
 mod table;
 mod upgrade;
 mod upgrade_args;
@@ -107,7 +110,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     let in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
     let mut runner = Runner::new(args.jobs, args.length)?;
     runner.on_slow_seed = page::slow_seed;
-    if args.writes_failures() {
+    if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
         runner.for_shrinking = args.length.unwrap_or_default() / 4;
     }
     runner.until_saturated = args.counting.until_saturated;
@@ -116,6 +119,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     }
     let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
     let campaign = args.campaign(&releases, &args.selection())?;
+    runner.gate = args.gate()?;
     for bug in args.already_present(&releases) {
         writeln!(
             console.err,
@@ -170,7 +174,7 @@ fn explore(
         return Ok(earlier_exit);
     }
     let progress = page::progress(runner, seeds.iter().map(|range| range.count()).sum());
-    let (summary, ended) = runner.run(campaign, &seeds, |result, before| {
+    let (mut summary, ended) = runner.run(campaign, &seeds, |result, before| {
         if args.check_jars().is_err() {
             return;
         }
@@ -183,13 +187,13 @@ fn explore(
     });
     progress.finish_and_clear();
     args.check_jars()?;
-    jars::check_used(args, &summary)?;
+    summary.changed_classes = args.changed_classes()?;
     report::conclude(
         args,
         campaign,
         runner,
         ledger,
-        (&summary, ended, &earlier),
+        (summary, ended, &earlier),
         console,
     )
 }

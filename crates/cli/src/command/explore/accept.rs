@@ -7,14 +7,31 @@ use releases::{QUIRKS, Quirk};
 const ALL: &str = "all";
 const NONE: &str = "none";
 
-/// The standard spelling of a known bug, of a finding, or of one of the two words.
+/// Whether it has the form of a [signature](invariants::signature).
+pub(super) fn is_signature(name: &str) -> bool {
+    let is_invariant = |id| {
+        invariants::Invariants::catalogue()
+            .iter()
+            .any(|(known, ..)| *known == id)
+    };
+    name.split_once('/')
+        .is_some_and(|(id, rest)| is_invariant(id) && !rest.is_empty())
+        && name
+            .chars()
+            .all(|c| c.is_ascii_alphanumeric() || "/-._".contains(c))
+}
+
+/// A signature, or the standard spelling of a known bug, of a finding, or of one of the two words.
 pub(super) fn cause(given: &str) -> Result<&'static str, String> {
     let others = || findings().map(|(name, _)| name).chain([ALL, NONE]);
     let given = given.trim();
+    if is_signature(given) {
+        return Ok(given.to_owned().leak());
+    }
     let found = others().find(|name| name.eq_ignore_ascii_case(given));
     found.or(Quirk::named(given).ok().map(|bug| bug.id)).ok_or_else(|| {
         let nearest = releases::nearest(given, findings().map(|(name, _)| name).chain(QUIRKS.iter().map(|bug| bug.id)));
-        format!("expected `all`, `none`, or a known bug or finding that explore has printed, such as {nearest}")
+        format!("expected `all`, `none`, or a known bug, finding or signature that explore has printed, such as {nearest}")
     })
 }
 

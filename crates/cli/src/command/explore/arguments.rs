@@ -39,7 +39,8 @@ dynamic quorums, and the releases; those options leave out what is not named. It
 not the same at every run.\n\n\
 Each violation is compared with the known bugs when it is found, and new failures come first. Known causes are excused in upgrade \
 paths and with --new-only, and so are the documented exits of Kafka in every profile; --accept replaces these defaults.\n\n\
-Exit status: 0 every seed passed; 1 some failed, and that is not excused (see --accept); 2 bad usage; 130 interrupted, and the seeds \
+Exit status: 0 every seed passed; 1 some failed, and that is not excused (see --accept); 2 bad usage, or no verdict on jars; \
+130 interrupted, and the seeds \
 that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
 /// Options that track coverage and progress across seeds and invocations.
@@ -119,7 +120,7 @@ pub struct ExploreArgs {
     /// Kafka's own classes in DIR, and needs a JDK 17 or later
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
-    /// Also run each seed on the jars in this directory, instead of those of --kafka. Only failures that they lack fail
+    /// Also run each seed on these jars, instead of those of --kafka or --to. Only introduced failures fail
     #[arg(long, value_name = "DIR", value_parser = crate::jars_args::release)]
     pub baseline: Option<releases::Release>,
     /// The situations into which the quorum may be brought; by default all of them
@@ -153,7 +154,7 @@ pub struct ExploreArgs {
     #[arg(long)]
     pub new_only: bool,
     /// Excuse only failures with these known bugs or findings as their causes, so that any other one fails; or `all`, or `none`. A
-    /// bug that --with injects is never excused
+    /// bug that --with injects is never excused. With jars, also the signature of an intended change, which the output offers
     #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::cause)]
     pub accept: Vec<&'static str>,
     /// Also print the failing seeds, the totals of the runs, and the coverage
@@ -239,7 +240,7 @@ impl ExploreArgs {
     pub(super) fn with_default_release(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
         if let Some((_, mut to)) = self.upgrade.lists() {
-            for release in &mut to.0 {
+            for release in to.0.iter_mut().filter(|release| !release.is_jars()) {
                 *release = self.quirks.changed(*release)?;
             }
             (args.profile, args.upgrade.to) = (SeedKind::UpgradePath, Some(to));
@@ -250,7 +251,16 @@ impl ExploreArgs {
                 .push(ReleaseSet(published().pop().into_iter().collect()));
         }
         let mut numbers = 1..=u8::MAX;
-        for release in args.kafka.iter_mut().flat_map(|set| &mut set.0) {
+        let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
+        let of_paths = lists
+            .flat_map(|list| &mut list.0)
+            .filter(|release| release.is_jars());
+        for release in args
+            .kafka
+            .iter_mut()
+            .flat_map(|set| &mut set.0)
+            .chain(of_paths)
+        {
             if let Some(jars) = jvm::Jars::of(*release) {
                 // Scenarios tell the sets of jars apart by their names.
                 let number = numbers.next().ok_or_else(|| {

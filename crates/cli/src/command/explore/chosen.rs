@@ -28,10 +28,6 @@ impl ExploreArgs {
             return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
         }
         let runs = self.runs(releases, selection)?;
-        let runs = self
-            .baseline
-            .into_iter()
-            .fold(runs, Campaign::with_baseline);
         Ok(accepted.into_iter().fold(runs, Campaign::accepting))
     }
 

@@ -153,6 +153,9 @@ fn contains_failure(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diag
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
         && stored["known_bugs"] == json!(seeds.violation.known_bugs)
+        && stored["signature"]
+            .as_str()
+            .is_none_or(|stored| stored == seeds.violation.signature)
         && symptom.is_none_or(|name| name == seeds.violation.symptom))
 }
 
@@ -193,13 +196,21 @@ fn shortened(
                 .exit_reason()
                 .map(node::ExitReason::stored_name)
                 == seeds.violation.exit
+            && (!args.has_jars() || invariants::signature(violation) == seeds.violation.signature)
     });
     let shrunk = violation.and_then(|one| {
         search
             .run(
                 &outcome.scenario,
                 &Given::new(),
-                (engine::TrialEnd::at(one), &bugs),
+                (
+                    if args.has_jars() {
+                        engine::TrialEnd::like(one)
+                    } else {
+                        engine::TrialEnd::at(one)
+                    },
+                    &bugs,
+                ),
             )
             .ok()
     });
@@ -268,7 +279,13 @@ fn write(
         is_cut_short: search.is_over(),
         run: None,
     };
-    let summary = document(args, seeds, &shrunk);
+    let mut summary = document(args, seeds, &shrunk);
+    if args.has_jars() {
+        (summary["signature"], summary["probably"]) = (
+            json!(seeds.violation.signature),
+            json!(seeds.violation.probably),
+        );
+    }
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     written.run = args.report.is_some().then_some(report);
     Ok(written)

@@ -2,23 +2,30 @@
 
 use std::io;
 
-use campaign::{Counts, SeedKind, Summary};
+use campaign::{SeedKind, Summary};
 use engine::describe::counted;
 use invariants::Skip;
 use releases::Release;
-use search::explore::{OTHER_SCHEDULES, Profile};
-use serde_json::Value;
+use search::explore::Profile;
+use serde_json::{Value, json};
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
+use super::{accept, comparison};
 use crate::jars_args;
 use engine::judge::describe_causes;
 
 impl ExploreArgs {
-    /// The releases of jars among `--kafka`.
+    /// The releases of jars among `--kafka`, `--from` and `--to`.
     pub(super) fn jars(&self) -> Vec<Release> {
-        let all = self.kafka.iter().flat_map(|set| &set.0);
+        let of_paths = self
+            .upgrade
+            .from
+            .iter()
+            .chain(&self.upgrade.to)
+            .flat_map(|list| &list.0);
+        let all = self.kafka.iter().flat_map(|set| &set.0).chain(of_paths);
         all.copied().filter(|release| release.is_jars()).collect()
     }
 
@@ -32,38 +39,54 @@ impl ExploreArgs {
     }
 
     /// What is known about the cause of a failure.
-    pub(super) fn describe_causes(&self, causes: &[String]) -> String {
-        match self.baseline {
-            Some(_) => "introduced".to_owned(),
-            None if self.has_jars() => "may be a known bug, which --baseline would show".to_owned(),
-            None => describe_causes(causes),
+    pub(super) fn describe_causes(&self, causes: &[String], likely: &[String]) -> String {
+        match (self.baseline, comparison::probably(likely)) {
+            (Some(_), None) => "introduced".to_owned(),
+            (Some(_), Some(probably)) => format!("introduced, {probably}"),
+            (None, Some(probably)) => probably,
+            (None, None) if self.has_jars() => {
+                "may be a known bug, which --baseline would show".to_owned()
+            }
+            (None, None) => describe_causes(causes),
         }
     }
 }
 
-/// Refuses the options that need the model.
+/// Refuses the options that need the model, or that need jars.
 pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
+    let is_compared = args.upgrade.lists().map_or(args.has_jars(), |(_, to)| {
+        to.0.iter().all(|release| release.is_jars())
+    });
+    if args.baseline.is_some() && !is_compared {
+        return Err(Diagnosis::new("--baseline compares two builds of Kafka")
+            .advice("name the other one with --kafka jars:DIR, or with --to jars:DIR and no modelled release"));
+    }
     if !args.has_jars() {
-        return args.baseline.map_or(Ok(()), |_| {
-            Err(Diagnosis::new("--baseline compares two builds of Kafka")
-                .advice("name the other one with --kafka jars:DIR"))
-        });
+        return args
+            .accept
+            .iter()
+            .find(|name| accept::is_signature(name))
+            .map_or(Ok(()), |name| {
+                Err(Diagnosis::new(format!("--accept {name} is for jars"))
+                    .advice("on the model, accept a known bug or finding"))
+            });
     }
     let quirks = &args.quirks;
     if args.new_only
-        || !args.accept.is_empty()
         || !quirks.planted.is_empty()
         || !quirks.mended.is_empty()
         || !quirks.rules.is_empty()
     {
-        let what = "known bugs and rules cannot be switched or identified in jars";
-        return Err(Diagnosis::new(what).advice("leave out --new-only, --accept, --with, --without and --rule, and compare with --baseline DIR"));
+        let what = "known bugs and rules cannot be switched in jars";
+        return Err(Diagnosis::new(what).advice(
+            "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",
+        ));
     }
     let refused = [
         (
             args.profile == SeedKind::UpgradePath,
             "--profile upgrade",
-            "it clones its clusters",
+            "--from and --to test upgrades on them",
         ),
         (
             args.profile == SeedKind::Faults(Profile::Combined),
@@ -80,11 +103,6 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             args.counting.resume,
             "--resume",
             "the jars may have changed since the earlier run",
-        ),
-        (
-            args.shard.is_some(),
-            "--shard",
-            "the jars may differ between the shards",
         ),
     ];
     refused
@@ -121,28 +139,9 @@ pub(super) fn print(
     args: &ExploreArgs,
     summary: &Summary,
 ) -> io::Result<()> {
-    let lines = |heading: &str, counts: &Counts<String>| {
-        let each = counts.each().map(|(name, count)| {
-            format!(
-                "{heading}: {name}, {}, first {}",
-                counted(count.times, "seed"),
-                count.first_seed
-            )
-        });
-        each.collect::<Vec<_>>()
-    };
-    for line in [
-        lines("fixed", &summary.fixed),
-        lines("shared", &summary.shared),
-    ]
-    .concat()
-    {
+    for line in comparison::lines(args, summary) {
         writeln!(console.out, "{line}")?;
     }
-    let is_compared = summary.failed > 0 || summary.fixed.each().next().is_some();
-    let method = args.baseline.filter(|_| is_compared).map(|_| {
-        format!("introduced or fixed: the other build has the failure in none of {} schedules of that seed", OTHER_SCHEDULES + 1)
-    });
     let limits = args.has_jars().then(|| {
         format!(
             "real nodes ran in {} of {}. {}",
@@ -151,7 +150,7 @@ pub(super) fn print(
             jars_args::not_applied().join(" ")
         )
     });
-    for line in method.into_iter().chain(limits) {
+    if let Some(line) = limits {
         writeln!(console.out, "{}", console.paint(Tone::Faint, &line))?;
     }
     Ok(())
@@ -166,6 +165,10 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, document: &mut Val
     }
     if args.baseline.is_some() {
         document["introduced"] = summary.failed.into();
+        document["comparison"] = json!(summary.compared);
+        document["diverged"] = summary.diverged.into();
+        document["changed_classes"] = summary.changed_classes.len().into();
+        document["classes_not_loaded"] = comparison::not_loaded(summary).into();
         document["fixed"] = super::verdict::document(&summary.fixed);
         document["shared"] = super::verdict::document(&summary.shared);
     }

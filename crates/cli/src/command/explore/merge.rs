@@ -10,7 +10,7 @@ use engine::describe::visible;
 use files::new_folder::{check_different, check_folder, check_new_file};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-use super::{report, shard};
+use super::{report, stored_options};
 use crate::command::shrink::EffortArgs;
 use crate::output_args::OutputArgs;
 
@@ -26,6 +26,9 @@ pub struct MergeArgs {
     /// The files that `explore --shard I/N --out FILE` wrote, in any order
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
+    /// Jars with which the shards ran, once for each build and for the baseline. They are recognised by their content
+    #[arg(long, visible_alias = "baseline", value_name = "DIR", value_parser = crate::jars_args::release)]
+    pub jars: Vec<releases::Release>,
     /// Shrink each distinct failure, and write it to a new folder in DIR. Without --effort, shrinking a failure with a known cause ends after
     /// 200000 events
     #[arg(long, value_name = "DIR", default_value = "failures")]
@@ -79,12 +82,16 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         Ok(whole) => whole,
         Err(problems) => return refused(&problems, console),
     };
-    let mut args = shard::arguments(&whole).map_err(|why| {
+    let mut args = stored_options::arguments(&whole, &given.jars).map_err(|why| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
             .found(visible(&why))
-            .advice("merge with the kraftsim that ran them")
+            .advice("merge with the kraftsim that ran them, and name each set of their jars with --jars DIR")
     })?;
+    if args.has_jars() {
+        args = args.with_default_release()?;
+    }
+    let _in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
     (args.failures, args.no_failures, args.effort) =
         (given.failures.clone(), given.no_failures, given.effort);
     (args.report, args.output) = (given.report.clone(), given.output.clone());
@@ -98,16 +105,18 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         check_folder(&args.failures, "--failures")?;
     }
     let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
-    let (campaign, runner) = (
+    let (campaign, mut runner) = (
         args.campaign(&releases, &args.selection())?,
         Runner::new(given.jobs, None)?,
     );
+    runner.gate = args.gate()?;
     let are_own = runner.jobs.each(files.iter().collect(), |(_, file)| {
         file.is_of_this_build(&campaign)
     });
     if runner.jobs.interrupted() {
         return Ok(Exit::Interrupted);
     }
+    args.check_jars()?;
     let others = files
         .iter()
         .zip(are_own)
@@ -129,7 +138,7 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         &campaign,
         &runner,
         ledger,
-        (&whole.summary, Ended::AllRan, &[]),
+        (whole.summary, Ended::AllRan, &[]),
         console,
     )
 }

@@ -27,7 +27,7 @@ pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
 /// Call it on the thread that holds standard error: another one would wait for that forever.
 pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summary) {
     progress.inc(1);
-    if result.has_failed() {
+    if result.has_failed() && !result.is_pending() {
         progress.set_message(format!("{} failed", before.failed + 1));
     }
 }
@@ -46,17 +46,23 @@ pub(super) fn new_findings(
     result: &SeedResult,
     before: &Summary,
 ) -> Vec<String> {
-    if args.seeds.count() == 1 {
+    if args.seeds.count() == 1 || result.is_pending() {
         return Vec::new();
     }
     let found = format!("found with seed {}", result.seed);
-    let is_new =
-        |one: &&ViolationRecord| !before.has(one) && (args.verbose || one.known_bugs.is_empty());
+    let is_new = |one: &&ViolationRecord| {
+        result.path.is_none() && !before.has(one) && (args.verbose || one.known_bugs.is_empty())
+    };
     let mut lines: Vec<String> = result
         .violations
         .iter()
         .filter(is_new)
-        .map(|one| format!("{found} ({}): {one}", args.describe_causes(&one.known_bugs)))
+        .map(|one| {
+            format!(
+                "{found} ({}): {one}",
+                args.describe_causes(&one.known_bugs, &one.probably)
+            )
+        })
         .collect();
     if let Some(path) = &result.path {
         let new = path
@@ -65,7 +71,10 @@ pub(super) fn new_findings(
             .filter(|failure| before.new_paths.times(failure) == 0);
         lines.extend(new.map(|failure| {
             format!(
-                "{found} (no known bug): {}",
+                "{found} ({}): {}",
+                super::comparison::probably(&failure.probably)
+                    .as_deref()
+                    .unwrap_or("no known bug"),
                 failure.invariant.as_deref().unwrap_or("upgrade path")
             )
         }));
@@ -103,7 +112,7 @@ pub(super) fn failures(
             writeln!(
                 console.out,
                 "  {}",
-                args.describe_causes(&violation.known_bugs)
+                args.describe_causes(&violation.known_bugs, &violation.probably)
             )?;
         }
         let drawn = campaign::standard_description(&result.drawn);
@@ -146,7 +155,12 @@ pub(super) fn verdict(
     let verdict = if summary.ran() == 0 {
         "nothing was checked".to_owned()
     } else if failed == 0 && args.baseline.is_some() {
-        console.paint(Tone::Good, "no introduced failure")
+        let tone = if summary.has_no_verdict() {
+            Tone::Strong
+        } else {
+            Tone::Good
+        };
+        console.paint(tone, &super::comparison::headline(summary))
     } else if failed == 0 && args.new_only {
         console.paint(Tone::Good, "no new failure")
     } else if failed == 0 && summary.hidden > 0 {

@@ -27,6 +27,8 @@ pub(super) struct FailedPath {
     existed: bool,
     commands: Option<usize>,
     known_bugs: Vec<String>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    probably: Vec<String>,
     steps: Vec<String>,
     /// Whether Ctrl-C or `--for` ended the shrinking.
     cut_short: bool,
@@ -64,7 +66,7 @@ pub(super) fn shrunk(
         .chain(known)
         .collect();
     let effort = if args.writes_failures() {
-        args.effort.effort
+        args.effort_source.events(args.effort, args.has_jars())
     } else {
         0
     };
@@ -77,7 +79,14 @@ pub(super) fn shrunk(
                 .map(|until| now + until.saturating_duration_since(now) / remaining);
             let is_over =
                 || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
-            let replay = campaign.shrunk_path(seed, effort, &is_over);
+            let replay = campaign.shrunk_path(
+                (
+                    seed,
+                    failure.and_then(|failure| failure.signature.as_deref()),
+                ),
+                effort,
+                &is_over,
+            );
             FailedPath {
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
@@ -90,6 +99,9 @@ pub(super) fn shrunk(
                 existed: false,
                 commands: None,
                 known_bugs: causes.to_vec(),
+                probably: failure
+                    .map(|failure| failure.probably.clone())
+                    .unwrap_or_default(),
                 steps: replay.steps.clone(),
                 cut_short: effort > 0 && is_over(),
                 replay,
@@ -173,7 +185,7 @@ impl FailedPath {
             "{}, {}: {}{explain}",
             self.id,
             counted(self.seeds, "seed"),
-            args.describe_causes(&self.known_bugs)
+            args.describe_causes(&self.known_bugs, &self.probably)
         )];
         lines.extend(
             self.replay
@@ -185,7 +197,12 @@ impl FailedPath {
             .folder
             .as_ref()
             .map(|folder| shell::path(PathBuf::from(folder).join(SHRUNK_NAME)));
-        lines.extend(file.map(|file| format!("  kraftsim run {file}")));
+        lines.extend(file.map(|file| {
+            format!(
+                "  kraftsim run {file}{}",
+                crate::jars_args::options(&args.jars())
+            )
+        }));
         let note = if self.cut_short {
             "  # shrinking was cut short, and this completes it"
         } else {

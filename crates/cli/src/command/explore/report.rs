@@ -17,9 +17,15 @@ pub(super) fn conclude(
     campaign: &Campaign,
     runner: &Runner,
     mut ledger: Ledger,
-    (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
+    (mut summary, ended, earlier): (Summary, Ended, &[Seeds]),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
+    if let Some(gate) = &runner.gate {
+        gate.conclude(campaign, &mut summary, (&runner.jobs, runner.until));
+    }
+    let summary = &summary;
+    args.check_jars()?;
+    jars::check_used(args, summary)?;
     // If something cannot be written, the results are printed first.
     let mut paths = if args.runs_paths() {
         path_failures::shrunk(args, campaign, summary, runner)
@@ -65,6 +71,9 @@ pub(super) fn conclude(
 }
 
 fn exit(summary: &Summary, ended: Ended, earlier: &[Seeds]) -> Exit {
+    if summary.has_no_verdict() && ended != Ended::Interrupted {
+        return Exit::BadInput;
+    }
     Exit::failed_if(summary.failed + earlier.len() as u64)
         .max(Exit::interrupted_if(ended == Ended::Interrupted))
 }

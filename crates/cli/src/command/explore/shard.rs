@@ -4,103 +4,16 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use campaign::shard::{MAX_SEEDS_OF_A_SHARD, Shard, ShardFile};
-use campaign::{Campaign, Runner, SeedKind, Summary};
-use clap::Parser;
+use campaign::{Campaign, Runner, Summary};
 use engine::describe::{counted, visible};
-use files::limits::MAX_CONFIG_BYTES;
-use search::explore::QuorumKind;
-use serde_json::{Value, json};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use super::page;
+use super::stored_options::options;
 
 /// How often the file is saved. A killed shard loses at most this much work.
 const WRITE_INTERVAL: Duration = Duration::from_secs(5);
-const FLAGS: [&str; 3] = ["new-only", "beyond", "brokers"];
-const VALUES: [&str; 9] = [
-    "from",
-    "to",
-    "accept",
-    "kafka",
-    "situation",
-    "voters",
-    "quorum",
-    "with",
-    "without",
-];
-
-/// What decides the run of a seed, by the names of the options. A profile file is included, so that a merge does not need it.
-fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
-    let name = args.profile.name();
-    let is_file = SeedKind::names().all(|known| known != name);
-    let text = is_file
-        .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
-        .transpose()
-        .map_err(|why| Diagnosis::new(why).at(name))?;
-    let words = |word: Option<String>| Vec::from_iter(word);
-    let mut options = json!({
-        "profile": name.trim_start_matches("./"),
-        "profile-file": text,
-        "kafka": words(Some(args.releases()).filter(|releases| !releases.is_empty())),
-        "situation": args.situations.iter().map(|one| one.name()).collect::<Vec<_>>(),
-        "voters": words(args.voters.map(|voters| voters.to_string())),
-        "quorum": words(args.quorum.map(QuorumKind::name).map(str::to_owned)),
-        "with": args.quirks.planted,
-        "without": args.quirks.mended,
-        "new-only": args.new_only,
-        "beyond": args.beyond,
-        "brokers": args.brokers,
-    });
-    // Shards of earlier versions lack the key.
-    if !args.accept.is_empty() {
-        options["accept"] = json!(args.accept);
-    }
-    if let Some((from, to)) = args.upgrade.lists() {
-        (options["from"], options["to"]) = (json!([from.to_string()]), json!([to.to_string()]));
-    }
-    Ok(options)
-}
-
-#[derive(Parser)]
-struct Stored {
-    #[command(flatten)]
-    args: ExploreArgs,
-}
-
-/// The arguments with which one machine would run the whole campaign. A file can set no other options than those of [`options`].
-pub(super) fn arguments(file: &ShardFile) -> Result<ExploreArgs, String> {
-    let options = &file.options;
-    let flags = FLAGS
-        .iter()
-        .filter(|flag| options[flag] == true)
-        .map(|flag| format!("--{flag}"));
-    let values = VALUES.iter().flat_map(|key| {
-        let values = options[key].as_array().into_iter().flatten();
-        values.map(move |value| format!("--{key}={}", value.as_str().unwrap_or_default()))
-    });
-    let words = std::iter::once("explore".to_owned())
-        .chain(flags)
-        .chain(values);
-    let mut args = Stored::try_parse_from(words)
-        .map_err(|error| {
-            error
-                .to_string()
-                .lines()
-                .next()
-                .unwrap_or_default()
-                .to_owned()
-        })?
-        .args;
-    let name = options["profile"].as_str().unwrap_or_default();
-    args.profile = match options["profile-file"].as_str() {
-        Some(text) => SeedKind::of_file(name, text)?,
-        None if SeedKind::names().any(|known| known == name) => SeedKind::named(name)?,
-        None => return Err(format!("the unknown profile `{name}`")),
-    };
-    args.seeds = file.seeds;
-    Ok(args)
-}
 
 /// The file with the seeds that have run, or a new one.
 fn open_or_create(
@@ -149,12 +62,15 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let earlier = open_or_create(args, campaign, shard, path)?;
-    let with = |more: &Summary| {
-        let mut file = earlier.clone();
+    let save = |more: &Summary| {
+        // The seeds after the failure of a JVM mean nothing, and must run again.
+        args.check_jars()?;
+        let (mut file, mut more) = (earlier.clone(), more.clone());
+        more.changed_classes = args.changed_classes()?;
         file.summary
-            .merge(more.clone())
+            .merge(more)
             .expect("only the rest of the seeds runs");
-        file
+        file.write(path).map(|()| file)
     };
     let rest = Vec::from_iter(earlier.rest());
     if earlier.summary.ran() > 0 {
@@ -174,23 +90,26 @@ pub(super) fn run(
         }
         if written.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
-            let _ = with(before).write(path);
+            let _ = save(before);
             written = Instant::now();
         }
     });
     progress.finish_and_clear();
-    let file = with(&summary);
-    file.write(path)?;
+    let file = save(&summary)?;
     let (own, Summary { failed, new, .. }) = (shard.of(args.seeds), &file.summary);
     let state = if file.rest().is_some() {
         "unfinished, the same command continues it"
     } else {
         "finished"
     };
+    let result = match args.baseline {
+        Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
+        None => format!("{failed} failed, {new} of them in a new way"),
+    };
     let (ran, path) = (file.summary.ran(), path.display().to_string());
     writeln!(
         console.out,
-        "shard {shard}: {ran} of {} seeds ran ({own}), {failed} failed, {new} of them in a new way; {state}: {}",
+        "shard {shard}: {ran} of {} seeds ran ({own}), {result}; {state}: {}",
         own.count(),
         visible(&path)
     )?;

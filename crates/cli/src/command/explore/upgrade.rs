@@ -78,6 +78,10 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
     );
     let result = if summary.ran() == 0 {
         "nothing was checked".to_owned()
+    } else if args.baseline.is_some() && failed == 0 {
+        super::comparison::headline(summary)
+    } else if args.baseline.is_some() {
+        format!("{failed} failed, unlike the baseline")
     } else if args.upgrade.lists().is_some() {
         let table = UpgradeTable::of(summary);
         format!(
@@ -155,14 +159,23 @@ pub(super) fn page_verdict(
     failures: &[FailedPath],
 ) -> viewer::Verdict {
     let status = match summary.failed {
-        0 if ended == Ended::Interrupted || summary.ends.times(&PathEnd::KnownCause) > 0 => {
+        0 if summary.has_no_verdict()
+            || ended == Ended::Interrupted
+            || summary.ends.times(&PathEnd::KnownCause) > 0 =>
+        {
             viewer::Status::Warning
         }
         0 => viewer::Status::Passed,
         _ => viewer::Status::Failed,
     };
     viewer::Verdict::new(status, headline(args, summary, ended))
-        .details(details(args, summary, failures))
+        .details(
+            [
+                details(args, summary, failures),
+                super::comparison::lines(args, summary),
+            ]
+            .concat(),
+        )
         .not_checked(summary.checks().gaps())
 }
 

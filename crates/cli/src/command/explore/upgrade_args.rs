@@ -7,25 +7,17 @@ use releases::Release;
 use scenario::action::QuorumKind;
 use search::upgrade::Generator;
 
-use crate::jars_args::PREFIX;
+use super::release_set::ReleaseSet;
 
 const ANY: &str = "any";
-const OF_OTHER_RUNS: [&str; 7] = [
-    "profile",
-    "kafka",
-    "baseline",
-    "situations",
-    "table",
-    "beyond",
-    "rules",
-];
+const OF_OTHER_RUNS: [&str; 6] = ["profile", "kafka", "situations", "table", "beyond", "rules"];
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct UpgradeArgs {
     /// Test upgrade paths that begin on these releases or rule sets, or on `any`, which is the default with --to
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
     pub(super) from: Option<ReleaseList>,
-    /// The releases or rule sets to upgrade to, or `any`; the default with --from is the newest release
+    /// The releases, rule sets or jars:DIR to upgrade to, or `any`; the default with --from is the newest release
     #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
     pub(super) to: Option<ReleaseList>,
 }
@@ -77,12 +69,8 @@ impl ReleaseList {
         for name in text.split(',').map(str::trim) {
             if name.eq_ignore_ascii_case(ANY) {
                 releases.extend(Generator::all_releases());
-            } else if name.starts_with(PREFIX) {
-                return Err(
-                    "upgrade paths run on the model; name a release or a rule set".to_owned(),
-                );
             } else {
-                releases.push(files::rule_files::release(name)?);
+                releases.extend(name.parse::<ReleaseSet>()?.0);
             }
         }
         Ok(ReleaseList(releases))
@@ -94,13 +82,6 @@ impl fmt::Display for ReleaseList {
         if self.0 == Generator::all_releases() {
             return f.write_str(ANY);
         }
-        f.write_str(
-            &self
-                .0
-                .iter()
-                .map(|release| release.name())
-                .collect::<Vec<_>>()
-                .join(","),
-        )
+        ReleaseSet(self.0.clone()).fmt(f)
     }
 }

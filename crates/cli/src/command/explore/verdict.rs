@@ -21,6 +21,7 @@ struct Entry<'a> {
     subjects: Vec<&'a str>,
     seeds: u64,
     causes: &'a [String],
+    likely: &'a [String],
     /// What a new failure looks like.
     example: Option<&'a str>,
     repeat: String,
@@ -47,7 +48,7 @@ impl Entry<'_> {
         let first = format!(
             "{}: {}{}",
             console.paint(Tone::Bad, &heading),
-            args.describe_causes(self.causes),
+            args.describe_causes(self.causes, self.likely),
             explain.unwrap_or_default()
         );
         let example = self.example.map(invariants::standard_wording);
@@ -83,6 +84,7 @@ fn entries<'a>(
                 subjects: vec![&violation.id],
                 seeds: seeds.count,
                 causes: &violation.known_bugs,
+                likely: &violation.probably,
                 example: (!is_known).then_some(&violation.what),
                 repeat: kept
                     .get(at)
@@ -130,7 +132,7 @@ pub(super) fn print(
             parts.join(", ")
         )?;
     }
-    let has_hazard_table = args.upgrade.lists().is_some();
+    let has_hazard_table = args.upgrade.lists().is_some() && !args.has_jars();
     for (heading, counts) in [
         ("excused", &summary.excused),
         ("checks skipped", &summary.skipped),

@@ -1,0 +1,44 @@
+//! The seeds of a baseline, as a file with a line for each. It only saves time, so every error counts as a miss.
+
+use std::collections::BTreeMap;
+use std::fs::{self, File};
+use std::io::Write as _;
+use std::path::Path;
+
+use files::limits::MAX_SHARD_BYTES;
+
+use crate::result::Sighting;
+
+#[derive(Debug, Default)]
+pub(super) struct Cache {
+    known: BTreeMap<u64, Sighting>,
+    file: Option<File>,
+}
+
+impl Cache {
+    /// The name of the file must identify everything that decides a run.
+    pub(super) fn open(path: &Path) -> Self {
+        let _ = path.parent().map(fs::create_dir_all);
+        let bytes = disk::regular::read(path, MAX_SHARD_BYTES).unwrap_or_default();
+        let lines = bytes.split(|byte| *byte == b'\n');
+        Cache {
+            known: lines
+                .filter_map(|line| serde_json::from_slice(line).ok())
+                .collect(),
+            file: File::options().create(true).append(true).open(path).ok(),
+        }
+    }
+
+    pub(super) fn get(&self, seed: u64) -> Option<Sighting> {
+        self.known.get(&seed).cloned()
+    }
+
+    /// A single append keeps the lines of concurrent commands apart, and its line break ends a torn line.
+    pub(super) fn add(&self, seed: u64, sighting: &Sighting) {
+        if let (Some(mut file), Ok(line)) =
+            (self.file.as_ref(), serde_json::to_string(&(seed, sighting)))
+        {
+            let _ = file.write_all(format!("\n{line}").as_bytes());
+        }
+    }
+}

@@ -1,0 +1,240 @@
+//! [`Gate`]: runs seeds on the baseline, and gives the verdict when all have run.
+
+use std::cell::LazyCell;
+use std::cmp::Reverse;
+use std::path::Path;
+use std::time::Instant;
+
+use invariants::signature;
+use releases::Release;
+
+use super::cache::Cache;
+use super::decision::{Suspicion, ratio};
+use super::probe::{Probe, Translation};
+use super::tally::tally;
+use crate::campaign::Campaign;
+use crate::compared::{BASELINE, Change, ComparedFailure, PATCHED};
+use crate::jobs::Jobs;
+use crate::result::{SeedResult, Sighting, ViolationRecord};
+use crate::sighting::distinct;
+use crate::summary::Summary;
+
+/// The events for which a failure is shrunk before the search, if it may be new and otherwise. A real node runs some thousand a second.
+const EFFORT: [u64; 2] = [60_000, 10_000];
+
+/// A release of jars in both builds. Each pair has the patched build first.
+#[derive(Clone, Copy, Debug)]
+#[non_exhaustive]
+pub struct Replacement {
+    releases: [Release; 2],
+    swapped: [Release; 2],
+}
+
+impl Replacement {
+    /// `bind` returns its first release with the jars of its second.
+    pub fn new(
+        patched: Release,
+        baseline: Release,
+        bind: impl Fn(Release, Release) -> Release,
+    ) -> Self {
+        Replacement {
+            releases: [patched, baseline],
+            swapped: [bind(patched, baseline), bind(baseline, patched)],
+        }
+    }
+}
+
+/// The baseline of a campaign.
+#[derive(Debug)]
+pub struct Gate {
+    pub(crate) baseline: Campaign,
+    replacements: Vec<Replacement>,
+    cache: Cache,
+}
+
+impl Gate {
+    /// `baseline` is the campaign with the replaced releases. The name of `cache` must identify its jars, its options and this program.
+    pub fn new(baseline: Campaign, replacements: Vec<Replacement>, cache: Option<&Path>) -> Self {
+        Gate {
+            baseline,
+            replacements,
+            cache: cache.map(Cache::open).unwrap_or_default(),
+        }
+    }
+
+    /// Adds the run of the baseline to a result, whose verdict then waits for [`Self::conclude`].
+    pub(crate) fn add_to(&self, result: &mut SeedResult, campaign: &Campaign) {
+        let mut sighting = self.cache.get(result.seed).unwrap_or_else(|| {
+            let SeedResult {
+                hash, violations, ..
+            } = self.baseline.seed(result.seed, &[]);
+            let sighting = Sighting { hash, violations };
+            if !self.baseline.has_driver_failure() {
+                self.cache.add(result.seed, &sighting);
+            }
+            sighting
+        });
+        sighting.accept(campaign.accepted());
+        result.baseline = Some(sighting);
+    }
+
+    /// Decides each failure once, and lets the seeds with an introduced one fail. The searches end at about `until`.
+    pub fn conclude(
+        &self,
+        campaign: &Campaign,
+        summary: &mut Summary,
+        (jobs, until): (&Jobs, Option<Instant>),
+    ) {
+        let diverged = ratio(summary.diverged, summary.ran());
+        let mut failures = tally(summary.pending.iter());
+        // The time goes to what can fail the gate. A consequence needs the result of its cause.
+        let stage = |failure: &ComparedFailure| (failure.build(), failure.follows.is_some());
+        failures.sort_by_key(|failure| {
+            (
+                stage(failure),
+                !failure.violation.probably.is_empty(),
+                failure.baseline_seeds > 0,
+                Reverse(failure.seeds),
+            )
+        });
+        let mut decided: Vec<ComparedFailure> = Vec::new();
+        for group in failures.chunk_by(|first, second| stage(first) == stage(second)) {
+            let results = jobs.each(group.to_vec(), |mut failure| {
+                let cause = decided
+                    .iter()
+                    .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
+                if cause.is_none_or(|cause| {
+                    cause.result != Change::Introduced && failure.build() == PATCHED
+                }) {
+                    self.search(campaign, &mut failure, diverged, until);
+                }
+                if failure.follows.is_some() && failure.result != Change::Introduced {
+                    failure.result = Change::Consequence;
+                }
+                failure
+            });
+            decided.extend(
+                results
+                    .into_iter()
+                    .zip(group)
+                    .map(|(result, undecided)| result.unwrap_or_else(|| undecided.clone())),
+            );
+        }
+        decided.sort_by_key(|failure| (failure.result, !failure.is_open()));
+        summary.settle(|result| apply(&decided, result));
+        summary.compared = decided;
+    }
+
+    fn search(
+        &self,
+        campaign: &Campaign,
+        failure: &mut ComparedFailure,
+        diverged: f64,
+        until: Option<Instant>,
+    ) {
+        let (build, common) = (failure.build(), failure.common_seeds);
+        let (mut campaigns, mut seeds) = (
+            [campaign, &self.baseline],
+            [
+                failure.seeds - common,
+                failure.baseline_seeds - common,
+                common,
+            ],
+        );
+        campaigns.swap(0, build);
+        seeds.swap(0, build);
+        let is_known = build == BASELINE
+            || failure.follows.is_some()
+            || !failure.violation.probably.is_empty();
+        // The rest of the time is for the other failures.
+        let start = Instant::now();
+        let is_past = |percent| {
+            until.is_some_and(|until| {
+                start.elapsed() >= until.saturating_duration_since(start) * percent / 100
+            })
+        };
+        let probe = LazyCell::new(|| {
+            let effort = EFFORT[usize::from(is_known || failure.baseline_seeds > 0)];
+            Probe::around(
+                campaigns,
+                &self.translation(build),
+                (failure.example_seed, &failure.signature),
+                (effort, &|| is_past(20)),
+            )
+        });
+        let mut was_first = false;
+        let (result, attempts) = Suspicion {
+            seeds,
+            diverged,
+            is_known,
+        }
+        .decide(|schedule, is_needed| {
+            if is_past(70) && !is_needed
+                || campaigns
+                    .iter()
+                    .any(|campaign| campaign.has_driver_failure())
+            {
+                return None;
+            }
+            let position = |build| {
+                let judgement = probe.as_ref()?.run(build, schedule)?;
+                Some(
+                    distinct(&judgement)
+                        .into_iter()
+                        .position(|violation| signature(violation) == failure.signature),
+                )
+            };
+            // A new failure on a path that the baseline cannot take is the patch's, but a known one need not be.
+            let other =
+                position(1).or((!is_known && failure.baseline_seeds == 0).then_some(None))?;
+            let own = position(0)?;
+            was_first |= own == Some(0);
+            Some([own.is_some(), other.is_some()])
+        });
+        failure.follows.take_if(|_| was_first);
+        failure.search = attempts;
+        failure.result = match result {
+            Change::Introduced if build == BASELINE && attempts.failed_on_other_build > 0 => {
+                Change::Shared
+            }
+            Change::Introduced if build == BASELINE => Change::Fixed,
+            result => result,
+        };
+    }
+
+    fn translation(&self, from: usize) -> Translation {
+        let all = self.replacements.iter();
+        Translation {
+            releases: all
+                .clone()
+                .map(|pair| (pair.releases[from], pair.releases[1 - from]))
+                .collect(),
+            bindings: all.map(|pair| pair.swapped[from]).collect(),
+        }
+    }
+}
+
+/// Leaves a seed its introduced violations.
+pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
+    let is = |change, record: &ViolationRecord| {
+        decided
+            .iter()
+            .any(|failure| failure.result == change && failure.signature == record.signature)
+    };
+    let labels = |change| {
+        let records = result
+            .violations
+            .iter()
+            .chain(result.on_baseline())
+            .filter(|record| is(change, record));
+        Vec::from_iter(
+            records
+                .map(ViolationRecord::label)
+                .collect::<std::collections::BTreeSet<_>>(),
+        )
+    };
+    (result.shared, result.fixed) = (labels(Change::Shared), labels(Change::Fixed));
+    let mut introduced = result.violations.clone();
+    introduced.retain(|record| is(Change::Introduced, record));
+    result.keep_violations(introduced);
+}

@@ -1,0 +1,104 @@
+//! The runs around one failure: its shrunk scenario or path under other schedules, on either build.
+
+use engine::judge::{Accepted, Judgement};
+use engine::playback::Options;
+use engine::{TrialEnd, judge_attempt};
+use invariants::{Skip, signature};
+use node::ExitReason;
+use releases::Release;
+use scenario::Scenario;
+use search::explore::Exploration;
+use search::upgrade::{Checker, UpgradePath};
+use search::{Given, shrink_until};
+
+use crate::campaign::Campaign;
+
+/// Each variant has the suspected build first.
+pub(super) enum Probe<'a> {
+    /// The scenario is missing if it cannot run on both builds, or only has the meaning of its seed under its own schedule.
+    Faults([&'a Exploration; 2], u64, Option<[Scenario; 2]>),
+    /// The other build may lack a feature level of the path.
+    Path(Checker, Box<[Option<UpgradePath>; 2]>),
+}
+
+/// How the releases of the suspected build translate to the other.
+pub(super) struct Translation {
+    pub(super) releases: Vec<(Release, Release)>,
+    /// The names of the suspected build, bound to the jars of the other.
+    pub(super) bindings: Vec<Release>,
+}
+
+impl<'a> Probe<'a> {
+    /// Shrinks the failure of a seed for about `effort` events.
+    pub(super) fn around(
+        [own, other]: [&'a Campaign; 2],
+        translation: &Translation,
+        (seed, wanted): (u64, &str),
+        (effort, is_over): (u64, &(dyn Fn() -> bool + Sync)),
+    ) -> Option<Self> {
+        if let Some(paths) = own.upgrades() {
+            let checker = paths.checker(&Accepted::All);
+            let path = checker
+                .shrink_to(paths.verdict(seed, &Accepted::All), wanted, effort, is_over)
+                .path;
+            let translated = path.on_releases(&translation.releases);
+            return Some(Probe::Path(checker, Box::new([Some(path), translated])));
+        }
+        let explorations = [own.exploration(seed)?, other.exploration(seed)?];
+        let outcome = explorations[0].seed(seed);
+        let violation = outcome
+            .all_violations()
+            .find(|violation| signature(violation) == wanted)?;
+        // The scenario of a seed waits for the epochs and offsets of its own run, so a wait can fail under any other schedule.
+        let scenarios = violation.node.and_then(|_| {
+            let is_endless = violation.breach.exit_reason() == Some(ExitReason::EndlessLoop);
+            let first_of = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
+                (0..count).find(|at| !is_endless && !is_over() && fails(*at))
+            };
+            let whole = outcome.scenario_with_all_violations();
+            let shrunk = shrink_until(
+                &whole,
+                TrialEnd::like(violation),
+                &Given::new(),
+                &first_of,
+                effort,
+            )
+            .ok()??
+            .scenario;
+            let translated = scenario::parse(&shrunk.to_string())
+                .ok()?
+                .with_jars(&translation.bindings);
+            let has_started = play(&translated)?
+                .checks()
+                .skipped()
+                .any(|skip| skip == Skip::RealNode);
+            has_started.then_some([shrunk, translated])
+        });
+        Some(Probe::Faults(explorations, seed, scenarios))
+    }
+
+    /// `None` if this build cannot run it.
+    pub(super) fn run(&self, build: usize, schedule: u64) -> Option<Judgement> {
+        match self {
+            Probe::Faults(_, _, Some(scenarios)) => play(&scenarios[build].with_schedule(schedule)),
+            Probe::Faults(explorations, seed, None) => {
+                let outcome = explorations[build].seed_under(*seed, schedule);
+                Some(Judgement::of(
+                    &outcome.violations,
+                    outcome.remarks,
+                    engine::judge::Policy::of_random_runs(Accepted::Usual),
+                ))
+            }
+            Probe::Path(checker, paths) => {
+                let mut path = paths[build].clone()?;
+                path.seed = path.seed.wrapping_add(schedule << 32);
+                Some(checker.verdict(&path).ok()?.judgement)
+            }
+        }
+    }
+}
+
+fn play(scenario: &Scenario) -> Option<Judgement> {
+    let attempt = judge_attempt(scenario, &Options::default(), &mut |_| Err(String::new()));
+    attempt.ok().map(|(judgement, _)| judgement)
+}

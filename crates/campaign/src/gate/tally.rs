@@ -1,0 +1,58 @@
+//! Groups the violations of all seeds on both builds by their signature.
+
+use std::collections::BTreeMap;
+
+use crate::compared::{Attempts, BASELINE, Change, ComparedFailure, PATCHED};
+use crate::result::SeedResult;
+
+/// The failures of these seeds, all of them undecided.
+pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<ComparedFailure> {
+    let mut occurrences = BTreeMap::<&str, Vec<_>>::new();
+    for result in results {
+        let builds = [&result.violations[..], result.on_baseline()];
+        for (build, violations) in builds.into_iter().enumerate() {
+            for (position, violation) in violations.iter().enumerate() {
+                let is_common = builds[1 - build]
+                    .iter()
+                    .any(|other| other.signature == violation.signature);
+                // The best example differs between the builds, comes first in its run, and is quick to repeat.
+                let rank = (
+                    build,
+                    is_common,
+                    position > 0,
+                    !violation.probably.is_empty(),
+                    violation.at_us,
+                    result.seed,
+                );
+                occurrences.entry(&violation.signature).or_default().push((
+                    rank,
+                    violation,
+                    &violations[0],
+                ));
+            }
+        }
+    }
+    let failures = occurrences.into_iter().filter_map(|(signature, all)| {
+        let &((build, .., example_seed), violation, first) =
+            all.iter().min_by_key(|(rank, ..)| *rank)?;
+        let on = |wanted| {
+            all.iter()
+                .map(|(rank, ..)| *rank)
+                .filter(move |(build, ..)| *build == wanted)
+        };
+        Some(ComparedFailure {
+            signature: signature.to_owned(),
+            result: Change::Undecided,
+            seeds: on(PATCHED).count() as u64,
+            baseline_seeds: on(BASELINE).count() as u64,
+            common_seeds: on(PATCHED).filter(|(_, is_common, ..)| *is_common).count() as u64,
+            example_seed,
+            violation: violation.clone(),
+            follows: on(build)
+                .all(|(_, _, is_later, ..)| is_later)
+                .then(|| first.signature.clone()),
+            search: Attempts::default(),
+        })
+    });
+    failures.collect()
+}

@@ -1,0 +1,75 @@
+//! The violations of a run with real nodes, in the form in which two builds are compared.
+
+use engine::judge::{Accepted, Judgement};
+use invariants::{Violation, signature};
+use releases::Release;
+
+use crate::result::{SeedResult, Sighting, ViolationRecord, owned};
+
+impl SeedResult {
+    /// Replaces the causes, which only the model can prove, by signatures and likely causes.
+    pub(crate) fn judge_on_jars(
+        &mut self,
+        judgement: &Judgement,
+        releases: &[Release],
+        accepted: &Accepted,
+    ) {
+        let records = distinct(judgement)
+            .into_iter()
+            .map(|violation| ViolationRecord {
+                signature: signature(violation),
+                probably: owned(judgement.likely_causes(violation, releases)),
+                ..ViolationRecord::of(violation, Vec::new())
+            });
+        self.violations = records.collect();
+        let mut sighting = Sighting {
+            hash: self.hash,
+            violations: self.violations.clone(),
+        };
+        self.excused = sighting.accept(accepted);
+        self.keep_violations(sighting.violations);
+    }
+}
+
+impl Sighting {
+    /// Removes the violations that the user accepts, and returns their signatures.
+    pub(crate) fn accept(&mut self, accepted: &Accepted) -> Vec<String> {
+        let is_accepted = |record: &mut ViolationRecord| match accepted {
+            Accepted::Only(names) => {
+                names.contains(&record.signature)
+                    || record.probably.iter().any(|name| names.contains(name))
+            }
+            Accepted::All => !record.probably.is_empty(),
+            _ => false,
+        };
+        let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
+        // Several invariants can object to one event.
+        self.violations.retain(|record| {
+            removed
+                .iter()
+                .all(|other| (other.at_us, other.node) != (record.at_us, record.node))
+        });
+        removed.into_iter().map(|record| record.signature).collect()
+    }
+}
+
+/// The first violation with each signature, in the order of time. A wait that ends with an exit only repeats that exit.
+pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
+    let mut all: Vec<&Violation> = judgement
+        .violations()
+        .map(|judged| &judged.violation)
+        .collect();
+    all.sort_by_key(|violation| (violation.at, violation.node.is_none()));
+    let mut kept: Vec<&Violation> = Vec::new();
+    for violation in all {
+        let exit = violation.breach.exit_reason();
+        let repeats = |earlier: &&Violation| {
+            signature(earlier) == signature(violation)
+                || exit.is_some() && earlier.breach.exit_reason() == exit
+        };
+        if !kept.iter().any(repeats) {
+            kept.push(violation);
+        }
+    }
+    kept
+}

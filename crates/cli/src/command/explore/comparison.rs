@@ -1,0 +1,140 @@
+//! The comparison with a baseline, as text.
+
+use campaign::{Change, ComparedFailure, Summary};
+use engine::describe::{counted, visible};
+
+use super::accept::is_signature;
+use super::arguments::ExploreArgs;
+
+/// The number of classes that are listed without `--verbose`.
+const MAX_CLASSES: usize = 10;
+
+pub(super) fn probably(causes: &[String]) -> Option<String> {
+    (!causes.is_empty()).then(|| format!("probably {}", causes.join(" or ")))
+}
+
+/// The result if no seed has failed.
+pub(super) fn headline(summary: &Summary) -> String {
+    let undecided = summary
+        .compared
+        .iter()
+        .filter(|failure| failure.result == Change::Undecided && failure.seeds > 0);
+    match undecided.count() as u64 {
+        _ if summary.misses_patch() => {
+            "no verdict, because no run has loaded a changed class".to_owned()
+        }
+        count if summary.has_no_verdict() => {
+            format!("no verdict, {} undecided", counted(count, "failure"))
+        }
+        0 => "no introduced failure".to_owned(),
+        count => format!("no introduced failure, {count} undecided and probably known"),
+    }
+}
+
+pub(super) fn not_loaded(summary: &Summary) -> Vec<&str> {
+    summary
+        .changed_classes
+        .iter()
+        .filter(|(_, is_loaded)| !**is_loaded)
+        .map(|(class, _)| class.as_str())
+        .collect()
+}
+
+pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
+    let mut lines = Vec::new();
+    let listed = |name: &String| {
+        summary
+            .compared
+            .iter()
+            .any(|failure| failure.signature == *name && failure.result != Change::Consequence)
+    };
+    let is_folded = |failure: &ComparedFailure| {
+        failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(listed)
+    };
+    for failure in summary
+        .compared
+        .iter()
+        .filter(|failure| !is_folded(failure))
+    {
+        lines.extend(entry(args, failure));
+        let later = summary
+            .compared
+            .iter()
+            .filter(|later| is_folded(later) && later.follows.as_ref() == Some(&failure.signature));
+        let later: Vec<&str> = later.map(|later| later.signature.as_str()).collect();
+        lines.extend((!later.is_empty()).then(|| format!("  followed by {}", later.join(", "))));
+    }
+    let unused = args
+        .accept
+        .iter()
+        .filter(|name| is_signature(name) && summary.excused.times(&(**name).to_owned()) == 0);
+    lines.extend(unused.map(|name| format!("accepted, but in no seed: {name}")));
+    if args.baseline.is_some() {
+        let (changed, missed) = (summary.changed_classes.len(), not_loaded(summary));
+        lines.push(format!(
+            "changed classes: {changed}, of which {} loaded; seeds with another run on the baseline: {}",
+            changed - missed.len(),
+            summary.diverged
+        ));
+        let shown = if args.verbose {
+            missed.len()
+        } else {
+            MAX_CLASSES
+        };
+        lines.extend(
+            missed
+                .iter()
+                .take(shown)
+                .map(|class| format!("  not loaded: {}", visible(class))),
+        );
+        lines.extend(
+            (missed.len() > shown)
+                .then(|| format!("  and {} more, which --verbose lists", missed.len() - shown)),
+        );
+    }
+    lines
+}
+
+fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
+    let ComparedFailure {
+        signature, search, ..
+    } = failure;
+    let result = match failure.result {
+        Change::Introduced if failure.baseline_seeds > 0 => "introduced, more frequent",
+        Change::Introduced => "introduced",
+        Change::Undecided if failure.seeds == 0 => "undecided, seen only on the baseline",
+        Change::Shared => "shared",
+        Change::Fixed => "fixed",
+        Change::Consequence => "consequence",
+        _ => "undecided",
+    };
+    let cause = probably(&failure.violation.probably)
+        .map(|text| format!("; {text}"))
+        .unwrap_or_default();
+    let seeds = counted(failure.seeds, "seed");
+    let mut lines = vec![format!(
+        "{result}: {signature}, {seeds}, baseline {}, such as {}{cause}",
+        failure.baseline_seeds, failure.example_seed
+    )];
+    if search.runs > 0 && (args.verbose || failure.result != Change::Shared) {
+        let mut failed = [search.failed, search.failed_on_other_build];
+        failed.rotate_left(usize::from(failure.seeds == 0));
+        lines.push(format!(
+            "  in {} of {} around that seed, baseline {}",
+            failed[0],
+            counted(search.runs, "run"),
+            failed[1]
+        ));
+    }
+    if failure.is_open() {
+        lines.push(format!("  {}", failure.violation));
+        lines.push(format!(
+            "  to search without a time limit: {}",
+            args.again(&args.releases(), &args.selection(), failure.example_seed)
+        ));
+    }
+    if failure.is_open() || failure.result == Change::Introduced {
+        lines.push(format!("  if this is intended: --accept {signature}"));
+    }
+    lines
+}
