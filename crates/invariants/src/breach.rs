@@ -20,6 +20,9 @@ macro_rules! breaches {
         #[non_exhaustive]
         pub enum Breach {
             $(#[doc = $name] $variant { $($field: $kind),* },)*
+            /// [`Self::ImageDiffers`] on a real node, with the record that differs. It has the same symptom and text, so that a
+            /// transcript fits both kinds of nodes.
+            RecordDiffers { offset: i64, difference: String },
         }
 
         /// A [`Breach`] without its data. Failing runs are grouped by it.
@@ -42,6 +45,7 @@ macro_rules! breaches {
             pub fn symptom(&self) -> Symptom {
                 match self {
                     $(Breach::$variant { .. } => Symptom::$variant,)*
+                    Breach::RecordDiffers { .. } => Symptom::ImageDiffers,
                 }
             }
         }
@@ -51,6 +55,7 @@ macro_rules! breaches {
             fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
                 match self {
                     $(Breach::$variant { $($field),* } => write!(f, $($text)+),)*
+                    Breach::RecordDiffers { offset, .. } => fmt::Display::fmt(&Breach::ImageDiffers { offset: *offset }, f),
                 }
             }
         }

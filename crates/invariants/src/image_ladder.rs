@@ -63,7 +63,7 @@ impl<const K: u8> Checker for ImageLadder<K> {
 
     fn input(&self) -> &'static str {
         match K {
-            BOOT_2 => "a modelled controller, and the committed log from offset 0",
+            BOOT_2 => "a controller's stable state, and the committed log from offset 0",
             _ => "loaded metadata, and the committed log from offset 0",
         }
     }
@@ -110,6 +110,10 @@ impl<const K: u8> ImageLadder<K> {
         }
         let replays = logs.replays();
         let offset = known.offset;
+        // Kafka's controller keeps delegation tokens in a cache that a publisher fills, and not in its own state.
+        if K == BOOT_2 && known.rules.release.is_jars() && replays.has_had_tokens() {
+            return Ok(());
+        }
         let result = replays.result_at(known);
         compared.mark_if(
             result.is_some_and(|result| K == TXN_1 || result != ReplayResult::InsideTransaction),
@@ -123,9 +127,15 @@ impl<const K: u8> ImageLadder<K> {
                 Err(Breach::TransactionVisible { offset })
             }
             (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(hash))) if hash != known.hash => {
-                Err(Breach::ImageDiffers { offset })
+                Err(match replays.difference() {
+                    Some(what) => Breach::RecordDiffers {
+                        offset,
+                        difference: what.to_owned(),
+                    },
+                    None => Breach::ImageDiffers { offset },
+                })
             }
-            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(_))) => match replays.plain_difference() {
+            (BOOT_2 | SNAP_3, Some(ReplayResult::Hash(_))) => match replays.difference() {
                 Some(what) => Err(Breach::ReplayDiffers {
                     offset,
                     difference: what.to_owned(),

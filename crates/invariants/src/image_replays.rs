@@ -11,6 +11,7 @@ use super::by_offset::ByOffset;
 use super::content::{CommittedBatch, from_offset};
 use super::observation::{KnownUpTo, Observed};
 use super::plain_state::PlainHistory;
+use super::record_difference::record_difference;
 use super::shared_batches::SharedBatches;
 
 /// The result of the replay at an offset.
@@ -30,8 +31,10 @@ pub(super) struct ImageReplays {
     /// The hashes of the images that match a plain state, each with the number of that state. This avoids repeated comparisons, because
     /// most nodes have the same images.
     agreed: BTreeSet<(u64, usize)>,
-    /// How the last observed image differs from the plain state.
+    /// How the last observed image differs from what is expected.
     difference: Option<String>,
+    /// The differing record for each difference of hashes. A hash is a sum over entries, so a lasting difference is searched once.
+    differing_records: BTreeMap<u64, Option<String>>,
     /// Whether comparisons are disabled, which has two causes. Nodes may have loaded records that are not in the log, as releases up to
     /// 4.2 do with the zero checkpoint of a newer tool. Or the log has a config that some releases drop, so that an image depends on
     /// which release wrote the underlying snapshot.
@@ -54,6 +57,7 @@ struct ImageReplay {
     folded: i64,
     /// Whether a replayed config is one that some releases drop.
     has_unsupported_config: bool,
+    has_had_tokens: bool,
 }
 
 impl ImageReplays {
@@ -73,9 +77,15 @@ impl ImageReplays {
         Some(hash.map_or(ReplayResult::InsideTransaction, ReplayResult::Hash))
     }
 
-    /// How the last observed image differs from the plain state at its offset.
-    pub(super) fn plain_difference(&self) -> Option<&str> {
+    /// How the last observed image differs: from the plain state if it has the hash of the replay, and otherwise, for a real node, from
+    /// the replay.
+    pub(super) fn difference(&self) -> Option<&str> {
         self.difference.as_deref()
+    }
+
+    /// Whether a delegation token was replayed.
+    pub(super) fn has_had_tokens(&self) -> bool {
+        self.by_release.values().any(|replay| replay.has_had_tokens)
     }
 
     /// The plain states; `None` if a comparison is impossible.
@@ -118,10 +128,37 @@ impl ImageReplays {
                 self.is_disabled |= replay.has_unsupported_config;
                 self.plain.follow(committed, shared_end);
                 self.compare_with_plain_state(committed, known);
+                if known.rules.release.is_jars() {
+                    self.find_differing_record(committed, ranges, known);
+                }
             }
             Observed::CheckpointContent { .. } => self.plain.follow(committed, shared_end),
             _ => {}
         }
+    }
+
+    /// A replay keeps only the hashes of earlier images, so this repeats it up to the offset.
+    fn find_differing_record(
+        &mut self,
+        committed: &[CommittedBatch],
+        ranges: &[SharedBatches],
+        known: &KnownUpTo<'_>,
+    ) {
+        let hash = match self.result_at(known) {
+            Some(ReplayResult::Hash(hash)) if hash != known.hash => hash,
+            _ => return,
+        };
+        let search = || {
+            let (mut replay, dialect) = (ImageReplay::default(), Dialect::of(known.rules));
+            let batches = committed.partition_point(|batch| batch.base_offset() <= known.offset);
+            let shared =
+                ranges.partition_point(|range| range.first().base_offset() <= known.offset);
+            replay.catch_up(&committed[..batches], &ranges[..shared], &dialect);
+            record_difference(&replay.image, known.image, &dialect)
+                .filter(|_| replay.image.hash() == hash)
+        };
+        let found = self.differing_records.entry(hash.wrapping_sub(known.hash));
+        self.difference.clone_from(found.or_insert_with(search));
     }
 
     /// Compares an image with the plain state, if the other replay has the same hash there.
@@ -190,6 +227,7 @@ impl ImageReplay {
         (self.image, self.before) = (part.image.clone(), part.before.clone());
         self.folded = range.last().next_offset();
         self.has_unsupported_config |= part.has_unsupported_config;
+        self.has_had_tokens |= part.has_had_tokens;
         self.shared.push(part);
     }
 
@@ -203,6 +241,7 @@ impl ImageReplay {
                 self.has_unsupported_config |=
                     !SupportedConfigs::in_every_release(config.resource_type, &config.name);
             }
+            self.has_had_tokens |= matches!(record.record, MetadataRecord::DelegationToken(_));
             match &record.record {
                 MetadataRecord::BeginTransaction(_) => self.before = Some(self.image.clone()),
                 MetadataRecord::EndTransaction(_) => self.before = None,

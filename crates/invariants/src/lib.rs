@@ -81,11 +81,14 @@ pub mod memory_is_stored;
 pub mod metadata_version_first;
 pub mod monotonic_epoch;
 pub mod observation;
+#[doc(hidden)]
+pub mod one_line;
 pub mod one_voter_change;
 mod partitions;
 mod plain_entries;
 mod plain_state;
 mod process_exit;
+mod record_difference;
 mod remarks;
 mod replica_log;
 mod reports;

@@ -133,8 +133,8 @@ impl Skip {
                 "An upgrade path is audited only if it is supported and finishes as requested."
             }
             Skip::RealNode => {
-                "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change, \
-                 and SNAP-3 not the controller's own state. Small files other than quorum-state count as synced."
+                "A real node does not show what CB-2 and CB-3 need. On it, CB-1 checks only the moment of a leader change. \
+                 Small files other than quorum-state count as synced."
             }
             Skip::NewCluster => {
                 "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed."
@@ -162,7 +162,7 @@ impl Skip {
             Skip::Liveness => &["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
             Skip::NewCluster => &["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
             Skip::Audit => &["SNAP-3"],
-            Skip::RealNode => &["CB-2", "BOOT-2", "CB-1", "CB-3", "SNAP-3"],
+            Skip::RealNode => &["CB-2", "CB-1", "CB-3"],
             Skip::RealFault | Skip::Outage => &["EXIT-1"],
         }
     }

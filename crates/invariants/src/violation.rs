@@ -29,7 +29,10 @@ impl fmt::Display for Violation {
         if let Some(node) = self.node {
             write!(f, " on node {node}")?;
         }
-        match self.breach {
+        match &self.breach {
+            Breach::RecordDiffers { difference, .. } => {
+                write!(f, ": {}: {difference}", standard_wording(&self.what))
+            }
             Breach::Own { .. } => write!(f, ": {}", self.what),
             _ => write!(f, ": {}", standard_wording(&self.what)),
         }

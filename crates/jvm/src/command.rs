@@ -83,7 +83,6 @@ pub(crate) fn start(target: Target, start: &Start<'_>, tree: &Tree) -> Vec<u8> {
     });
     out.list(start.endpoints.iter(), |out, endpoint| {
         out.bytes(&endpoint.name);
-        out.0.put_i16(endpoint.security_protocol);
         out.bytes(&endpoint.host);
         out.0.put_u32(endpoint.port.into());
     });

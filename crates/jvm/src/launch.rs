@@ -25,10 +25,10 @@ macro_rules! sources {
 }
 
 const SOURCES: &[(&str, &str)] = sources!(
-    "Apis" "Bridge" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "Listeners" "MetaProperties"
-    "Metadata" "Mirror" "Outgoing" "Pipe" "Raft" "RaftThread" "Records" "Reflect" "Responses" "Server" "StreamSyncs" "Timers"
-    "TracedChannel" "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
-    "Logs"
+    "Apis" "Bridge" "Builder" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "HostDisk" "LargeBuffers"
+    "Listeners" "Logs" "MetaProperties" "Metadata" "Mirror" "Notes" "Outgoing" "Pipe" "Publishers" "Raft" "RaftThread" "Records"
+    "Reflect" "Responses" "Scala" "Server" "Shutdown" "SnapshotOptions" "StableState" "StreamSyncs" "Timers" "TracedChannel"
+    "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
 );
 
 /// A program of the JDK.

@@ -141,6 +141,7 @@ impl Process {
                             "{api} requests are sent in version {used}, {limit}"
                         ));
                     }
+                    Item::Note(note) => self.jars.note(note),
                     Item::Output(output) => outputs.push(output),
                 }
             };

@@ -6,7 +6,7 @@ use std::sync::{Mutex, PoisonError};
 use bytes::{Buf as _, Bytes};
 use determinism::Time;
 use listener::LeaderAndEpoch;
-use node::external::{Activated, Fault, Output, Severity, State};
+use node::external::{Activated, Fault, Metadata, Output, Severity, State};
 use node::{Callback, Listener};
 use raft::{Address, Endpoints, ListenerName, Role, SupportedVersionRange, VoterNode};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
@@ -30,6 +30,8 @@ pub(crate) enum Item {
     Listing(Vec<(String, i64)>),
     /// The build has a newer version of this API than the one that it was made to use.
     NewerVersion(String, i64),
+    /// Something that the bridge leaves untested in this build.
+    Note(String),
     Output(Output),
 }
 
@@ -115,6 +117,7 @@ impl Reader {
             }),
             5 => Item::Listing(self.list(|it| Some((it.string()?, it.number()?)))?),
             18 => Item::NewerVersion(self.string()?, self.number()?),
+            20 => Item::Note(self.string()?),
             tag => Item::Output(self.output(tag)?),
         })
     }
@@ -143,11 +146,7 @@ impl Reader {
             10 => Output::Taken(self.small()?),
             11 => Output::Voters(self.list(Self::voter)?),
             12 => Output::Epochs(self.list(|it| Some((it.small()?, it.number()?)))?),
-            13 => Output::Image {
-                has_version: self.flag()?,
-                is_complete: self.flag()?,
-                records: self.list(Self::blob)?,
-            },
+            13 => Output::Image(self.metadata()?),
             14 => Output::Activated(Activated {
                 epoch: self.small()?,
                 uses_zero_checkpoint: self.flag()?,
@@ -166,7 +165,19 @@ impl Reader {
             }),
             16 => Output::State(self.state()?),
             17 => Output::Stopped,
+            19 => match (self.number()?, self.flag()?) {
+                (offset, true) => Output::Stable(offset, Some(self.metadata()?)),
+                (offset, false) => Output::Stable(offset, None),
+            },
             _ => return None,
+        })
+    }
+
+    fn metadata(&mut self) -> Option<Metadata> {
+        Some(Metadata {
+            has_version: self.flag()?,
+            is_complete: self.flag()?,
+            records: self.list(Self::blob)?,
         })
     }
 

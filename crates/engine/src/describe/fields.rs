@@ -10,8 +10,8 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
 
-use super::one_line::OneLine;
 use determinism::visible;
+use invariants::one_line::OneLine;
 use scenario::is_secret;
 
 /// A field of a record, with its position.

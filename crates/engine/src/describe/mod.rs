@@ -10,7 +10,6 @@ mod counted;
 mod fields;
 mod file;
 mod nodes;
-mod one_line;
 mod record;
 pub mod shell;
 mod version;

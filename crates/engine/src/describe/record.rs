@@ -2,8 +2,8 @@ use records::control::ControlRecord;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
-use super::one_line::OneLine;
 use determinism::visible;
+use invariants::one_line::OneLine;
 use scenario::is_secret;
 
 /// `metadata.version 33 (4.4-IV2)`, `group.version 1`.

@@ -270,6 +270,11 @@ impl MachineObserver<'_> {
                 self.report_image(Observed::Image, image, loader.image, node);
             }
         }
+        if let Some((stable, image)) = node.reported_stable_state()
+            && std::mem::replace(&mut seen.deep.stable, stable) != stable
+        {
+            self.report_image(Observed::Stable, stable, image, node);
+        }
         let Some(controller) = node.model().and_then(node::Node::controller) else {
             return;
         };

@@ -5,6 +5,7 @@ import static kraftsim.Classes.create;
 import static kraftsim.Classes.type;
 import static kraftsim.Reflect.call;
 import static kraftsim.Reflect.get;
+import static kraftsim.Scala.NONE;
 
 import java.io.IOException;
 import java.net.InetAddress;
@@ -24,7 +25,6 @@ final class Apis {
     private record Shared(Object channel, Object metrics, Object quotas) {
     }
 
-    private static final Object NONE = call(Reflect.maybeClass("scala.Option"), "empty");
     private static final Executor SAME_THREAD = new ThreadPoolExecutor(0, 1, 0, TimeUnit.SECONDS, new SynchronousQueue<>()) {
         @Override
         public void execute(Runnable task) {
@@ -34,6 +34,8 @@ final class Apis {
     private static Shared shared;
 
     final List<Object> publishers;
+    /** From 4.1 on, it is wrapped in a `Plugin`. */
+    final Object authorizer;
     private final Server server;
     private final Object registrations = create("ControllerRegistrationsPublisher");
     private final Object cache;
@@ -47,9 +49,7 @@ final class Apis {
         Object listenerType = constant("ApiMessageType$ListenerType", "CONTROLLER");
         if (shared == null) {
             Object metrics = create("RequestChannelMetrics|RequestChannel$Metrics", listenerType);
-            Object quotas = Classes.callWith("QuotaFactory", "instantiate", server.config, create("metrics.Metrics"),
-                Clock.time, "", "controller");
-            shared = new Shared(create("network.RequestChannel", 1, "", Clock.time, metrics), metrics, quotas);
+            shared = new Shared(create("network.RequestChannel", 1, "", Clock.time, metrics), metrics, quotaManagers(server.config));
             Responses.attachTo(shared.channel);
         }
         Object client = server.raft.client;
@@ -74,7 +74,13 @@ final class Apis {
             case "leaderAndEpoch" -> call(client, "leaderAndEpoch");
             default -> Reflect.unexpected(self, method, args);
         });
-        plain = controllerApis(NONE);
+        authorizer = standardAuthorizer();
+        Object configured = server.setting("authorizer.class.name");
+        plain = configured == null || configured.equals("") ? controllerApis(NONE) : authorizing();
+    }
+
+    static Object quotaManagers(Object config) {
+        return Classes.callWith(type("QuotaFactory"), "instantiate", config, create("metrics.Metrics"), Clock.time, "", "controller");
     }
 
     private Object controllerApis(Object authorizer) {
@@ -87,18 +93,19 @@ final class Apis {
         return apis;
     }
 
-    /** Kafka changes ACLs only through an authorizer. This one allows everything, as the model does. */
+    /** Simulated connections have no principals, so this authorizer allows everything, as the model does. */
+    private Object standardAuthorizer() {
+        Object standard = create("StandardAuthorizer");
+        call(standard, "configure", Map.of("super.users", "User:ANONYMOUS"));
+        call(standard, "setAclMutator", server.controller.instance);
+        return Reflect.method(type("ControllerApis"), "authorizerPlugin", 0) == null ? standard
+            : call(type("internals.Plugin"), "wrapInstance", standard, create("metrics.Metrics", Clock.time), "authorizer.class.name");
+    }
+
+    /** Kafka changes ACLs only through an authorizer, so those requests have one even if none is configured. */
     private Object authorizing() {
         if (authorizing == null) {
-            Object authorizer = create("StandardAuthorizer");
-            call(authorizer, "configure", Map.of("super.users", "User:ANONYMOUS"));
-            call(authorizer, "setAclMutator", server.controller.instance);
-            call(authorizer, "completeInitialLoad");
-            if (Reflect.method(type("ControllerApis"), "authorizerPlugin", 0) != null) {
-                authorizer = call(type("internals.Plugin"), "wrapInstance", authorizer, create("metrics.Metrics", Clock.time),
-                    "authorizer.class.name");
-            }
-            authorizing = controllerApis(call(Reflect.maybeClass("scala.Option"), "apply", authorizer));
+            authorizing = controllerApis(Scala.some(authorizer));
         }
         return authorizing;
     }

@@ -71,6 +71,7 @@ public final class Bridge {
         if (Clock.time == null) {
             Clock.install();
             StreamSyncs.install();
+            LargeBuffers.install();
         }
         Clock.micros = in.getLong();
         Clock.wallMillis = in.getLong();

@@ -10,12 +10,17 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** Finds Kafka's classes in whatever package a build has them, and calls the constructors that it has. */
 final class Classes {
     /** The full names for each name without its package. */
     private static final Map<String, List<String>> NAMES = new HashMap<>();
     private static final Map<String, Class<?>> FOUND = new HashMap<>();
+    private static final Map<String, Error> BROKEN = new HashMap<>();
+    /** The classes of which a server does not call the longest constructor either, with the most parameters that it has in a release. */
+    private static final Map<String, Integer> LONGEST_KNOWN =
+        Map.of("ControllerRegistrationManager", 7, "SimpleApiVersionManager", 6, "ImageWriterOptions$Builder", 1, "QuorumConfig", 6);
 
     private Classes() {
     }
@@ -46,12 +51,24 @@ final class Classes {
                 if (found == null && names.size() > 1) {
                     throw new Undrivable("several classes are named " + suffix + ": " + String.join(", ", names));
                 } else if (found == null && names.size() == 1) {
-                    found = Reflect.maybeClass(names.get(0));
+                    found = initialized(names.get(0));
                 }
             }
             FOUND.put(suffixes, found);
         }
         return found;
+    }
+
+    /** The JVM runs a static initializer only once. If it throws, every process must fail as the first one did. */
+    private static Class<?> initialized(String name) {
+        try {
+            if (!BROKEN.containsKey(name)) {
+                return Reflect.maybeClass(name);
+            }
+        } catch (ExceptionInInitializerError error) {
+            BROKEN.put(name, error);
+        }
+        throw BROKEN.get(name);
     }
 
     static Class<?> type(String suffixes) {
@@ -66,7 +83,7 @@ final class Classes {
         return Reflect.get(type(type), name);
     }
 
-    private record Candidate(Constructor<?> constructor, Class<?>[] parameters) {
+    private record Candidate(Constructor<?> constructor, Class<?>[] parameters, AtomicBoolean wasUsed) {
     }
 
     private static final ClassValue<List<Candidate>> CONSTRUCTORS = new ClassValue<>() {
@@ -75,7 +92,7 @@ final class Classes {
             List<Constructor<?>> all = new ArrayList<>(Arrays.asList(type.getDeclaredConstructors()));
             all.removeIf(one -> one.isSynthetic() || !one.trySetAccessible());
             all.sort(Comparator.<Constructor<?>>comparingInt(one -> -one.getParameterCount()).thenComparing(Constructor::toString));
-            return all.stream().map(one -> new Candidate(one, Reflect.boxedParameters(one))).toList();
+            return all.stream().map(one -> new Candidate(one, Reflect.boxedParameters(one), new AtomicBoolean())).toList();
         }
     };
 
@@ -91,9 +108,15 @@ final class Classes {
 
     private static Object create(List<Candidate> candidates, Object[] values) {
         for (Candidate candidate : candidates) {
+            if (candidate.parameters.length > values.length) {
+                continue;
+            }
             Object[] args = arguments(candidate.parameters, values);
             try {
                 if (!Arrays.asList(args).contains(null)) {
+                    if (!candidate.wasUsed.getAndSet(true)) {
+                        noteFallback(candidates.get(0), args.length);
+                    }
                     return candidate.constructor.newInstance(args);
                 }
             } catch (InvocationTargetException e) {
@@ -105,16 +128,24 @@ final class Classes {
         throw lacking(candidates.get(0).constructor, values);
     }
 
-    /** Calls a static method with those of the values that it takes. */
-    static Object callWith(String type, String name, Object... values) {
-        Method method = Arrays.stream(type(type).getMethods()).filter(one -> one.getName().equals(name))
-            .max(Comparator.comparingInt(Method::getParameterCount))
-            .orElseThrow(() -> new Undrivable(type(type).getName() + " has no method " + name));
+    private static void noteFallback(Candidate longest, int used) {
+        Class<?> type = longest.constructor.getDeclaringClass();
+        // The classes of the client library and the generated records have many constructors for convenience.
+        if (!type.getName().startsWith("org.apache.kafka.common.")
+                && longest.parameters.length > Math.max(used, LONGEST_KNOWN.getOrDefault(simple(type.getName()), 0))) {
+            Notes.add("kraftsim calls the constructor of " + type.getName() + " with " + used + " parameters, so the one with "
+                + longest.parameters.length + " is tested only with its defaults");
+        }
+    }
+
+    /** Calls a method with those of the values that it takes. The target of a static method is its class. */
+    static Object callWith(Object target, String name, Object... values) {
+        Method method = Reflect.longest(target, name);
         Object[] args = arguments(Reflect.boxedParameters(method), values);
         if (Arrays.asList(args).contains(null)) {
             throw lacking(method, values);
         }
-        return Reflect.invoke(method, null, args);
+        return Reflect.invoke(method, target, args);
     }
 
     /** An argument for which there is no value is null. */

@@ -8,6 +8,7 @@ import static kraftsim.Reflect.get;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Random;
 import java.util.function.Supplier;
@@ -16,6 +17,8 @@ import java.util.function.Supplier;
 final class Controller {
     final Object instance;
     final EventLoop events;
+    final Object metrics;
+    final StableState stable;
     private final Object givenBootstrap;
     /** The records of the running activation; null during other events. */
     private List<Object> appended;
@@ -40,30 +43,53 @@ final class Controller {
         });
         Object voters = Classes.find("RaftClientVotersSupplier") == null ? new ArrayList<>(server.raft.staticVoters.keySet())
             : create("RaftClientVotersSupplier", client);
-        Object builder = create("QuorumController$Builder", server.id, server.clusterId);
+        metrics = create("QuorumControllerMetrics", Optional.empty(), Clock.time, server.setting("broker.session.timeout.ms"), false);
+        instance = configured(server).set("setTime", Clock.time).set("setRaftClient", watched).set("setBootstrapMetadata", bootstrap)
+            .set("setQuorumFeatures", create("QuorumFeatures", server.id, server.supportedFeatures(), voters))
+            .set("setReplicaPlacer", create("StripedReplicaPlacer", placement))
+            .set("setMetrics", metrics)
+            .set("setDelegationTokenCache", server.tokenCache)
+            .set("setFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.FATAL))
+            .set("setNonFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.LOGGED))
+            .build();
+        events = new EventLoop(get(instance, "queue"));
+        stable = new StableState(instance);
+    }
+
+    /** A builder with everything that comes from `server.properties`. */
+    private static Builder configured(Server server) {
         long idleNs = server.nanos("metadata.max.idle.interval.ms");
         OptionalLong imbalanceNs = (Boolean) server.setting("auto.leader.rebalance.enable")
             ? OptionalLong.of(1_000 * server.nanos("leader.imbalance.check.interval.seconds")) : OptionalLong.empty();
-        if (Reflect.method(builder.getClass(), "setZkMigrationEnabled", 1) != null) {
-            call(builder, "setZkMigrationEnabled", server.setting("zookeeper.metadata.migration.enable"));
-            call(builder, "setEligibleLeaderReplicasEnabled", server.setting("eligible.leader.replicas.enable"));
-        }
-        instance = server.build(builder, "setTime", Clock.time, "setRaftClient", watched, "setBootstrapMetadata", bootstrap,
-            "setConfigSchema", call(type("KafkaRaftServer"), "configSchema"),
-            "setConfigurationValidator", create("ControllerConfigurationValidator", server.config),
-            "setQuorumFeatures", create("QuorumFeatures", server.id, server.supportedFeatures(), voters),
-            "setDefaultReplicationFactor", ((Integer) server.setting("default.replication.factor")).shortValue(),
-            "setDefaultNumPartitions", server.setting("num.partitions"),
-            "setReplicaPlacer", create("StripedReplicaPlacer", placement),
-            "setSessionTimeoutNs", server.nanos("broker.session.timeout.ms"),
-            "setLeaderImbalanceCheckIntervalNs", imbalanceNs,
-            "setUncleanLeaderElectionCheckIntervalMs", server.setting("unclean.leader.election.interval.ms"),
-            "setDelegationTokenExpiryCheckIntervalMs", server.setting("delegation.token.expiry.check.interval.ms"),
-            "setMaxIdleIntervalNs", idleNs > 0 ? OptionalLong.of(idleNs) : OptionalLong.empty(),
-            "setStaticConfig", call(server.config, "originals"),
-            "setFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.FATAL),
-            "setNonFatalFaultHandler", Faults.handler(server.mirror, Faults.Severity.LOGGED));
-        events = new EventLoop(get(instance, "queue"));
+        Object password = server.setting("delegation.token.secret.key");
+        String secret = password == null ? "" : call(password, "value");
+        return new Builder("QuorumController", server.id, server.clusterId)
+            .set("setConfigSchema", call(type("KafkaRaftServer"), "configSchema"))
+            .set("setConfigurationValidator", create("ControllerConfigurationValidator", server.staticConfig))
+            .set("setStaticConfig", call(server.config, "originals"))
+            .set("setDefaultReplicationFactor", ((Integer) server.setting("default.replication.factor")).shortValue())
+            .set("setDefaultNumPartitions", server.setting("num.partitions"))
+            .set("setSessionTimeoutNs", server.nanos("broker.session.timeout.ms"))
+            .set("setLeaderImbalanceCheckIntervalNs", imbalanceNs)
+            .set("setUncleanLeaderElectionCheckIntervalMs", server.setting("unclean.leader.election.interval.ms"))
+            .set("setMaxIdleIntervalNs", idleNs > 0 ? OptionalLong.of(idleNs) : OptionalLong.empty())
+            .set("setCreateTopicPolicy", policy(server, "create.topic.policy.class.name", "CreateTopicPolicy"))
+            .set("setAlterConfigPolicy", policy(server, "alter.config.policy.class.name", "AlterConfigPolicy"))
+            .set("setDelegationTokenSecretKey", secret.isEmpty() ? null : secret)
+            .set("setDelegationTokenMaxLifeMs", server.setting("delegation.token.max.lifetime.ms"))
+            .set("setDelegationTokenExpiryTimeMs", server.setting("delegation.token.expiry.time.ms"))
+            .set("setDelegationTokenExpiryCheckIntervalMs", server.setting("delegation.token.expiry.check.interval.ms"))
+            .setIfPresent("setControllerPerformanceSamplePeriodMs", () -> server.setting("controller.performance.sample.period.ms"))
+            .setIfPresent("setControllerPerformanceAlwaysLogThresholdMs",
+                () -> server.setting("controller.performance.always.log.threshold.ms"))
+            .setIfPresent("setInterBrokerListenerName", () -> call(call(server.config, "interBrokerListenerName"), "value"))
+            .setIfPresent("setZkMigrationEnabled", () -> server.setting("zookeeper.metadata.migration.enable"))
+            .setIfPresent("setEligibleLeaderReplicasEnabled", () -> server.setting("eligible.leader.replicas.enable"))
+            .omit("setFenceStaleBrokerIntervalNs", "setMaxRecordsPerBatch");
+    }
+
+    private static Optional<?> policy(Server server, String key, String type) {
+        return Optional.ofNullable(call(server.config, "getConfiguredInstance", key, type(type)));
     }
 
     private Object append(List<?> records, Supplier<Object> append) {

@@ -5,16 +5,23 @@ import static kraftsim.Reflect.get;
 import static kraftsim.Reflect.set;
 
 import java.util.TreeMap;
+import java.util.concurrent.locks.ReentrantLock;
 
 /** A `KafkaEventQueue` without its thread. The queue keeps Kafka's order, and kraftsim decides when its next event runs. */
 final class EventLoop {
+    private final Object queue;
+    private final Object cleanup;
     private final Object handler;
     private final Object head;
     private final Object log;
     private final TreeMap<Long, Object> deadlines;
+    /** Whether an unscheduled queue is running its events, or has ended. */
+    private boolean isBusy;
 
     /** Lets the thread of a new queue exit without its cleanup event, and then opens the queue again. */
     EventLoop(Object queue) {
+        this.queue = queue;
+        cleanup = get(queue, "cleanupEvent");
         handler = get(queue, "eventHandler");
         head = get(handler, "head");
         log = get(queue, "log");
@@ -64,6 +71,36 @@ final class EventLoop {
             call(context, "run", log, isLate ? Classes.create("errors.TimeoutException") : null);
         } finally {
             set(handler, "size", Reflect.<Integer>get(handler, "size") - 1);
+        }
+    }
+
+    /** From now on, each event runs as soon as it is enqueued, because Kafka's shutdown waits for its events. */
+    void runUnscheduled() {
+        @SuppressWarnings("serial")
+        ReentrantLock lock = new ReentrantLock() {
+            @Override
+            public void unlock() {
+                super.unlock();
+                drain();
+            }
+        };
+        set(queue, "lock", lock);
+        set(handler, "cond", lock.newCondition());
+        set(queue, "cleanupEvent", cleanup);
+        drain();
+    }
+
+    private void drain() {
+        if (isBusy) {
+            return;
+        }
+        isBusy = true;
+        runAllDue();
+        if (Reflect.<Boolean>get(queue, "shuttingDown")) {
+            // Kafka's own loop no longer waits: it rejects the deferred events, and runs the cleanup event.
+            ((Runnable) handler).run();
+        } else {
+            isBusy = false;
         }
     }
 

@@ -53,6 +53,7 @@ final class Faults {
 
     private static void report(Mirror mirror, Severity severity, String context, Throwable thrown, boolean wasThrown) {
         Throwable root = rootOf(thrown);
+        HostDisk.check(root);
         if (mirror.hasHalted || root instanceof Halt) {
             return;
         }
@@ -79,6 +80,7 @@ final class Faults {
     /** Checks an exception that Kafka catches. The bridge also throws on purpose, so only the signs of a defect count. */
     static void checkCaught(Throwable thrown) {
         Throwable root = rootOf(thrown);
+        HostDisk.check(root);
         boolean isDefect = root instanceof NullPointerException || root instanceof ClassCastException
             || root instanceof IndexOutOfBoundsException || root instanceof java.util.NoSuchElementException;
         // Kafka also logs that an optional library is missing.

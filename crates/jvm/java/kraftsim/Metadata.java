@@ -7,55 +7,68 @@ import static kraftsim.Reflect.call;
 import static kraftsim.Reflect.get;
 
 import java.lang.reflect.Field;
+import java.lang.reflect.Method;
 import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /** Kafka's metadata loader with its snapshot generator and the controller's registration manager. */
 final class Metadata {
-    /** 3.9 assumes this level, 3.0-IV1, until it has loaded one. */
-    private static final short ASSUMED_LEVEL = 1;
-
     final EventLoop loading;
     final EventLoop snapshots;
     EventLoop registering;
-    private final Object loader;
+    final Object loader;
+    final Object generator;
+    /** Those of `ControllerServer`, which are all but the generator. */
+    final List<Object> publishers = new ArrayList<>();
     private Object registration;
     private Object reportedImage;
 
     Metadata(Server server) {
         Object client = server.raft.client;
         Supplier<OptionalLong> highWatermark = () -> call(client, "highWatermark");
-        loader = server.build(create("MetadataLoader$Builder"), "setNodeId", server.id, "setTime", Clock.time,
-            "setFaultHandler", Faults.handler(server.mirror, Faults.Severity.FATAL), "setHighWaterMarkAccessor", highWatermark);
+        loader = new Builder("MetadataLoader").set("setNodeId", server.id).set("setTime", Clock.time)
+            .set("setFaultHandler", Faults.handler(server.mirror, Faults.Severity.FATAL))
+            .set("setHighWaterMarkAccessor", highWatermark).build();
         loading = new EventLoop(get(loader, "eventQueue"));
-        Object emitter = server.build(create("SnapshotEmitter$Builder"), "setNodeId", server.id, "setTime", Clock.time, "setRaftClient", client);
-        Object generator = server.build(create("SnapshotGenerator$Builder", emitter), "setNodeId", server.id, "setTime", Clock.time,
-            "setFaultHandler", Faults.handler(server.mirror, Faults.Severity.LOGGED), "setDisabledReason", new AtomicReference<String>(),
-            "setMaxBytesSinceLastSnapshot", server.setting("metadata.log.max.record.bytes.between.snapshots"),
-            "setMaxTimeSinceLastSnapshotNs", server.nanos("metadata.log.max.snapshot.interval.ms"));
+        Object emitter = new Builder("SnapshotEmitter").set("setNodeId", server.id).set("setTime", Clock.time)
+            .set("setRaftClient", client).omit("setBatchSize").build();
+        generator = new Builder("SnapshotGenerator", emitter).set("setNodeId", server.id).set("setTime", Clock.time)
+            .set("setFaultHandler", Faults.handler(server.mirror, Faults.Severity.LOGGED))
+            .set("setDisabledReason", new AtomicReference<String>())
+            .set("setMaxBytesSinceLastSnapshot", server.setting("metadata.log.max.record.bytes.between.snapshots"))
+            .set("setMaxTimeSinceLastSnapshotNs", server.nanos("metadata.log.max.snapshot.interval.ms")).build();
         snapshots = new EventLoop(get(generator, "eventQueue"));
         call(loader, "installPublishers", List.of(generator));
         loading.runAllDue();
         call(client, "register", Listeners.watched(Listeners.Listener.LOADER, loader));
     }
 
-    void installPublishers(Server server, List<Object> others) {
+    void installPublishers(Server server, Apis apis) {
         registration = create("ControllerRegistrationManager", server.id, server.clusterId, Clock.time, "", server.supportedFeatures(),
-            false, call(type("common.Uuid"), "randomUuid"), server.listenerInfo, create("ExponentialBackoff", 100L, 2, 120_000L, 0.02));
+            false, call(type("common.Uuid"), "randomUuid"), server.listenerInfo, defaultBackoff());
         registering = new EventLoop(get(registration, "eventQueue"));
-        List<Object> all = new ArrayList<>(others);
-        all.add(registration);
-        call(loader, "installPublishers", all);
+        publishers.addAll(apis.publishers);
+        publishers.add(registration);
+        publishers.addAll(Publishers.of(server, apis.authorizer));
+        call(loader, "installPublishers", publishers);
         loading.runAllDue();
         call(registration, "start", server.outgoing.registrationChannel());
         registering.runAllDue();
+    }
+
+    /** The default argument of a constructor in Scala; null in Java, where a shorter constructor supplies it. */
+    private static Object defaultBackoff() {
+        for (Method method : type("ControllerRegistrationManager").getDeclaredMethods()) {
+            if (method.getName().startsWith("$lessinit$greater$default") && method.getReturnType() == type("ExponentialBackoff")) {
+                return Reflect.invoke(method, null);
+            }
+        }
+        return null;
     }
 
     /** Reports the image as the records of a snapshot, if more than its offset has changed. */
@@ -66,20 +79,11 @@ final class Metadata {
             return;
         }
         reportedImage = image;
-        Object stored = call(call(image, "features"), "metadataVersion");
-        Object version = stored instanceof Optional<?> known ? known.orElse(null) : stored;
-        boolean hasVersion = version != null && Reflect.<Short>call(version, "featureLevel") != ASSUMED_LEVEL;
-        version = hasVersion ? version : call(type("MetadataVersion"), "latestProduction");
-        List<Object> lost = new ArrayList<>();
-        Consumer<Object> onLoss = lost::add;
-        Object options = create("ImageWriterOptions$Builder", version);
-        call(options, "setMetadataVersion", version);
-        call(options, "setLossHandler", onLoss);
-        Reflect.callIfPresent(options, "setEligibleLeaderReplicasEnabled", call(version, "isElrSupported"));
+        SnapshotOptions options = new SnapshotOptions(call(call(image, "features"), "metadataVersion"));
         Object writer = create("RecordListWriter");
-        call(image, "write", writer, call(options, "build"));
-        PIPE.item(Pipe.Item.IMAGE).flag(hasVersion).flag(lost.isEmpty());
-        Records.write(call(writer, "records"));
+        call(image, "write", writer, options.instance);
+        PIPE.item(Pipe.Item.IMAGE);
+        options.send(call(writer, "records"));
     }
 
     private static boolean hasSameParts(Object one, Object other) {

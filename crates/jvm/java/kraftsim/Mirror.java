@@ -14,6 +14,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -26,6 +27,7 @@ final class Mirror {
 
     /** Kafka rebuilds these at every start. Indexes are written through memory maps, which cannot be traced. */
     private static final Set<String> DERIVED = Set.of("index", "timeindex", "txnindex", "snapshot", "lock");
+    private static final Pattern SEGMENT = Pattern.compile(".*/\\d{20}\\.log");
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     /** The mirror of the process that is running, or null. */
     static Mirror current;
@@ -34,6 +36,8 @@ final class Mirror {
     final List<TracedChannel> channels = new ArrayList<>();
     /** Whether the running thread has crashed or met a fatal fault. Nothing that it does afterwards has an effect. */
     boolean hasHalted;
+    /** Whether a shutdown has closed the sockets. */
+    boolean isDisconnected;
     /** Whether the running command has done more than append and sync. */
     boolean hasChangedNames;
     /** The size of the temporary `quorum-state` at its last sync; 0 if it had none. */
@@ -46,14 +50,44 @@ final class Mirror {
     private final String prefix;
     private IOException streamError;
     private boolean confirms;
+    private boolean needsListing;
 
     /** Writes the directories and the files of a command. */
-    Mirror(Path root, ByteBuffer in) throws IOException {
-        this.root = Files.createDirectories(root);
-        prefix = root.toString();
+    Mirror(Path stem, ByteBuffer in) {
+        prefix = withZeroHash(stem.toString());
+        root = Path.of(prefix);
+        HostDisk.use(root.getParent().toFile());
+        try {
+            restore(in);
+        } catch (IOException error) {
+            throw HostDisk.failure(error.getMessage());
+        }
+    }
+
+    /**
+     * Appends letters that make the hash code 0. Kafka iterates over hash maps of its directories, and behind such a prefix each has the
+     * hash code of its simulated path.
+     */
+    private static String withZeroHash(String stem) {
+        for (int attempt = 0; true; attempt++) {
+            char[] name = (stem + "-" + attempt + "aaaaaaa").toCharArray();
+            long missing = Integer.toUnsignedLong(-new String(name).hashCode());
+            for (int at = name.length - 1; missing > 0 && missing % 31 < 26; at--, missing /= 31) {
+                name[at] += (char) (missing % 31);
+            }
+            if (missing == 0) {
+                return new String(name);
+            }
+        }
+    }
+
+    private void restore(ByteBuffer in) throws IOException {
+        Files.createDirectories(root);
         for (int left = in.getInt(); left > 0; left--) {
             String name = Pipe.text(in);
-            Files.createDirectories(real(name));
+            if (!real(name).toFile().mkdirs()) {
+                Files.createDirectories(real(name));
+            }
             directories.add(name);
         }
         for (int left = in.getInt(); left > 0; left--) {
@@ -63,7 +97,19 @@ final class Mirror {
                 Files.write(real(name), content);
                 sizes.put(name, (long) content.length);
             }
+            if (SEGMENT.matcher(name).matches()) {
+                restoreIndexes(name.substring(0, name.lastIndexOf('.')));
+            }
         }
+    }
+
+    /**
+     * A crash leaves the index files, and without them Kafka would repair each segment by itself and keep those after a damaged one.
+     * Their entries do not matter, because every start recovers the whole metadata log and resets them (4.4: LogLoader, LogSegment).
+     */
+    private void restoreIndexes(String segment) throws IOException {
+        real(segment + ".index").toFile().createNewFile();
+        real(segment + ".timeindex").toFile().createNewFile();
     }
 
     /** With `confirms`, each operation waits for kraftsim, because a fault may strike it. */
@@ -77,7 +123,10 @@ final class Mirror {
     /** After names have changed, this lists the real files, so that kraftsim notices an untraced change. A missing one has size -1. */
     void end() {
         current = null;
-        if (hasChangedNames && !confirms && !hasHalted) {
+        if (hasChangedNames) {
+            HostDisk.checkSpace();
+        }
+        if (needsListing && !confirms && !hasHalted) {
             Map<String, Long> real = new TreeMap<>();
             sizes.keySet().forEach(name -> real.put(name, -1L));
             list("/", real);
@@ -85,6 +134,7 @@ final class Mirror {
             real.forEach((name, size) -> Bridge.PIPE.string(name).number(size));
         }
         hasChangedNames = false;
+        needsListing = false;
     }
 
     private void list(String directory, Map<String, Long> into) {
@@ -143,7 +193,12 @@ final class Mirror {
         if (hasHalted) {
             throw new Faults.Halt();
         }
-        hasChangedNames |= operation != Operation.APPEND && operation != Operation.SYNC;
+        if (operation != Operation.APPEND && operation != Operation.SYNC) {
+            hasChangedNames = true;
+            // A listing is slow, and every election replaces these two files.
+            needsListing |= operation != Operation.SYNC_DIRECTORY && !name.endsWith("/quorum-state.tmp")
+                && !name.endsWith("/leader-epoch-checkpoint.tmp");
+        }
         Bridge.PIPE.item(Pipe.Item.DISK).number(operation.ordinal()).string(name).blob(argument).number(size);
         if (confirms) {
             Bridge.PIPE.flush(Pipe.Item.CONFIRM);
@@ -198,7 +253,7 @@ final class Mirror {
         // Kafka writes its small files through `FileOutputStream`, which no provider sees, and then renames them.
         if (streamError == null && sizes.getOrDefault(from, -1L) != Files.size(real(from))) {
             if (to.endsWith("/meta.properties")) {
-                MetaProperties.fix(real(from), isGivenId);
+                HostDisk.run(() -> MetaProperties.fix(real(from), isGivenId));
             }
             try {
                 copyStream(from, to.endsWith("/quorum-state") ? syncedStreamBytes : Long.MAX_VALUE);

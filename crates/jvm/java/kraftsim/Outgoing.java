@@ -91,7 +91,9 @@ final class Outgoing {
                 registrationHeader = header(args[0], 0);
                 registrationHandler = args[1];
                 ByteBuffer frame = frame(args[0], registrationHeader);
-                Bridge.PIPE.item(Pipe.Item.REGISTRATION).blob(frame);
+                if (!mirror.isDisconnected) {
+                    Bridge.PIPE.item(Pipe.Item.REGISTRATION).blob(frame);
+                }
                 yield null;
             }
             default -> Reflect.unexpected(self, method, args);

@@ -19,7 +19,7 @@ final class Pipe {
     /** The kinds of items in a reply. Each ordinal is a tag in `reply.rs`. */
     enum Item {
         END, CONFIRM, FAILURE, HANG, DISK, LISTING, REQUEST, RESPONSE, REGISTRATION, CALLBACK, TAKEN, VOTERS, EPOCHS, IMAGE,
-        ACTIVATION, FAULT, STATE, STOPPED, NEWER_VERSION
+        ACTIVATION, FAULT, STATE, STOPPED, NEWER_VERSION, STABLE, NOTE
     }
 
     private static final DataInputStream IN = new DataInputStream(new BufferedInputStream(new FileInputStream(FileDescriptor.in)));

@@ -11,14 +11,13 @@ import java.io.File;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
+import java.util.Arrays;
 import java.util.Collection;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Random;
-import java.util.TreeMap;
 
 /** Kafka's raft client and metadata log, and what kraftsim observes of them. */
 final class Raft {
@@ -35,7 +34,7 @@ final class Raft {
     private Object reportedState;
     private byte[] election;
     private Object reportedVoters;
-    private Map<Integer, Object> reportedEpochs = Map.of();
+    private Object[] reportedEpochs = {};
 
     void open(Server server, Object directoryId, Random random) throws IOException {
         this.directoryId = directoryId;
@@ -45,25 +44,18 @@ final class Raft {
         pool = pool == null ? create("BatchMemoryPool", 5, maxBatchBytes) : pool;
         Object logConfig = Reflect.method(type("MetadataLogConfig"), "apply", 3) == null ? create("MetadataLogConfig", server.config)
             : call(type("MetadataLogConfig"), "apply", server.config, maxBatchBytes, constant("KafkaRaftClient", "MAX_FETCH_SIZE_BYTES"));
-        log = Classes.callWith("KafkaRaftLog|KafkaMetadataLog", Classes.find("KafkaRaftLog") == null ? "apply" : "createLog",
+        log = Classes.callWith(type("KafkaRaftLog|KafkaMetadataLog"), Classes.find("KafkaRaftLog") == null ? "apply" : "createLog",
             create("common.TopicPartition", "__cluster_metadata", 0), constant("common.Uuid", "METADATA_TOPIC_ID"), directory,
             Clock.time, timers.scheduler(), logConfig, server.id);
-        Map<Object, InetSocketAddress> addresses = new HashMap<>();
-        for (Object endpoint : server.endpoints) {
-            Object name = Reflect.method(endpoint.getClass(), "listener", 0) != null ? call(endpoint, "listener")
-                : Reflect.<Optional<?>>call(endpoint, "listenerName").orElseThrow();
-            addresses.put(call(type("ListenerName"), "normalised", name),
-                InetSocketAddress.createUnresolved(call(endpoint, "host"), Reflect.<Integer>call(endpoint, "port")));
-        }
-        Object kraftVersions = server.supportedFeatures().get("kraft.version");
+        Object kraftVersion = constant("server.common.Feature|server.common.Features", "KRAFT_VERSION");
         Class<?> quorumConfig = type("raft.QuorumConfig");
         client = Classes.createWithAllParts("KafkaRaftClient", OptionalInt.of(server.id), directoryId,
             constant("MetadataRecordSerde", "INSTANCE"), server.outgoing.raftChannel(server.listenerName), thread.queue(), log,
             pool, Clock.time, timers.expirationService(),
             constant("KafkaRaftClient", "MAX_FETCH_WAIT_MS"), true, server.clusterId,
             call(quorumConfig, "parseBootstrapServers", server.setting("controller.quorum.bootstrap.servers")),
-            call(type("raft.Endpoints"), "fromInetSocketAddresses", addresses),
-            create("feature.SupportedVersionRange", Reflect.<Short>call(kraftVersions, "min"), Reflect.<Short>call(kraftVersions, "max")),
+            call(type("raft.Endpoints"), "fromInetSocketAddresses", server.addresses),
+            call(kraftVersion, "supportedVersionRange"),
             server.logContext, random, create("raft.QuorumConfig", server.config));
         thread.drive(client);
         staticVoters = call(quorumConfig, "parseVoterConnections", server.setting("controller.quorum.voters"));
@@ -73,7 +65,8 @@ final class Raft {
         if (external == null) {
             call(client, "initialize", staticVoters, store, metrics);
         } else {
-            call(client, "initialize", staticVoters, store, metrics, Reflect.proxy(external, (self, method, args) -> null));
+            call(client, "initialize", staticVoters, store, metrics,
+                Reflect.proxy(external, (self, method, args) -> call(server.metadataMetrics, method.getName(), args)));
         }
     }
 
@@ -94,8 +87,9 @@ final class Raft {
         }
         Object cache = call(get(log, "log"), "leaderEpochCache");
         Map<Integer, Object> epochs = get(cache.getClass().getName().equals("scala.Some") ? call(cache, "get") : cache, "epochs");
-        if (!epochs.equals(reportedEpochs)) {
-            reportedEpochs = new TreeMap<>(epochs);
+        Object[] entries = epochs.values().toArray();
+        if (!Arrays.equals(entries, reportedEpochs)) {
+            reportedEpochs = entries;
             PIPE.item(Pipe.Item.EPOCHS).number(epochs.size());
             epochs.forEach((epoch, entry) -> PIPE.number(epoch).number(Reflect.<Long>get(entry, "startOffset")));
         }

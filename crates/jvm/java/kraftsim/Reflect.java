@@ -12,15 +12,13 @@ import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Arrays;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 
 /** Access to members by name, including private ones. Kafka's internal classes change in every release. */
 public final class Reflect {
-    /** The members of a class and of its supertypes, the most specific first. */
-    private record Members(Map<String, Field> fields, Map<String, Callable> methods) {
+    /** What a class itself declares. `Class` copies these on every call. */
+    private record Members(Field[] fields, Method[] methods) {
     }
 
     /** A method with its parameter types boxed, because `Method` copies them on every call. `next` has the same name. */
@@ -52,25 +50,7 @@ public final class Reflect {
     private static final ClassValue<Members> MEMBERS = new ClassValue<>() {
         @Override
         protected Members computeValue(Class<?> type) {
-            Members all = new Members(new HashMap<>(), new HashMap<>());
-            ArrayDeque<Class<?>> types = new ArrayDeque<>(List.of(type));
-            for (Class<?> next = types.poll(); next != null; next = types.poll()) {
-                for (Field field : next.getDeclaredFields()) {
-                    if (field.trySetAccessible()) {
-                        all.fields.putIfAbsent(field.getName(), field);
-                    }
-                }
-                for (Method method : next.getDeclaredMethods()) {
-                    if (!method.isBridge() && method.trySetAccessible()) {
-                        all.methods.merge(method.getName(), new Callable(method, boxedParameters(method), null), Callable::followedBy);
-                    }
-                }
-                if (next.getSuperclass() != null) {
-                    types.add(next.getSuperclass());
-                }
-                types.addAll(Arrays.asList(next.getInterfaces()));
-            }
-            return all;
+            return new Members(type.getDeclaredFields(), type.getDeclaredMethods());
         }
     };
 
@@ -78,7 +58,7 @@ public final class Reflect {
     private record Found(Class<?> type, String name, Field field, Callable methods, Found next) {
     }
 
-    /** Chains of lookups, by the hash code of the name. This is faster than {@link #MEMBERS}, and every step makes dozens. */
+    /** Chains of lookups, by the hash code of the name. Every step makes dozens. */
     private static final Found[] FOUND = new Found[1 << 12];
 
     private static final Object UNSAFE = get(maybeClass("sun.misc.Unsafe"), "theUnsafe");
@@ -118,9 +98,32 @@ public final class Reflect {
                 return one;
             }
         }
-        Members members = MEMBERS.get(type);
-        FOUND[slot] = new Found(type, name, members.fields.get(name), members.methods.get(name), FOUND[slot]);
+        FOUND[slot] = search(type, name, FOUND[slot]);
         return FOUND[slot];
+    }
+
+    /** Searches a class and its supertypes, the most specific first. */
+    private static Found search(Class<?> type, String name, Found others) {
+        Field first = null;
+        Callable methods = null;
+        ArrayDeque<Class<?>> types = new ArrayDeque<>(List.of(type));
+        for (Class<?> next = types.poll(); next != null; next = types.poll()) {
+            Members members = MEMBERS.get(next);
+            for (Field field : members.fields) {
+                first = first == null && field.getName().equals(name) && field.trySetAccessible() ? field : first;
+            }
+            for (Method method : members.methods) {
+                if (method.getName().equals(name) && !method.isBridge() && method.trySetAccessible()) {
+                    Callable last = new Callable(method, boxedParameters(method), null);
+                    methods = methods == null ? last : methods.followedBy(last);
+                }
+            }
+            if (next.getSuperclass() != null) {
+                types.add(next.getSuperclass());
+            }
+            types.addAll(Arrays.asList(next.getInterfaces()));
+        }
+        return new Found(type, name, first, methods, others);
     }
 
     public static Field field(Class<?> type, String name) {
@@ -157,6 +160,18 @@ public final class Reflect {
             }
         }
         return null;
+    }
+
+    /** The method of this name with the most parameters. */
+    static Method longest(Object target, String name) {
+        Callable longest = find(typeOf(target), name).methods;
+        if (longest == null) {
+            throw new Undrivable(typeOf(target).getName() + " has no method " + name);
+        }
+        for (Callable other = longest.next; other != null; other = other.next) {
+            longest = other.parameters.length > longest.parameters.length ? other : longest;
+        }
+        return longest.method;
     }
 
     /** Calls the method that accepts the arguments. The target of a static method is its class. */

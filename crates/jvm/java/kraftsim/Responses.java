@@ -52,7 +52,7 @@ final class Responses extends LinkedBlockingDeque<Object> {
 
     @Override
     public void put(Object response) {
-        if (Mirror.current == null || Mirror.current.hasHalted) {
+        if (Mirror.current == null || Mirror.current.hasHalted || Mirror.current.isDisconnected) {
             return;
         }
         WRITTEN.reset();

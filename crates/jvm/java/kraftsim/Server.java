@@ -6,8 +6,10 @@ import static kraftsim.Classes.type;
 import static kraftsim.Reflect.call;
 
 import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -32,10 +34,14 @@ final class Server {
     int id;
     String clusterId;
     Object config;
+    /** A copy that dynamic configs do not change. */
+    Object staticConfig;
+    Object tokenCache;
+    Object metadataMetrics;
     Object logContext;
     Object listenerName;
     Object listenerInfo;
-    final List<Object> endpoints = new ArrayList<>();
+    final Map<Object, InetSocketAddress> addresses = new HashMap<>();
     Outgoing outgoing;
     Controller controller;
     private Map<String, ?> values;
@@ -61,13 +67,10 @@ final class Server {
             values = call(config, "values");
             id = call(config, "nodeId");
             logContext = create("LogContext", "[node " + id + "] ");
-            for (int left = in.getInt(); left > 0; left--) {
-                String name = Pipe.text(in);
-                listenerName = listenerName == null ? create("ListenerName", name) : listenerName;
-                Object protocol = call(type("auth.SecurityProtocol"), "forId", in.getShort());
-                endpoints.add(create("common.Endpoint", name, protocol, Pipe.text(in), in.getInt()));
-            }
-            listenerInfo = call(type("ListenerInfo"), "create", endpoints);
+            initializeDynamicConfig();
+            advertise(in);
+            tokenCache = create("DelegationTokenCache", Publishers.scramMechanisms());
+            metadataMetrics = create("ControllerMetadataMetrics", Optional.empty());
             Object logger = call(logContext, "logger", Server.class);
             Object found = call(type("KafkaRaftServer"), "initializeLogDirs", config, logger, "");
             if (mirror.hasChangedNames) {
@@ -81,12 +84,42 @@ final class Server {
             metadata = new Metadata(this);
             controller = new Controller(this, call(found, "_2"), placement);
             apis = new Apis(this);
-            metadata.installPublishers(this, apis.publishers);
+            metadata.installPublishers(this, apis);
         } catch (Throwable thrown) {
             Faults.uncaught(mirror, thrown);
+            Notes.send();
             return;
         }
         report();
+    }
+
+    private void initializeDynamicConfig() {
+        Object dynamic = call(config, "dynamicConfig");
+        Classes.callWith(dynamic, "initialize", Scala.NONE, Scala.NONE, Optional.empty());
+        staticConfig = call(dynamic, "currentKafkaConfig");
+    }
+
+    /** Kafka chooses the listeners. The command has the model's, for a host or a port that a server would ask its machine for. */
+    private void advertise(ByteBuffer in) {
+        Map<String, InetSocketAddress> modelled = new HashMap<>();
+        for (int left = in.getInt(); left > 0; left--) {
+            String name = Pipe.text(in);
+            modelled.put(name, InetSocketAddress.createUnresolved(Pipe.text(in), in.getInt()));
+        }
+        List<Object> endpoints = new ArrayList<>();
+        for (Object endpoint : Scala.elements(call(config, "effectiveAdvertisedControllerListeners"))) {
+            String name = Reflect.method(endpoint.getClass(), "listener", 0) != null ? call(endpoint, "listener")
+                : call(call(endpoint, "listenerName"), "value");
+            String host = call(endpoint, "host");
+            int port = call(endpoint, "port");
+            InetSocketAddress machine = modelled.getOrDefault(name, InetSocketAddress.createUnresolved("localhost", port));
+            host = host == null || host.isBlank() ? machine.getHostString() : host;
+            port = port == 0 ? machine.getPort() : port;
+            endpoints.add(create("common.Endpoint", name, call(endpoint, "securityProtocol"), host, port));
+            addresses.put(call(type("ListenerName"), "normalised", name), InetSocketAddress.createUnresolved(host, port));
+            listenerName = listenerName == null ? create("ListenerName", name) : listenerName;
+        }
+        listenerInfo = call(type("ListenerInfo"), "create", endpoints);
     }
 
     static Properties toProperties(Map<String, String> lines) {
@@ -112,17 +145,6 @@ final class Server {
         Class<?> features = type("QuorumFeatures");
         String name = Reflect.method(features, "defaultFeatureMap", 1) != null ? "defaultFeatureMap" : "defaultSupportedFeatureMap";
         return call(features, name, setting("unstable.feature.versions.enable"));
-    }
-
-    /** Calls the setters of a builder, each followed by its value, and builds. */
-    Object build(Object builder, Object... settersAndValues) {
-        for (int at = 0; at < settersAndValues.length; at += 2) {
-            call(builder, (String) settersAndValues[at], settersAndValues[at + 1]);
-        }
-        if (Reflect.method(builder.getClass(), "setSupportedConfigChecker", 1) != null) {
-            call(builder, "setSupportedConfigChecker", create("DefaultSupportedConfigChecker"));
-        }
-        return call(builder, "build");
     }
 
     /** Passes in the inputs of a thread, and runs its next event. */
@@ -171,13 +193,26 @@ final class Server {
         }
         if (!Reflect.<Boolean>call(raft.client, "isRunning")) {
             report();
-            hasStopped = true;
-            call(raft.client, "close");
-            call(raft.log, "close");
+            stop();
+        }
+    }
+
+    /** The other threads finish their work while raft shuts down, so they do so before its files are closed. */
+    private void stop() {
+        hasStopped = true;
+        mirror.isDisconnected = true;
+        for (EventLoop loop : List.of(controller.events, metadata.loading, metadata.snapshots, metadata.registering)) {
+            loop.runUnscheduled();
+        }
+        call(raft.client, "close");
+        call(raft.log, "close");
+        if (!mirror.hasHalted) {
+            Shutdown.run(this, metadata);
         }
     }
 
     private void report() {
+        Notes.send();
         if (hasStopped) {
             PIPE.item(Pipe.Item.STOPPED);
             return;
@@ -187,6 +222,9 @@ final class Server {
         }
         if (metadataState == null) {
             metadata.reportChanges();
+        }
+        if (controllerState == null && !mirror.hasHalted) {
+            controller.stable.reportChanges();
         }
         PIPE.item(Pipe.Item.STATE).number(Math.min(raft.thread.nextAt(), raft.timers.nextAt())).number(metadata.loading.nextAt())
             .number(controller.events.nextAt()).number(metadata.registering.nextAt()).number(metadata.snapshots.nextAt());

@@ -3,6 +3,7 @@ package kraftsim;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.MappedByteBuffer;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.channels.ReadableByteChannel;
@@ -38,7 +39,7 @@ final class TracedChannel extends FileChannel {
         }
         int length = bytes.remaining();
         while (bytes.hasRemaining()) {
-            real.write(bytes, position + length - bytes.remaining());
+            HostDisk.run(() -> real.write(bytes, position + length - bytes.remaining()));
         }
         return length;
     }
@@ -65,14 +66,16 @@ final class TracedChannel extends FileChannel {
         if (isTraced()) {
             mirror.truncate(name, size);
         }
-        real.truncate(size);
+        HostDisk.run(() -> real.truncate(size));
         return this;
     }
 
     /** Only the simulated disk needs the sync. */
     @Override
     public void force(boolean metadata) throws IOException {
-        real.size();
+        if (!isOpen()) {
+            throw new ClosedChannelException();
+        }
         if (isTraced()) {
             mirror.sync(name);
         }
@@ -87,7 +90,11 @@ final class TracedChannel extends FileChannel {
         if (equalReads > MAX_EQUAL_READS && isTraced()) {
             Faults.endlessRead(mirror, name);
         }
-        return real.read(into, position);
+        try {
+            return real.read(into, position);
+        } catch (IOException error) {
+            throw HostDisk.check(error);
+        }
     }
 
     @Override

@@ -46,7 +46,7 @@ public final class TracedProvider extends FileSystemProvider {
     public FileChannel newFileChannel(Path path, Set<? extends OpenOption> options, FileAttribute<?>... attributes) throws IOException {
         String name = mirrored(path);
         if (name == null) {
-            return real.newFileChannel(unwrap(path), options, attributes);
+            return open(path, options, attributes);
         }
         boolean writes = options.contains(StandardOpenOption.WRITE) || options.contains(StandardOpenOption.APPEND);
         boolean creates = path.toFile().exists()
@@ -55,8 +55,16 @@ public final class TracedProvider extends FileSystemProvider {
         if (writes && creates && path.toFile().getParentFile().isDirectory()) {
             Mirror.current.create(name);
         }
-        FileChannel channel = real.newFileChannel(unwrap(path), options, attributes);
+        FileChannel channel = open(path, options, attributes);
         return Mirror.current.has(name) || path.toFile().isDirectory() ? new TracedChannel(Mirror.current, name, channel) : channel;
+    }
+
+    private FileChannel open(Path path, Set<? extends OpenOption> options, FileAttribute<?>[] attributes) throws IOException {
+        try {
+            return real.newFileChannel(unwrap(path), options, attributes);
+        } catch (IOException error) {
+            throw Mirror.current == null ? error : HostDisk.check(error);
+        }
     }
 
     @Override
@@ -70,7 +78,7 @@ public final class TracedProvider extends FileSystemProvider {
         if (mirrored(path) != null && !path.toFile().exists() && path.toFile().getParentFile().isDirectory()) {
             Mirror.current.createDirectory(mirrored(path));
         }
-        real.createDirectory(unwrap(path), attributes);
+        HostDisk.run(() -> real.createDirectory(unwrap(path), attributes));
     }
 
     @Override
@@ -78,7 +86,13 @@ public final class TracedProvider extends FileSystemProvider {
         if (mirrored(path) != null) {
             Mirror.current.remove(mirrored(path));
         }
-        real.delete(unwrap(path));
+        HostDisk.run(() -> real.delete(unwrap(path)));
+    }
+
+    /** The inherited method catches an exception for a missing file, which is slow. */
+    @Override
+    public boolean deleteIfExists(Path path) throws IOException {
+        return (Mirror.current == null || path.toFile().exists()) && super.deleteIfExists(path);
     }
 
     @Override
@@ -86,7 +100,7 @@ public final class TracedProvider extends FileSystemProvider {
         if (mirrored(from) != null && mirrored(to) != null && Files.isRegularFile(from)) {
             Mirror.current.rename(mirrored(from), mirrored(to));
         }
-        real.move(unwrap(from), unwrap(to), options);
+        HostDisk.run(() -> real.move(unwrap(from), unwrap(to), options));
     }
 
     /** The entries are sorted, because the platform's order depends on the file system. */

@@ -139,14 +139,10 @@ pub enum Output {
     Voters(Vec<VoterNode>),
     /// The leader epoch cache: each epoch with its start offset.
     Epochs(Vec<(i32, i64)>),
-    /// The loader's image, as the encoded records of a snapshot.
-    Image {
-        records: Vec<Bytes>,
-        /// Without one, the records have a made-up metadata.version, because a snapshot needs it.
-        has_version: bool,
-        /// Whether a snapshot can express all of the image.
-        is_complete: bool,
-    },
+    /// The loader's image.
+    Image(Metadata),
+    /// The controller's last stable offset, with its state there if that has changed.
+    Stable(i64, Option<Metadata>),
     Activated(Activated),
     Fault(Fault),
     State(State),
@@ -154,6 +150,16 @@ pub enum Output {
     Crashed,
     /// A clean shutdown is complete.
     Stopped,
+}
+
+/// Metadata as the encoded records of a snapshot.
+#[derive(Clone, Debug)]
+pub struct Metadata {
+    pub records: Vec<Bytes>,
+    /// Without one, the records have a made-up metadata.version, because a snapshot needs it.
+    pub has_version: bool,
+    /// Whether a snapshot can express all of the metadata.
+    pub is_complete: bool,
 }
 
 /// What a controller has appended when it became active.

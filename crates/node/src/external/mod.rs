@@ -6,10 +6,11 @@
 mod driver;
 mod observed;
 mod process;
+mod stable;
 mod traffic;
 
 pub use driver::{
-    Activated, Driver, DriverError, Fault, Format, Handle, Input, Moment, Output, Runner, Severity,
-    Start, State, Step,
+    Activated, Driver, DriverError, Fault, Format, Handle, Input, Metadata, Moment, Output, Runner,
+    Severity, Start, State, Step,
 };
 pub use process::{ExternalNode, Refusal};

@@ -12,7 +12,7 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::DefaultSource;
 
-use super::driver::{Activated, DriverError, Fault, Severity, State};
+use super::driver::{Activated, DriverError, Fault, Metadata, Severity, State};
 use crate::{Callback, Ended, ExitReason, Listener, Thread};
 
 /// The methods of Kafka that refuse a feature level.
@@ -64,25 +64,6 @@ impl Observed {
             exit: None,
             legacy_file: has_file(disk, directory, name).then(|| path::join(directory, name)),
         }
-    }
-
-    pub(super) fn load(
-        &mut self,
-        records: &[Bytes],
-        has_version: bool,
-        rules: &Rules,
-    ) -> Result<(), DriverError> {
-        let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
-        for record in decoded(records)? {
-            if has_version || record.record.metadata_version().is_none() {
-                let applied = image.apply(&record, &dialect, &mut Delta::default());
-                applied.map_err(|error| {
-                    DriverError(format!("kraftsim cannot load the node's metadata: {error}"))
-                })?;
-            }
-        }
-        self.image = image;
-        Ok(())
     }
 
     pub(super) fn activated(
@@ -166,6 +147,19 @@ impl Fault {
             place => format!("{what} in {place}"),
         }
     }
+}
+
+pub(super) fn image_of(metadata: &Metadata, rules: &Rules) -> Result<MetadataImage, DriverError> {
+    let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
+    for record in decoded(&metadata.records)? {
+        if metadata.has_version || record.record.metadata_version().is_none() {
+            let applied = image.apply(&record, &dialect, &mut Delta::default());
+            applied.map_err(|error| {
+                DriverError(format!("kraftsim cannot load the node's metadata: {error}"))
+            })?;
+        }
+    }
+    Ok(image)
 }
 
 /// How a fault ends its process; `None` if it does not.

@@ -13,12 +13,13 @@ use raft::message::Errors;
 use releases::Rules;
 
 use super::driver::{Driver, DriverError, Handle, Input, Moment, Output, Runner, Start, Step};
-use super::observed::{Observed, exit_of};
+use super::observed::{Observed, exit_of, image_of};
+use super::stable::Stable;
 use super::traffic::Traffic;
 use crate::config::endpoint_of;
 use crate::{
-    Destination, Ended, ExitReason, Lifecycle, NodeConfig, NodeStart, Payload, Process, RaftEvent,
-    RequestId, SeamWatcher, Sender, StartError, StartRefusal, Thread,
+    Callback, Destination, Ended, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
+    Process, RaftEvent, RequestId, SeamWatcher, Sender, StartError, StartRefusal, Thread,
 };
 
 /// A controller that a [`Driver`] executes. The steps of a clone would interfere with those of the original, so only one of them
@@ -30,6 +31,7 @@ pub struct ExternalNode {
     pub(crate) observed: Observed,
     pub(crate) traffic: Traffic,
     pub(crate) lifecycle: Lifecycle,
+    pub(super) stable: Stable,
     driver: &'static dyn Driver,
     /// With the number of steps that the process has made.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
@@ -115,6 +117,7 @@ impl ExternalNode {
             config: config.clone(),
             rules,
             lifecycle: Lifecycle::Running,
+            stable: Stable::default(),
             driver,
             handle: Arc::new(Mutex::new((0, handle))),
             steps: 0,
@@ -192,17 +195,20 @@ impl ExternalNode {
                 Output::Registration(frame) => self.traffic.registers(now, &frame)?,
                 Output::Taken(token) => self.traffic.taken(token),
                 Output::Callback(listener, callback) => {
+                    if let (Listener::Controller, Callback::LoadSnapshot(id)) = (listener, callback)
+                    {
+                        self.stable.snapshot_ends.push(id.offset);
+                    }
                     self.observed.heard.push((listener, callback));
                 }
                 Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
                 Output::Epochs(epochs) => self.observed.epochs = epochs,
-                Output::Image {
-                    records,
-                    has_version,
-                    is_complete,
-                } => {
-                    self.observed.load(&records, has_version, &self.rules)?;
-                    self.observed.is_image_complete = is_complete;
+                Output::Image(metadata) => {
+                    self.observed.image = image_of(&metadata, &self.rules)?;
+                    self.observed.is_image_complete = metadata.is_complete;
+                }
+                Output::Stable(offset, changed) => {
+                    self.stable.advance(offset, changed.as_ref(), &self.rules)?;
                 }
                 Output::Activated(activated) => {
                     self.observed.activated(now, &activated, &self.rules)?;

@@ -5,7 +5,7 @@ use std::rc::Rc;
 
 use config::AutoJoin;
 use determinism::RecentResults;
-use engine::run::setting::address;
+use engine::run::setting::{DIRECTORY, address};
 use engine::run::{Run, Setting};
 use records::NodeId;
 use releases::Release;
@@ -116,6 +116,12 @@ impl ClusterShape {
         let mut lines: Vec<Declaration> = settings
             .map(|(key, value)| set(None, key, (*value).to_owned()))
             .collect();
+        for (id, directories) in self.log_dirs() {
+            lines.push(set(Some(id), "log.dirs", directories.to_owned()));
+            if !directories.starts_with(DIRECTORY) {
+                lines.push(set(Some(id), "metadata.log.dir", DIRECTORY.to_owned()));
+            }
+        }
         let (_, observers) = self.members();
         // Up to 4.1, an observer that lost its leader asks only these servers, so they must include the next leader.
         let servers: Vec<String> = self.ids().into_iter().map(address).collect();

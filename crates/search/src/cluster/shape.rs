@@ -22,6 +22,8 @@ pub struct ClusterShape {
     pub(super) is_combined: bool,
     /// Lines for the `server.properties` of every node.
     pub(super) settings: Vec<(&'static str, &'static str)>,
+    /// Whether the real nodes have several directories.
+    has_several_directories: bool,
     /// Whether controllers outside the voter set add themselves, in releases that support this.
     pub(super) auto_join: AutoJoin,
     /// Number of records in a batch of the bootstrap transaction, if it has several batches.
@@ -70,6 +72,9 @@ const TRANSACTION_BUGS: [&str; 3] = [
     "FORGOTTEN-TRANSACTION",
 ];
 
+/// The metadata log stays in `/data`, which is the first of these, a later one, or none. The other names sort before and after it.
+const LOG_DIRS: [&str; 4] = ["/data,/logs", "/bulk,/data", "/logs", "/bulk,/logs"];
+
 /// The id of the first node that is only a broker.
 pub const FIRST_BROKER: i32 = 11;
 
@@ -116,7 +121,25 @@ impl ClusterShape {
         shape.mix(rules, &mut rng);
         shape.quirks = quirks.clone();
         shape.is_strict = true;
-        shape
+        shape.with_drawn_directories()
+    }
+
+    /// For some seeds, gives the real nodes several directories. Modelled nodes keep one, because their seeds must keep their runs.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_drawn_directories(mut self) -> Self {
+        self.has_several_directories = Rng::from_seed(self.seed)
+            .fork("several directories")
+            .chance(1, 3);
+        self
+    }
+
+    /// The `log.dirs` of each node that has several directories.
+    pub(super) fn log_dirs(&self) -> impl Iterator<Item = (NodeId, &'static str)> {
+        let mut rng = Rng::from_seed(self.seed).fork("log.dirs");
+        self.releases()
+            .filter(|(_, release)| self.has_several_directories && release.is_jars())
+            .filter_map(move |(id, _)| Some((id, *rng.pick(&LOG_DIRS)?)))
     }
 
     /// With several releases, every run mixes at least two of them.
@@ -157,6 +180,7 @@ impl ClusterShape {
             brokers: Vec::new(),
             is_combined: false,
             settings: Vec::new(),
+            has_several_directories: false,
             auto_join: AutoJoin::Disabled,
             small_appends: None,
             quirks: Quirks::default(),
@@ -373,6 +397,9 @@ impl fmt::Display for ClusterShape {
         if self.auto_join == AutoJoin::Enabled {
             f.write_str(", auto-join")?;
         }
+        if self.log_dirs().next().is_some() {
+            f.write_str(", several directories")?;
+        }
         let has = |key: &str| self.settings.iter().any(|(known, _)| *known == key);
         for (key, description) in [
             (SMALL_SNAPSHOTS[0].0, "small checkpoints"),
@@ -389,5 +416,32 @@ impl fmt::Display for ClusterShape {
             write!(f, ", transactions in batches of {records}")?;
         }
         Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn only_real_nodes_get_several_directories() {
+        let rules = [Release::V4_3_1, Release::V4_4_0.of_jars(1)].map(Release::rules);
+        let (mut layouts, mut seeds) = (BTreeSet::new(), 0);
+        for seed in 0..60 {
+            let shape = ClusterShape::drawn(seed, &[3], (&rules, &Quirks::default()), (None, None));
+            for (id, directories) in shape.log_dirs() {
+                assert!(
+                    shape
+                        .releases()
+                        .any(|(node, release)| node == id && release.is_jars())
+                );
+                layouts.insert(directories);
+            }
+            seeds += shape.log_dirs().take(1).count();
+        }
+        assert_eq!(layouts, LOG_DIRS.into());
+        assert!((10..30).contains(&seeds), "{seeds}");
     }
 }

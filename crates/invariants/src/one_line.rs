@@ -4,15 +4,15 @@ use records::Uuid;
 use records::visit::{Secrecy, Visitor};
 
 /// A visitor that writes the fields of a record as `{name: value, …}`.
-#[derive(Default)]
-pub(super) struct OneLine {
+#[derive(Debug, Default)]
+pub struct OneLine {
     text: String,
     /// Whether the next value is the first one of its struct or array, so that it needs no comma before it.
     first: Position,
     secrecy: Secrecy,
 }
 
-#[derive(Clone, Copy, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Position {
     #[default]
     First,
@@ -22,7 +22,7 @@ enum Position {
 
 impl OneLine {
     /// The visited fields on one line. Secrets are hidden, unless the caller requested them.
-    pub(super) fn finish(self) -> String {
+    pub fn finish(self) -> String {
         self.text
     }
 

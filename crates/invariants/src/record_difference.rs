@@ -1,0 +1,86 @@
+//! Names a record in which two images differ.
+
+use std::collections::BTreeSet;
+
+use image::{Dialect, MetadataImage};
+use records::metadata::VersionedRecord;
+use releases::loader::ElrInSnapshot;
+
+use crate::one_line::OneLine;
+
+/// The first record that only one of the images has in its snapshot. The text begins with the type of the record.
+pub(super) fn record_difference(
+    expected: &MetadataImage,
+    found: &MetadataImage,
+    dialect: &Dialect,
+) -> Option<String> {
+    let dialect = Dialect {
+        elr_in_snapshot: ElrInSnapshot::WithMetadataVersion,
+        ..*dialect
+    };
+    let records = |image: &MetadataImage| {
+        let version = image.features().metadata_version()?;
+        image.snapshot_records(version, &dialect).ok()
+    };
+    let [expected, found] = [expected, found].map(|image| records(image).unwrap_or_default());
+    let missing = first_absent(&expected, &found);
+    Some(match (missing, first_absent(&found, &expected)) {
+        (Some(missing), Some(extra)) => format!("{missing} is missing, and the node has {extra}"),
+        (Some(missing), None) => format!("{missing} is missing"),
+        (None, extra) => format!("{} should not exist", extra?),
+    })
+}
+
+fn first_absent(records: &[VersionedRecord], others: &[VersionedRecord]) -> Option<String> {
+    let key = |record: &VersionedRecord| format!("{record:?}");
+    let others: BTreeSet<String> = others.iter().map(key).collect();
+    let absent = records
+        .iter()
+        .find(|record| !others.contains(&key(record)))?;
+    let mut fields = OneLine::default();
+    absent.accept(&mut fields);
+    Some(format!("{} {}", absent.record.name(), fields.finish()))
+}
+
+#[cfg(test)]
+mod tests {
+    use image::Delta;
+    use records::metadata::ConfigRecord;
+    use releases::Release;
+
+    use super::*;
+    use crate::testing::metadata_version;
+
+    #[test]
+    fn the_differing_record_is_named_without_its_secret() {
+        let dialect = Dialect::of(&Release::V4_0_2.rules());
+        let image = |password: Option<&str>| {
+            let config = password.map(|password| ConfigRecord {
+                resource_type: 4,
+                name: "ssl.key.password".into(),
+                value: Some(password.into()),
+                ..Default::default()
+            });
+            let config = config.map(|record| VersionedRecord::new(0, record));
+            let mut image = MetadataImage::empty();
+            for record in std::iter::once(metadata_version(20)).chain(config) {
+                image
+                    .apply(&record, &dialect, &mut Delta::default())
+                    .unwrap();
+            }
+            image
+        };
+        let text = |expected, found| record_difference(&image(expected), &image(found), &dialect);
+        let record = "ConfigRecord {resourceType: 4, resourceName: , name: ssl.key.password, value: (redacted)}";
+        assert_eq!(text(Some("a"), Some("a")), None);
+        assert_eq!(text(Some("a"), None), Some(format!("{record} is missing")));
+        assert_eq!(
+            text(None, Some("a")),
+            Some(format!("{record} should not exist"))
+        );
+        assert_eq!(
+            text(Some("a"), Some("b")),
+            Some(format!("{record} is missing, and the node has {record}"))
+        );
+    }
+}
