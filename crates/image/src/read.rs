@@ -6,24 +6,36 @@ use listener::SnapshotReader;
 use raft_log::Corrupt;
 use raft_log::batch::{Batch, RecordError};
 use raft_log::checkpoint::{Checkpoint, CheckpointBatches};
+use records::build::Schemas;
 use records::metadata::VersionedRecord;
 use releases::SafeguardRules;
 
 /// The metadata records of a batch; empty for a control batch.
 pub fn metadata_records(batch: &Batch) -> Result<Vec<VersionedRecord>, RecordError> {
+    records_in(batch, Schemas::Published)
+}
+
+fn records_in(batch: &Batch, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
     if batch.is_control() {
         Ok(Vec::new())
     } else {
-        batch.data_records()
+        batch.data_records_in(schemas)
     }
 }
 
-/// The same, decoded once for all listeners.
+/// Like [`metadata_records`], decoded once for all listeners.
 pub fn shared_metadata_records(batch: &Batch) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
+    shared_records_in(batch, Schemas::Published)
+}
+
+pub(crate) fn shared_records_in(
+    batch: &Batch,
+    schemas: Schemas,
+) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
     if batch.is_control() {
         Ok(Arc::default())
     } else {
-        batch.shared_data_records()
+        batch.shared_data_records_in(schemas)
     }
 }
 
@@ -32,6 +44,7 @@ pub fn shared_metadata_records(batch: &Batch) -> Result<Arc<Vec<VersionedRecord>
 pub struct SnapshotRecords {
     file: String,
     batches: CheckpointBatches,
+    pub(crate) schemas: Schemas,
 }
 
 impl SnapshotRecords {
@@ -45,6 +58,7 @@ impl SnapshotRecords {
         SnapshotRecords {
             file: reader.file.to_string(),
             batches: checkpoint.batches(),
+            schemas: Schemas::Published,
         }
     }
 
@@ -63,8 +77,8 @@ impl Iterator for SnapshotRecords {
     fn next(&mut self) -> Option<Self::Item> {
         let next = self.batches.next()?;
         Some(next.and_then(|(position, batch)| {
-            let records =
-                metadata_records(&batch).map_err(|error| error.in_file(&self.file, position))?;
+            let records = records_in(&batch, self.schemas)
+                .map_err(|error| error.in_file(&self.file, position))?;
             Ok((batch, records))
         }))
     }

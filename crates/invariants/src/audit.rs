@@ -1,11 +1,12 @@
 //! The part of SNAP-3 that runs on request. It compares all metadata with the reference model, and reads snapshots with other releases.
 
 use image::{Delta, Dialect, MetadataImage};
+use records::build::{Build, Schemas};
 use records::feature::{METADATA_VERSION, MetadataVersion, UnstableFeatureVersions};
 use records::metadata::{VersionedRecord, record_version_for};
 use releases::Rules;
 
-use crate::content::CommittedBatch;
+use crate::content::{CommittedBatch, newer_builds};
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
 use crate::logs::Logs;
@@ -60,17 +61,49 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
 fn read_back(state: &State, values: &[Vec<u8>], readers: &[Rules]) -> Option<String> {
     let records: Result<Vec<_>, _> = values
         .iter()
-        .map(|it| VersionedRecord::decode(it))
+        .map(|value| Schemas::Declared.decode(value))
         .collect();
     let records = match records {
         Ok(records) => records,
         Err(error) => return Some(format!("a record cannot be decoded: {error}")),
     };
     let mut able = readers.iter().filter(|rules| supports(rules, state));
+    // A later release can have another level under the same number, and need not read the records of a build.
+    let is_new = |record: &VersionedRecord| {
+        record.carried().is_some() || newer_builds(record).next().is_some()
+    };
+    if let Some(rules) = build_rules(state, readers)
+        && (able.clone().next().is_none() || records.iter().any(is_new))
+    {
+        return read_as_build(state, &records, &rules);
+    }
     able.find_map(|rules| {
         let difference = read(state, &records, rules).err()?;
         Some(format!("as {} reads it, {difference}", rules.release))
     })
+}
+
+/// The rules of a build that supports these levels although its line does not.
+fn build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
+    Build::all().find_map(|build| {
+        let published = readers
+            .iter()
+            .rfind(|rules| rules.features.line == build.features.line)?;
+        let mut rules = published.clone();
+        rules.features = &build.features;
+        (supports(&rules, state) && !supports(published, state)).then_some(rules)
+    })
+}
+
+fn read_as_build(state: &State, records: &[VersionedRecord], rules: &Rules) -> Option<String> {
+    let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
+    let applied = records
+        .iter()
+        .try_for_each(|record| image.apply(record, &dialect, &mut Delta::default()));
+    applied.map_or_else(
+        |error| Some(error.to_string()),
+        |()| state.difference(&image),
+    )
 }
 
 /// Kafka claims that a rollback works if this holds (KIP-778).
@@ -89,6 +122,9 @@ fn read(state: &State, records: &[VersionedRecord], rules: &Rules) -> Result<(),
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
     for record in records {
+        if let Some(carried) = record.carried() {
+            return Err(format!("{} is not a known type", carried.type_name));
+        }
         let kind = record.record.kind();
         let written = |version| record_version_for(rules.features.line, kind, version);
         // A release can read records that none of its controllers writes.

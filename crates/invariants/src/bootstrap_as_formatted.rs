@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::metadata::MetadataRecord;
 use records::metadata::VersionedRecord;
 
-use super::content::sets_metadata_version;
+use super::content::{newer_builds, sets_metadata_version};
 use super::logs::Logs;
 use super::{
     Breach, Checker, Compared, ExpectedBootstrap, Observation, Observed, ObservedActivation,
@@ -112,12 +112,14 @@ impl BootstrapAsFormatted {
 
     fn compare(&self, epoch: i32, written: &[VersionedRecord]) -> Result<(), Breach> {
         match self.expected.get(&epoch) {
-            Some(expected) if expected.records != written => Err(Breach::OtherBootstrapRecords {
-                epoch,
-                source: expected.source,
-                written: written.len(),
-                expected: expected.records.len(),
-            }),
+            Some(expected) if !are_as_expected(written, &expected.records) => {
+                Err(Breach::OtherBootstrapRecords {
+                    epoch,
+                    source: expected.source,
+                    written: written.len(),
+                    expected: expected.records.len(),
+                })
+            }
             _ => Ok(()),
         }
     }
@@ -193,6 +195,19 @@ impl BootstrapAsFormatted {
             None => Ok(()),
         }
     }
+}
+
+/// A build may add records of its own types, and write the others in its own versions.
+fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
+    let mut rest = expected.iter().peekable();
+    let are_explained = written.iter().all(|record| {
+        let is_newer = newer_builds(record).next().is_some();
+        let found = rest.next_if(|next| {
+            next.record == record.record && (is_newer || next.version == record.version)
+        });
+        found.is_some() || record.carried().is_some()
+    });
+    are_explained && rest.next().is_none()
 }
 
 fn is_marker(record: &VersionedRecord) -> bool {

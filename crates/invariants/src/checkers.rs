@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use records::NodeId;
+use records::build::Build;
 
 use super::breach::Breach;
 use super::checker_groups::{Checkers, StrictCheckers, definition};
@@ -281,6 +282,15 @@ impl Invariants {
             is_pretended |= only_pretends_an_upgrade(batch, &self.logs.committed()[..known]);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
+        }
+        if Build::all().next().is_some() {
+            let committed = self.logs.committed()[known..]
+                .iter()
+                .map(Observed::Committed);
+            let skips = committed
+                .chain([seen.what])
+                .flat_map(crate::unknown_records::skips);
+            self.reports.remarks.skipped.extend(skips);
         }
         if is_pretended {
             self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);

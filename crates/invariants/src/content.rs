@@ -5,7 +5,9 @@ use std::sync::Arc;
 
 use determinism::Digest;
 use raft_log::batch::{Batch, partition_point_near_end};
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::build::{Build, Schemas};
+use records::feature::Line;
+use records::metadata::{MetadataRecord, VersionedRecord, valid_versions};
 
 /// A committed batch. Its records are decoded once for all invariants.
 #[derive(Clone, Debug)]
@@ -21,7 +23,7 @@ impl CommittedBatch {
             Arc::default()
         } else {
             batch
-                .shared_data_records()
+                .shared_data_records_in(Schemas::Declared)
                 .unwrap_or_else(|_| Arc::new(records(&batch)))
         };
         let same = before.filter(|before| before.metadata == records);
@@ -63,7 +65,21 @@ fn decoded(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
         .records()
         .map_while(Result::ok)
         .filter_map(|record| record.value);
-    values.map_while(|value| VersionedRecord::decode(&value).ok())
+    values.map_while(|value| Schemas::Declared.decode(&value).ok())
+}
+
+/// The builds that may have added the version of this record.
+pub(crate) fn newer_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
+    let kind = record.record.kind();
+    // Kafka also writes and reads a version that no schema declares.
+    let is_unknown = move || {
+        let mut known = Line::ALL
+            .into_iter()
+            .filter_map(|line| valid_versions(line, kind));
+        known.all(|(_, highest)| record.version > highest)
+    };
+    Build::all()
+        .filter(move |build| build.record(kind.api_key(), record.version).is_some() || is_unknown())
 }
 
 /// Whether a record sets metadata.version.
@@ -73,7 +89,9 @@ pub fn sets_metadata_version(record: &VersionedRecord) -> bool {
 
 /// Whether a batch contains only no-op records.
 pub fn is_no_op(batch: &Batch) -> bool {
-    let mut no_ops = decoded(batch).map(|one| matches!(one.record, MetadataRecord::NoOp(_)));
+    let mut no_ops = decoded(batch).map(|record| {
+        matches!(record.record, MetadataRecord::NoOp(_)) && record.carried().is_none()
+    });
     !batch.is_control() && no_ops.next() == Some(true) && no_ops.all(|no_op| no_op)
 }
 

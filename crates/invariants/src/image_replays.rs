@@ -35,7 +35,7 @@ pub(super) struct ImageReplays {
     difference: Option<String>,
     /// The differing record for each difference of hashes. A hash is a sum over entries, so a lasting difference is searched once.
     differing_records: BTreeMap<u64, Option<String>>,
-    /// Whether comparisons are disabled, which has two causes. Nodes may have loaded records that are not in the log, as releases up to
+    /// Whether comparisons are disabled. Nodes may have loaded records that are not in the log, as releases up to
     /// 4.2 do with the zero checkpoint of a newer tool. Or the log has a config that some releases drop, so that an image depends on
     /// which release wrote the underlying snapshot.
     is_disabled: bool,
@@ -91,6 +91,11 @@ impl ImageReplays {
     /// The plain states; `None` if a comparison is impossible.
     pub(super) fn plain(&self) -> Option<&PlainHistory> {
         (!self.is_disabled).then_some(&self.plain)
+    }
+
+    /// Ends all comparisons, because a record of an unknown type may have changed the metadata.
+    pub(super) fn disable(&mut self) {
+        self.is_disabled = true;
     }
 
     /// Compares the encoded records of a snapshot with the plain state at its end.

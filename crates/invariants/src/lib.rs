@@ -102,6 +102,7 @@ mod strict_property;
 #[cfg(test)]
 mod testing;
 pub mod told_features;
+mod unknown_records;
 pub mod versions_allowed;
 mod violation;
 mod wording;

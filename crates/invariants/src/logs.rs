@@ -15,6 +15,7 @@ use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::image_replays::ImageReplays;
 use super::observation::{Observation, Observed};
 use super::shared_batches::SharedBatches;
+use super::unknown_records::UnknownRecords;
 
 pub use super::content::identity;
 pub use super::replica_log::{Held, ReplicaLog};
@@ -35,6 +36,7 @@ pub struct Logs {
     committed_end: i64,
     given_end: i64,
     replays: ImageReplays,
+    unknown_records: UnknownRecords,
 }
 
 impl Logs {
@@ -157,6 +159,7 @@ impl Logs {
                     }
                 }
                 self.committed_end = self.committed_end.max(offset);
+                self.unknown_records.committed(&self.committed[known..]);
                 return known;
             }
             Observed::LogBegins(begin) => {
@@ -168,9 +171,11 @@ impl Logs {
             }
             // Without the beginning of the log, a replay cannot be compared with anything.
             _ if !self.begins_at_zero() => {}
-            what => self
-                .replays
-                .observe(&self.committed, &self.committed_ranges, &what),
+            what => {
+                self.replays
+                    .observe(&self.committed, &self.committed_ranges, &what);
+                self.unknown_records.observe(seen, &mut self.replays);
+            }
         }
         self.committed.len()
     }

@@ -84,6 +84,8 @@ pub enum Skip {
     RealFault,
     Outage,
     NewCluster,
+    UnknownRecord,
+    UnknownRecordVersion,
 }
 
 impl Skip {
@@ -103,6 +105,8 @@ impl Skip {
         Skip::RealFault,
         Skip::Outage,
         Skip::NewCluster,
+        Skip::UnknownRecord,
+        Skip::UnknownRecordVersion,
     ];
 
     /// Why the check does not apply.
@@ -139,6 +143,13 @@ impl Skip {
             Skip::NewCluster => {
                 "The files of every node were changed, which begins a new cluster. What the old one committed can be lost unnoticed."
             }
+            Skip::UnknownRecord => {
+                "A record of a type that only the jars know is carried as bytes. Its effect, its presence in snapshots and the \
+                 feature level that it needs are not checked. If it changes known metadata, the log counts as incomplete."
+            }
+            Skip::UnknownRecordVersion => {
+                "The new fields of a record version that only the jars know are not checked."
+            }
             Skip::Outage => {
                 "EXIT-1 accepts that a broker gives up its registration during an outage."
             }
@@ -161,6 +172,8 @@ impl Skip {
             Skip::StableLeader => &["LDR-3"],
             Skip::Liveness => &["LIVE-1", "LDR-3", "LIVE-2", "LIVE-3", "LIVE-4"],
             Skip::NewCluster => &["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
+            Skip::UnknownRecord => &["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
+            Skip::UnknownRecordVersion => &["SNAP-3", "BOOT-2", "LIN-3"],
             Skip::Audit => &["SNAP-3"],
             Skip::RealNode => &["CB-2", "CB-1", "CB-3"],
             Skip::RealFault | Skip::Outage => &["EXIT-1"],
@@ -184,6 +197,8 @@ impl Skip {
             Skip::RealFault => "EXIT-1/real-node-faults",
             Skip::NewCluster => "LOG-1/new-cluster",
             Skip::Outage => "EXIT-1/outage",
+            Skip::UnknownRecord => "SNAP-3/unknown-record",
+            Skip::UnknownRecordVersion => "SNAP-3/unknown-fields",
         }
     }
 }

@@ -52,7 +52,10 @@ impl Summary {
                 records(&batch)
             };
             let only = |is_one: fn(&MetadataRecord) -> bool| {
-                !records.is_empty() && records.iter().all(|record| is_one(&record.record))
+                !records.is_empty()
+                    && records
+                        .iter()
+                        .all(|record| is_one(&record.record) && record.carried().is_none())
             };
             if !only(|record| matches!(record, MetadataRecord::NoOp(_))) {
                 summary.without_no_ops.push(index);

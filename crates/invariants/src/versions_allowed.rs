@@ -1,5 +1,7 @@
 //! FEAT-2.
 
+use std::collections::BTreeMap;
+
 use raft::message::ApiKey;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
@@ -7,6 +9,7 @@ use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord, record_version_for};
 use releases::Rules;
 
+use super::content::newer_builds;
 use super::logs::Logs;
 use super::{Breach, Checker, Compared, Observation, Observed};
 
@@ -19,6 +22,8 @@ pub struct VersionsAllowed {
     /// The level before the open transaction.
     before: Option<i16>,
     kraft_version: i16,
+    /// The last committed level of each other feature.
+    levels: BTreeMap<String, i16>,
 }
 
 impl Checker for VersionsAllowed {
@@ -102,13 +107,33 @@ impl VersionsAllowed {
         Ok(())
     }
 
+    /// Whether a build may write a record version that it has added. That needs a finalized level which its published release does not
+    /// support, because that release could still be running otherwise.
+    fn allows_new(&self, record: &VersionedRecord) -> bool {
+        let version = MetadataVersion(self.metadata_version);
+        newer_builds(record).any(|build| {
+            let since = build
+                .record(record.record.api_key(), record.version)
+                .and_then(|new| new.since);
+            let published = FeatureTable::of(build.features.line);
+            let has_new_feature = self.levels.iter().any(|(name, level)| {
+                *level
+                    > published
+                        .feature(name)
+                        .map_or(0, |feature| feature.latest_production)
+            });
+            (has_new_feature || !published.is_production(version))
+                && since.is_none_or(|since| since <= version)
+        })
+    }
+
     fn data(
         &mut self,
         offset: i64,
         record: &VersionedRecord,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
-        if self.metadata_version > 0 {
+        if self.metadata_version > 0 && record.carried().is_none() {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
             let of_lines = |version| {
@@ -124,7 +149,7 @@ impl VersionsAllowed {
             let ever = of_lines(MetadataVersion(i16::MAX)).is_some();
             let max = of_lines(version);
             compared.mark_if(ever);
-            if ever && max.is_none_or(|max| record.version > max) {
+            if ever && max.is_none_or(|max| record.version > max) && !self.allows_new(record) {
                 return Err(Breach::RecordVersion {
                     record: kind.name(),
                     version: record.version,
@@ -144,6 +169,10 @@ impl VersionsAllowed {
             }
             MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version" => {
                 self.metadata_version = feature.feature_level;
+            }
+            MetadataRecord::FeatureLevel(feature) => {
+                self.levels
+                    .insert(feature.name.clone(), feature.feature_level);
             }
             _ => {}
         }

@@ -10,6 +10,7 @@ use releases::Release;
 
 use crate::command;
 use crate::launch::Launcher;
+use crate::levels::Levels;
 use crate::mirror::Tree;
 use crate::process::{Connect, Process, Shared, Slot, lock};
 
@@ -19,12 +20,13 @@ pub struct Jars {
     base: Release,
     /// Empty if recorded replies stand in for the JVMs.
     launcher: OnceLock<&'static Launcher>,
+    levels: OnceLock<Levels>,
     shared: Shared,
     slots: Mutex<Vec<Arc<Mutex<Slot>>>>,
 }
 
 impl Jars {
-    /// Reads a class path, and compiles the Java side if that was never done. No JVM starts before a node needs it.
+    /// Reads a class path. Unless they are cached, it compiles the Java side and asks a JVM for the feature levels.
     ///
     /// An entry is a jar, a directory of classes or of jars, or the parent of `libs`. If it is a version such as `4.4.0`, and no file has
     /// that name, Maven fetches the release once.
@@ -37,6 +39,9 @@ impl Jars {
         );
         jars.launcher.get_or_init(|| launcher);
         lock(&jars.shared.notes).extend(launcher.class_path.notes());
+        let levels = Levels::read(launcher)?;
+        lock(&jars.shared.notes).extend(levels.notes(jars.base.rule_set().line())?);
+        jars.levels.get_or_init(|| levels);
         Ok(jars)
     }
 
@@ -45,6 +50,7 @@ impl Jars {
             path,
             base,
             launcher: OnceLock::new(),
+            levels: OnceLock::new(),
             shared: Shared {
                 connect,
                 failure: OnceLock::new(),
@@ -69,9 +75,15 @@ impl Jars {
         self.base
     }
 
-    /// A release with the name of `release`, whose tool and controllers are these jars.
+    /// A release with the name of `release`, whose tool, controllers and feature levels are those of these jars.
     pub fn bind(&'static self, release: Release) -> Release {
-        release.bound_to(Box::leak(Box::new(Runner(self))))
+        let bound = release.bound_to(Box::leak(Box::new(Runner(self))));
+        let build = self
+            .levels
+            .get()
+            .map_or(Ok(None), |levels| levels.build(release.rule_set().line()));
+        let build = build.map_err(|error| self.fail(error)).unwrap_or_default();
+        build.map_or(bound, |build| bound.with_build(build))
     }
 
     /// Fails if any run could not be simulated. All results with these jars are unknown then.

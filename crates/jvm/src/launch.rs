@@ -1,6 +1,7 @@
 //! [`Launcher`]: compiles the Java side, and starts the JVMs of one build.
 
 use std::collections::BTreeSet;
+use std::ffi::OsString;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -28,7 +29,7 @@ const SOURCES: &[(&str, &str)] = sources!(
     "Apis" "Bridge" "Builder" "Classes" "Clock" "Controller" "Determinism" "EventLoop" "Faults" "Format" "HostDisk" "LargeBuffers"
     "Listeners" "Logs" "MetaProperties" "Metadata" "Mirror" "Notes" "Outgoing" "Pipe" "Publishers" "Raft" "RaftThread" "Records"
     "Reflect" "Responses" "Scala" "Server" "Shutdown" "SnapshotOptions" "StableState" "StreamSyncs" "Timers" "TracedChannel"
-    "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Watchdog" "Xoshiro"
+    "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Versions" "Watchdog" "Xoshiro"
 );
 
 /// A program of the JDK.
@@ -137,6 +138,30 @@ impl Launcher {
         Ok(classes)
     }
 
+    fn java_class_path(&self) -> Result<OsString, DriverError> {
+        // Starting a logging framework takes longer than a run.
+        let is_binding =
+            |jar: &Path| name_of(jar).contains("slf4j") && !name_of(jar).starts_with("slf4j-api");
+        let entries = self
+            .class_path
+            .paths()
+            .filter(|entry| self.options.shows_output() || !is_binding(entry));
+        std::env::join_paths(std::iter::once(self.bridge.as_path()).chain(entries))
+            .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
+    }
+
+    /// A short run of another main class. It has none of the user's options, which are meant for the nodes.
+    pub(crate) fn program(&self, main: &str) -> Result<Command, DriverError> {
+        let mut java = Command::new(tool("java"));
+        java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
+            .arg(self.java_class_path()?)
+            .arg(main);
+        for variable in JAVA_VARIABLES {
+            java.env_remove(variable);
+        }
+        Ok(java)
+    }
+
     pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
         self.class_path.check_unchanged()?;
         let unwritable = |error: io::Error| {
@@ -167,15 +192,6 @@ impl Launcher {
             }
             leases.push(lease.clone());
         }
-        // Starting a logging framework takes longer than a run.
-        let is_binding =
-            |jar: &Path| name_of(jar).contains("slf4j") && !name_of(jar).starts_with("slf4j-api");
-        let entries = self
-            .class_path
-            .paths()
-            .filter(|entry| self.options.shows_output() || !is_binding(entry));
-        let path = std::env::join_paths(std::iter::once(self.bridge.as_path()).chain(entries))
-            .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))?;
         let mut java = Command::new(tool("java"));
         java.arg(format!(
             "-XX:ErrorFile={}",
@@ -186,7 +202,7 @@ impl Launcher {
         java.args(arguments)
             .arg(class_log)
             .arg("-cp")
-            .arg(path)
+            .arg(self.java_class_path()?)
             .arg("kraftsim.Bridge")
             .arg(directory.path());
         Jvm::start(java, &self.options, directory, leases)

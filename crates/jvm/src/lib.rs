@@ -5,6 +5,7 @@
 //! * [`Jars`] is a build of Kafka as a driver.
 //! * `class_path`, `entry`, `class_file` and `version` say what a build consists of. `maven` fetches a release into the `cache`.
 //! * `launch` compiles the Java sources in `java/`, and starts a `jvm` with its `options` and its `class_log`.
+//! * `levels` asks a build for its feature levels and record versions.
 //! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` has its file operations on the simulated
 //!   disk, and `logs` what it logs.
 
@@ -17,6 +18,7 @@ mod entry;
 mod jars;
 mod jvm;
 mod launch;
+mod levels;
 mod logs;
 mod maven;
 mod mirror;

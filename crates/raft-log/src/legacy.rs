@@ -4,6 +4,7 @@
 use bytes::Bytes;
 use disk::{Disk, DiskError, path};
 use records::EncodeError;
+use records::build::Schemas;
 use records::control::{ControlRecord, SnapshotFooterRecord, SnapshotHeaderRecord};
 use records::metadata::VersionedRecord;
 
@@ -84,7 +85,7 @@ fn records_of(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch, C
             .map(LegacyBatch::Control)
     } else {
         views
-            .map(|view| view?.value_as_data(batch))
+            .map(|view| view?.value_as_data(batch, Schemas::Published))
             .collect::<Result<_, _>>()
             .map(LegacyBatch::Data)
     };

@@ -1,6 +1,7 @@
 use disk::{Disk, SharedFiles};
 use raft_log::batch::Batch;
 use raft_log::log::MetadataLog;
+use records::build::Schemas;
 use records::control::{ControlRecord, VotersRecord};
 use records::{NodeId, ReplicaKey};
 use releases::Safeguard;
@@ -26,6 +27,7 @@ pub(crate) struct PartitionState {
     next_offset: i64,
     any_voters: Safeguard,
     voter_records: VoterRecords,
+    schemas: Schemas,
 }
 
 /// How data batches are handled.
@@ -41,6 +43,11 @@ const STARTING_NEXT_OFFSET: i64 = -1;
 /// The highest level of kraft.version.
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
+/// Whether a real leader can have written this batch with records that another release cannot read.
+fn may_be_of_newer_build(batch: &Batch) -> bool {
+    Schemas::Declared.has_new_records() && batch.data_records_in(Schemas::Declared).is_ok()
+}
+
 impl PartitionState {
     pub(crate) fn new(static_voters: VoterSet, any_voters: Safeguard) -> Self {
         PartitionState {
@@ -50,13 +57,15 @@ impl PartitionState {
             next_offset: STARTING_NEXT_OFFSET,
             any_voters,
             voter_records: VoterRecords::Followed,
+            schemas: Schemas::Published,
         }
     }
 
     #[must_use]
-    pub(crate) fn reading(self, voter_records: VoterRecords) -> Self {
+    pub(crate) fn reading(self, voter_records: VoterRecords, schemas: Schemas) -> Self {
         PartitionState {
             voter_records,
+            schemas,
             ..self
         }
     }
@@ -168,8 +177,8 @@ impl PartitionState {
     ) -> Result<(), RaftFault> {
         if !batch.is_control() {
             // Kafka's raft thread also decodes data records, and ends the process if it cannot read one.
-            if data == Data::Decoded {
-                batch.shared_data_records()?;
+            if data == Data::Decoded || may_be_of_newer_build(batch) {
+                batch.shared_data_records_in(self.schemas)?;
             }
             return Ok(());
         }

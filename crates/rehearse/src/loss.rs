@@ -48,7 +48,7 @@ pub(super) fn matters(batch: &Batch) -> bool {
         matches!(
             record.record,
             MetadataRecord::NoOp(_) | MetadataRecord::RegisterController(_)
-        )
+        ) && record.carried().is_none()
     };
     !records(batch).iter().all(is_rewritten)
 }

@@ -51,7 +51,11 @@ impl Rules {
     pub(crate) fn plain(release: Release, rule_set: RuleSet) -> Self {
         Rules {
             release,
-            features: FeatureTable::of(rule_set.line()),
+            features: if release.is_jars() {
+                release.features()
+            } else {
+                FeatureTable::of(rule_set.line())
+            },
             config: ConfigRules::of(rule_set),
             storage: StorageRules::of(rule_set),
             bootstrap: BootstrapRules::of(rule_set),

@@ -2,6 +2,7 @@
 //! word is probably a typing error, and would make a condition that never holds.
 
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use records::build::Build;
 use records::feature::{FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION};
 use records::metadata::RecordKind;
 use releases::is_known_key;
@@ -15,19 +16,28 @@ use disk::NamePattern;
 /// Names of the records of the metadata log, in both forms that Kafka uses.
 pub(super) fn records() -> impl Iterator<Item = &'static str> {
     let kinds = RecordKind::ALL.iter();
-    kinds.flat_map(|kind| [kind.name(), kind.type_name()])
+    let new = Build::all().flat_map(|build| &build.records);
+    kinds
+        .flat_map(|kind| [kind.name(), kind.type_name()])
+        .chain(new.map(|record| record.type_name.as_str()))
+}
+
+/// The tables of all lines, and of the jars that were opened.
+fn tables() -> impl Iterator<Item = &'static FeatureTable> {
+    Line::ALL
+        .into_iter()
+        .map(FeatureTable::of)
+        .chain(Build::all().map(|build| &build.features))
 }
 
 /// Names of the levels of `metadata.version` in all releases.
 pub(super) fn metadata_versions() -> impl Iterator<Item = &'static str> {
-    let tables = Line::ALL.into_iter().map(FeatureTable::of);
-    tables.flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
+    tables().flat_map(|table| table.metadata_versions.iter().map(|info| info.name))
 }
 
 /// Names of the features in all releases.
 pub(super) fn features() -> impl Iterator<Item = &'static str> {
-    let tables = Line::ALL.into_iter().map(FeatureTable::of);
-    let others = tables.flat_map(|table| table.features.iter().map(|feature| feature.name));
+    let others = tables().flat_map(|table| table.features.iter().map(|feature| feature.name));
     [METADATA_VERSION, KRAFT_VERSION].into_iter().chain(others)
 }
 
@@ -176,7 +186,9 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
     }
     let names_version = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
     let known = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
-    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known) {
+    let of_jars =
+        || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
+    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(of_jars) {
         return Ok(info.version.0);
     }
     let (problem, suggestion) = match feature {

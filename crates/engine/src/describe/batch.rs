@@ -1,7 +1,7 @@
 use bytes::Bytes;
 use raft_log::batch::{Batch, RecordView};
+use records::build::Schemas;
 use records::control::ControlRecord;
-use records::metadata::VersionedRecord;
 
 use super::record::{control_record, record};
 use determinism::visible;
@@ -41,7 +41,9 @@ fn describe(batch: &Batch, view: &RecordView) -> String {
         ControlRecord::decode(bytes_of(view.key.as_ref()), value)
             .map(|decoded| control_record(&decoded))
     } else {
-        VersionedRecord::decode(value).map(|decoded| record(&decoded))
+        Schemas::Declared
+            .decode(value)
+            .map(|decoded| record(&decoded))
     };
     decoded.unwrap_or_else(|error| visible(&format!("unreadable: {error}")).into_owned())
 }

@@ -23,6 +23,14 @@ pub fn record(record: &VersionedRecord) -> String {
 }
 
 fn describe(record: &VersionedRecord) -> String {
+    // The content is left out, because any part of it can be a secret.
+    if let Some(carried) = record.carried() {
+        return format!(
+            "{} ({} bytes, not decoded)",
+            carried.type_name,
+            carried.bytes.len()
+        );
+    }
     match &record.record {
         MetadataRecord::FeatureLevel(feature) => {
             feature_level(&feature.name, feature.feature_level)

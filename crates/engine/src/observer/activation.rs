@@ -6,6 +6,7 @@ use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
 use raft_log::batch::read_batches;
 use raft_log::checkpoint::{self, Checkpoint};
 use raft_log::legacy::{self, LegacyFile};
+use records::build::Schemas;
 use records::control::{ControlRecord, VotersRecord};
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
@@ -110,7 +111,7 @@ pub(super) fn snapshot_file(machine: &Machine, id: OffsetAndEpoch) -> Bytes {
 
 /// The metadata records of a snapshot file, up to the first error.
 pub(crate) fn data_records(file: &Bytes) -> impl Iterator<Item = VersionedRecord> + use<> {
-    data_values(file).filter_map(|value| VersionedRecord::decode(&value).ok())
+    data_values(file).filter_map(|value| Schemas::Declared.decode(&value).ok())
 }
 
 /// The same records, encoded.

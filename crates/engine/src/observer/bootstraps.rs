@@ -7,6 +7,7 @@ use std::sync::Arc;
 use invariants::SourceKind;
 use raft_log::batch::Batch;
 use records::NodeId;
+use records::build::Schemas;
 use records::feature::{METADATA_VERSION, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
@@ -148,7 +149,7 @@ impl Bootstraps {
                 .iter()
                 .filter(|batch| !batch.is_control() && batch.last_offset() <= written.last_offset);
             let stored: Vec<VersionedRecord> = first
-                .flat_map(|batch| batch.data_records().unwrap_or_default())
+                .flat_map(|batch| batch.data_records_in(Schemas::Declared).unwrap_or_default())
                 .collect();
             (!stored.is_empty()).then(|| {
                 items(&stored) == items(&written.records)

@@ -6,6 +6,7 @@ use determinism::Time;
 use listener::{CommittedBatches, Event, LeaderAndEpoch, ListenerId, RaftClient, SnapshotReader};
 use raft_log::SharedFiles;
 use raft_log::batch::Batch;
+use records::build::Schemas;
 use releases::loader::{MissingMetadataVersion, ZeroCheckpointLoad};
 use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
@@ -13,9 +14,10 @@ use super::batch_loader::BatchLoader;
 use super::fault::{FaultPolicy, LoadingFault};
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
+use crate::ReplayCache;
 use crate::parts::topics::TopicImage;
+use crate::read::shared_records_in;
 use crate::{Alignment, Dialect, MetadataImage, Provenance};
-use crate::{ReplayCache, shared_metadata_records};
 
 /// How long the loader waits before it checks again whether it has caught up, if there are new subscribers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
@@ -276,7 +278,7 @@ impl Loader {
         let dialect = self.dialect;
         let mut outcome = Ok(());
         for batch in unshared {
-            outcome = match shared_metadata_records(batch) {
+            outcome = match shared_records_in(batch, Schemas::of(dialect.features)) {
                 Ok(records) => batches.load_batch(
                     batch,
                     &records,

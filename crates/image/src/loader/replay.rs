@@ -3,6 +3,7 @@
 use listener::SnapshotReader;
 use raft_log::SharedFiles;
 use raft_log::batch::Batch;
+use records::build::Schemas;
 use releases::SafeguardRules;
 
 use super::batch_loader::BatchLoader;
@@ -58,6 +59,7 @@ impl LoadedSnapshot {
         let mut apply_all = || {
             let mut index = 0;
             let mut batches = SnapshotRecords::of(reader, safeguards);
+            batches.schemas = Schemas::of(dialect.features);
             for batch in batches.by_ref() {
                 let (_, records) = batch.map_err(|error| unreadable(error.to_string()))?;
                 for record in records {

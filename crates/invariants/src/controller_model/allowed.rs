@@ -10,8 +10,7 @@ use protocol::controller::{
 };
 use raft::message::Errors;
 use records::feature::{
-    Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
-    VersionRange,
+    Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, VersionRange,
 };
 use releases::Release;
 use releases::controller::FeatureUpdates;
@@ -222,7 +221,7 @@ impl State {
 
     fn allowed_otherwise(&self, request: &Request, server: &Server) -> Codes {
         let (all, voters) = (&self.metadata, || self.voters.iter().flatten());
-        let table = FeatureTable::of(server.release.rule_set().line());
+        let table = server.release.features();
         let version = MetadataVersion(self.level(METADATA_VERSION));
         match request {
             // A release that has these requests validates them first.

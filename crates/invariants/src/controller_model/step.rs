@@ -3,7 +3,7 @@ use std::ops::Range;
 
 use determinism::Time;
 use protocol::controller::{ControllerRequest, Execution};
-use records::feature::{Capability, FeatureTable};
+use records::feature::Capability;
 use releases::Rules;
 
 use super::exchange::Exchange;
@@ -81,7 +81,7 @@ impl Step<'_> {
     }
 
     pub(super) fn can(&self, capability: Capability) -> bool {
-        let table = FeatureTable::of(self.exchange.config.release.rule_set().line());
+        let table = self.exchange.config.release.features();
         self.exchange.states[0]
             .image
             .features()

@@ -8,6 +8,7 @@ use image::{Delta, Dialect, MetadataImage};
 use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
 use raft::VoterSet;
 use records::OffsetAndEpoch;
+use records::build::Schemas;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Rules;
 use releases::bootstrap::DefaultSource;
@@ -186,7 +187,7 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
 }
 
 fn decoded(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {
-    let each = records.iter().map(|bytes| VersionedRecord::decode(bytes));
+    let each = records.iter().map(|bytes| Schemas::Declared.decode(bytes));
     each.collect::<Result<_, _>>().map_err(|error| {
         DriverError(format!(
             "the node has a record that kraftsim cannot decode: {error}"

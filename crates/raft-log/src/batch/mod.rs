@@ -16,6 +16,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use determinism::RecentResults;
+use records::build::Schemas;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
@@ -194,10 +195,16 @@ impl Batch {
 
     /// The metadata records of a data batch.
     pub fn data_records(&self) -> Result<Vec<VersionedRecord>, RecordError> {
+        self.data_records_in(Schemas::Published)
+    }
+
+    /// Like [`Batch::data_records`], for a reader that may know the records of a build.
+    #[doc(hidden)]
+    pub fn data_records_in(&self, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
         // Most batches have one record. The count in the header is not used, because it can be wrong.
         let mut records = Vec::with_capacity(1);
         for record in self.records() {
-            records.push(record?.data(self)?);
+            records.push(record?.data(self, schemas)?);
         }
         Ok(records)
     }
@@ -208,7 +215,20 @@ impl Batch {
         DECODED.with(|recent| self.shared(recent, Batch::data_records))
     }
 
-    /// The same for [`Batch::control_records`].
+    /// The result of [`Batch::data_records_in`], shared if it is the same for all readers.
+    #[doc(hidden)]
+    pub fn shared_data_records_in(
+        &self,
+        schemas: Schemas,
+    ) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
+        if schemas.has_new_records() {
+            self.data_records_in(schemas).map(Arc::new)
+        } else {
+            self.shared_data_records()
+        }
+    }
+
+    /// The shared result of [`Batch::control_records`].
     pub fn shared_control_records(&self) -> Result<Arc<Vec<ControlRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<ControlRecord>>> = const { RecentResults::new() });
         DECODED.with(|recent| self.shared(recent, Batch::control_records))
@@ -230,9 +250,9 @@ impl Batch {
     /// Whether this is a data batch for which [`Batch::data_records`] succeeds.
     pub fn is_valid_data(&self) -> bool {
         !self.is_control()
-            && self
-                .records()
-                .all(|record| record.is_ok_and(|record| record.data(self).is_ok()))
+            && self.records().all(|record| {
+                record.is_ok_and(|record| record.data(self, Schemas::Published).is_ok())
+            })
     }
 
     /// The control records of a control batch.

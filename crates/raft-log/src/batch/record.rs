@@ -3,6 +3,7 @@
 use std::fmt;
 
 use bytes::Bytes;
+use records::build::Schemas;
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
@@ -30,7 +31,11 @@ pub struct RecordView {
 impl RecordView {
     /// Decodes a metadata record. Like Kafka's reader, it requires that there is no key, and that the value has the
     /// frame of metadata records.
-    pub(crate) fn data(&self, batch: &Batch) -> Result<VersionedRecord, RecordError> {
+    pub(crate) fn data(
+        &self,
+        batch: &Batch,
+        schemas: Schemas,
+    ) -> Result<VersionedRecord, RecordError> {
         if self.key.is_some() {
             return Err(record_error(
                 batch,
@@ -39,7 +44,7 @@ impl RecordView {
                 "a key",
             ));
         }
-        self.value_as_data(batch)
+        self.value_as_data(batch, schemas)
     }
 
     /// Decodes a control record.
@@ -62,9 +67,13 @@ impl RecordView {
     }
 
     /// Decodes the value as a metadata record, and ignores the key.
-    pub(crate) fn value_as_data(&self, batch: &Batch) -> Result<VersionedRecord, RecordError> {
+    pub(crate) fn value_as_data(
+        &self,
+        batch: &Batch,
+        schemas: Schemas,
+    ) -> Result<VersionedRecord, RecordError> {
         let value = self.value_of(batch)?;
-        VersionedRecord::decode(value).map_err(|error| {
+        schemas.decode(value).map_err(|error| {
             let position = self.value_position + error.position();
             record_error(batch, position, &error.expected(), error.found())
         })

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use determinism::Time;
 use disk::Disk;
 use raft_log::log::{LogConfig, MetadataLog, MissingSnapshot, SafetySteps, Step};
+use records::build::Schemas;
 use releases::raft::SingleVoterStart;
 use releases::{Rules, Safeguard, mutant};
 
@@ -94,7 +95,7 @@ impl Replica {
             draws,
             log,
             partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record)
-                .reading(rules.raft.voter_records),
+                .reading(rules.raft.voter_records, Schemas::of(rules.features)),
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),

@@ -7,7 +7,7 @@ use super::{Capability, Line, METADATA_VERSION, MetadataVersion, MetadataVersion
 /// The features of one line. All patch releases of a line share this table.
 ///
 /// Up to 3.9, the unstable levels of `metadata.version` mean something else than in the next line.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct FeatureTable {
     pub line: Line,
     /// Levels of `metadata.version` in ascending order, without gaps.
@@ -25,7 +25,7 @@ pub struct FeatureTable {
 }
 
 /// One feature other than `metadata.version`.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct Feature {
     /// `transaction.version`
     pub name: &'static str,
@@ -36,7 +36,7 @@ pub struct Feature {
 }
 
 /// A feature level, and the levels of other features that it requires.
-#[derive(Debug)]
+#[derive(Debug, PartialEq, Eq)]
 pub struct FeatureLevel {
     pub level: i16,
     /// Kafka's name of the level, such as `TV_2`.
@@ -154,7 +154,6 @@ impl FeatureTable {
 
     /// The features that a controller of this line names when it registers: each feature with a supported level of at
     /// least 1. They are in the iteration order of a Java hash map that grew from one bucket.
-    /// 0. They are in the iteration order of a Java hash map that grew from one bucket.
     ///
     /// Source: `4.4:metadata/src/main/java/org/apache/kafka/controller/QuorumFeatures.java`, which is the same on all
     /// branches.

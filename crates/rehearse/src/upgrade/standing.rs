@@ -2,8 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 use records::feature::{
-    FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
-    UnstableFeatureVersions,
+    KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion, UnstableFeatureVersions,
 };
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
@@ -53,7 +52,7 @@ impl Path {
 
 impl Standing {
     pub(super) fn formatted(path: &Path) -> Self {
-        let table = FeatureTable::of(path.tool.rule_set().line());
+        let table = path.tool.features();
         let version = path.metadata_version.unwrap_or(table.latest_production);
         let kraft_version = i16::from(path.quorum == QuorumKind::Dynamic);
         let levels = table

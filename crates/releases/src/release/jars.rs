@@ -2,6 +2,9 @@
 
 use std::any::Any;
 
+use records::build::Build;
+use records::feature::FeatureTable;
+
 use super::Release;
 use super::custom::CustomRelease;
 use super::runner::{Jars, Runner};
@@ -15,14 +18,35 @@ impl Release {
             1 => format!("{}+jars", self.base()),
             _ => format!("{}+jars{number}", self.base()),
         };
-        CustomRelease::interned(self.base(), Vec::new(), name, Some(Jars(None)))
+        CustomRelease::interned(self.base(), Vec::new(), name, Some(Jars::default()))
     }
 
     /// A release with the same name, which `runner` runs.
     #[must_use]
     pub fn bound_to(self, runner: &'static Runner) -> Release {
-        let jars = Some(Jars(Some(runner)));
+        let jars = Some(Jars {
+            runner: Some(runner),
+            build: None,
+        });
         CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), jars)
+    }
+
+    /// The same jars, with the feature levels and records of a build.
+    #[must_use]
+    pub fn with_build(self, build: &'static Build) -> Release {
+        let jars = Jars {
+            build: Some(build),
+            ..self.jars().unwrap_or_default()
+        };
+        CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
+    }
+
+    /// The feature levels of its jars, or else those of its line.
+    pub fn features(self) -> &'static FeatureTable {
+        let build = self.jars().and_then(|jars| jars.build);
+        build.map_or(FeatureTable::of(self.rule_set().line()), |build| {
+            &build.features
+        })
     }
 
     /// Whether its controllers are Kafka's classes, and not the model.
@@ -32,7 +56,7 @@ impl Release {
 
     /// The value that [`Self::bound_to`] has received.
     pub fn runner(self) -> Option<&'static dyn Any> {
-        Some(self.jars()?.0?)
+        Some(self.jars()?.runner?)
     }
 
     pub(super) fn jars(self) -> Option<Jars> {

@@ -4,16 +4,25 @@ use std::any::Any;
 use std::fmt;
 use std::panic::RefUnwindSafe;
 
+use records::build::Build;
+
 /// What runs the jars. It is opaque here, because its interface needs the crates that depend on this one.
 pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
 
 /// The jars of a release. A name alone gives no runner, so that a scenario file can never choose code to execute.
-#[derive(Clone, Copy)]
-pub(super) struct Jars(pub(super) Option<&'static Runner>);
+#[derive(Clone, Copy, Default)]
+pub(super) struct Jars {
+    pub(super) runner: Option<&'static Runner>,
+    /// `None` if they have the feature levels and records of their line.
+    pub(super) build: Option<&'static Build>,
+}
 
 impl Jars {
-    fn identity(self) -> Option<usize> {
-        self.0.map(|runner| std::ptr::from_ref(runner).addr())
+    fn identity(self) -> [Option<usize>; 2] {
+        [
+            self.runner.map(|runner| std::ptr::from_ref(runner).addr()),
+            self.build.map(|build| std::ptr::from_ref(build).addr()),
+        ]
     }
 }
 
@@ -39,12 +48,16 @@ impl PartialOrd for Jars {
 
 impl std::hash::Hash for Jars {
     fn hash<H: std::hash::Hasher>(&self, state: &mut H) {
-        self.0.is_some().hash(state);
+        self.runner.is_some().hash(state);
     }
 }
 
 impl fmt::Debug for Jars {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(if self.0.is_some() { "bound" } else { "unbound" })
+        f.write_str(if self.runner.is_some() {
+            "bound"
+        } else {
+            "unbound"
+        })
     }
 }

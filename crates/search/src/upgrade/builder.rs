@@ -1,5 +1,6 @@
 //! Paths that are written by hand.
 
+use records::build::Build;
 use records::feature::{FeatureTable, Line, METADATA_VERSION};
 use releases::Release;
 use scenario::Spanned;
@@ -37,7 +38,9 @@ impl FeatureLevel {
             .last()
             .into_iter()
             .flat_map(|line| FeatureTable::of(*line).features);
+        let of_jars = Build::all().filter_map(|build| build.features.feature(feature));
         let names: Vec<_> = newest
+            .chain(of_jars)
             .map(|known| known.name)
             .chain([METADATA_VERSION, RELEASE_VERSION])
             .collect();

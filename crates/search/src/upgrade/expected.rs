@@ -40,7 +40,7 @@ pub(super) struct Expected {
 }
 
 pub(super) fn table(release: Release) -> &'static FeatureTable {
-    FeatureTable::of(release.rule_set().line())
+    release.features()
 }
 
 /// The last step of the upgrade guide of a release. `--release-version` came with the updates that are all or nothing.

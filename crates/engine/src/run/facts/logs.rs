@@ -39,11 +39,11 @@ fn count_records(machine: &Machine, name: &str, end: i64) -> i64 {
     let data = batches
         .scan()
         .filter(|batch| batch.last_offset() < end && !batch.is_control());
-    let kinds = data
-        .flat_map(|batch| records(&batch))
-        .map(|record| record.record.kind());
-    kinds
-        .filter(|kind| kind.name() == name || kind.type_name() == name)
+    data.flat_map(|batch| records(&batch))
+        .filter(|record| match record.carried() {
+            Some(carried) => carried.type_name == name,
+            None => [record.record.name(), record.record.type_name()].contains(&name),
+        })
         .count() as i64
 }
 

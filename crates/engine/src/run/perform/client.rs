@@ -11,6 +11,7 @@ use quorum_controller::request::{
 };
 use quorum_controller::{ControllerRequest, UpdateFeatures};
 use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
+use records::build::Build;
 use records::feature::{
     Capability, FeatureTable, Line, METADATA_VERSION, MetadataVersion, UnstableFeatureVersions,
 };
@@ -125,8 +126,7 @@ impl Run {
                 change,
                 execution,
             } => {
-                let level = feature_level(&feature.value, level)?;
-                let wanted = wanted_levels(&feature.value, level, *change);
+                let wanted = wanted_levels(self.tool_features(), &feature.value, level, *change)?;
                 Some(update_features(wanted, *change, *execution))
             }
         };
@@ -139,6 +139,18 @@ impl Run {
             self.ask(leader, admin_request, text);
         }
         Ok(())
+    }
+
+    /// The levels that `kafka-features` knows: those of the newest build on any node, or else those of the newest release.
+    fn tool_features(&self) -> &'static FeatureTable {
+        let builds = self
+            .world()
+            .machines()
+            .filter_map(|machine| Build::of(machine.rules().features));
+        let newest = builds
+            .map(|build| &build.features)
+            .max_by_key(|table| table.latest_production);
+        newest.unwrap_or(FeatureTable::of(Line::ALL[Line::ALL.len() - 1]))
     }
 
     fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
@@ -353,21 +365,29 @@ fn plain_request(action: &ClientAction) -> Option<ControllerRequest> {
     })
 }
 
-/// The levels that `kafka-features` of the newest release requests. For a release, it requests the default level of
+/// The levels that `kafka-features` requests. For a release, it requests the default level of
 /// every feature, except upgrades to 0 (`4.4:tools/…/FeatureCommand.java`, `handleUpgradeOrDowngrade`).
-fn wanted_levels(feature: &str, level: i16, change: Change) -> Vec<(String, i16)> {
+fn wanted_levels(
+    table: &FeatureTable,
+    feature: &str,
+    level: &Spanned<String>,
+    change: Change,
+) -> Result<Vec<(String, i16)>, Problem> {
+    // A build can give a name another level than the published releases do.
+    let named = table
+        .metadata_version_named(&level.value)
+        .map(|info| info.version.0);
+    let level = named.unwrap_or(feature_level(feature, level)?);
     if feature != RELEASE_VERSION {
-        return vec![(feature.to_owned(), level)];
+        return Ok(vec![(feature.to_owned(), level)]);
     }
-    let newest = Line::ALL.last().copied().map(FeatureTable::of);
-    let others = newest.map(|table| table.default_levels(MetadataVersion(level)));
-    let others = others.into_iter().flatten();
+    let others = table.default_levels(MetadataVersion(level));
     let requested = others.filter(|(_, level)| change != Change::Upgrade || *level > 0);
-    [(METADATA_VERSION, level)]
+    Ok([(METADATA_VERSION, level)]
         .into_iter()
         .chain(requested)
         .map(|(name, level)| (name.to_owned(), level))
-        .collect()
+        .collect())
 }
 
 fn update_features(

@@ -113,7 +113,7 @@ impl Tool<'_> {
         let known = self.rules.features.metadata_version(level);
         let unknown = || {
             DriverError(format!(
-                "the tool has written metadata.version level {}, which kraftsim does not know",
+                "the tool has written metadata.version level {}, which its jars do not declare",
                 level.0
             ))
         };

@@ -77,8 +77,8 @@ fn is_about_liveness(batch: &Batch) -> bool {
                 }
                 MetadataRecord::BrokerRegistrationChange(_)
                 | MetadataRecord::FenceBroker(_)
-                | MetadataRecord::UnfenceBroker(_)
-                | MetadataRecord::NoOp(_) => true,
+                | MetadataRecord::UnfenceBroker(_) => true,
+                MetadataRecord::NoOp(_) => versioned.carried().is_none(),
                 _ => false,
             })
 }

@@ -1,0 +1,199 @@
+//! [`Listing`]: the output of `Versions.java`, and its difference from a modelled line.
+
+use std::str::{FromStr, SplitWhitespace};
+
+use node::external::DriverError;
+use records::build::{Build, NewRecord, Shape};
+use records::feature::{
+    Feature, FeatureLevel, FeatureTable, Line, MetadataChange, MetadataVersion, MetadataVersionInfo,
+};
+use records::metadata::{RecordKind, valid_versions};
+
+type Words = SplitWhitespace<'static>;
+
+/// All feature levels and records of a set of jars.
+#[derive(Debug)]
+pub(crate) struct Listing {
+    versions: Vec<MetadataVersionInfo>,
+    latest_production: MetadataVersion,
+    /// The name, the latest production level and the levels of each feature.
+    features: Vec<(&'static str, i16, Vec<FeatureLevel>)>,
+    records: Vec<NewRecord>,
+}
+
+fn value<T: FromStr>(words: &mut Words) -> Option<T> {
+    words.next()?.parse().ok()
+}
+
+fn shape(words: &mut Words) -> Option<Shape> {
+    Some(match words.next()? {
+        "BOOLEAN" | "INT8" => Shape::Fixed(1),
+        "INT16" | "UINT16" => Shape::Fixed(2),
+        "INT32" | "UINT32" => Shape::Fixed(4),
+        "INT64" | "FLOAT64" => Shape::Fixed(8),
+        "UUID" => Shape::Fixed(16),
+        "array" => Shape::Array(Box::new(shape(words)?)),
+        "nullable" => Shape::Nullable(Box::new(shape(words)?)),
+        "{" => {
+            let mut fields = Vec::new();
+            loop {
+                match words.next()? {
+                    "}" => break Shape::Struct(fields),
+                    name => fields.push((name.to_owned(), shape(words)?)),
+                }
+            }
+        }
+        name => name.starts_with("COMPACT_").then_some(Shape::Bytes)?,
+    })
+}
+
+fn version(words: &mut Words) -> Option<MetadataVersionInfo> {
+    Some(MetadataVersionInfo {
+        version: MetadataVersion(value(words)?),
+        name: words.next()?,
+        changes_metadata: if value(words)? {
+            MetadataChange::Changed
+        } else {
+            MetadataChange::None
+        },
+        replica_fetch_version: value(words)?,
+        list_offsets_version: value(words)?,
+    })
+}
+
+fn level(words: &mut Words) -> Option<FeatureLevel> {
+    Some(FeatureLevel {
+        level: value(words)?,
+        name: words.next()?,
+        bootstrap_metadata_version: MetadataVersion(value(words)?),
+        dependencies: std::iter::from_fn(|| Some((words.next()?, value(words)?)))
+            .collect::<Vec<_>>()
+            .leak(),
+    })
+}
+
+fn record(words: &mut Words) -> Option<NewRecord> {
+    Some(NewRecord {
+        api_key: value(words)?,
+        version: value(words)?,
+        type_name: value(words)?,
+        since: value(words).map(MetadataVersion),
+        shape: shape(words),
+    })
+}
+
+impl Listing {
+    /// `None` if the text is damaged or incomplete.
+    pub(crate) fn parse(text: &'static str) -> Option<Self> {
+        let (lines, last) = text.strip_suffix('\n')?.rsplit_once("production ")?;
+        let latest_production = MetadataVersion(last.trim_end().parse().ok()?);
+        let mut listing = Listing {
+            versions: Vec::new(),
+            latest_production,
+            features: Vec::new(),
+            records: Vec::new(),
+        };
+        for line in lines.lines() {
+            let words = &mut line.split_whitespace();
+            match words.next()? {
+                "version" => listing.versions.push(version(words)?),
+                "feature" => listing
+                    .features
+                    .push((words.next()?, value(words)?, Vec::new())),
+                "level" => listing.features.last_mut()?.2.push(level(words)?),
+                "record" => listing.records.push(record(words)?),
+                _ => return None,
+            }
+        }
+        listing
+            .versions
+            .iter()
+            .any(|info| info.version == latest_production)
+            .then_some(listing)
+    }
+
+    /// Declares the jars as a build of `line`; `None` if they have exactly its levels and records.
+    pub(crate) fn declare(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
+        let published = FeatureTable::of(line);
+        let (features, records) = (self.table(published), self.new_records(line)?);
+        Ok((features != *published || !records.is_empty())
+            .then(|| Build::declare(features, records)))
+    }
+
+    /// A level that is in production keeps its published description, so that a build which changes its meaning still fails the checks.
+    fn table(&self, published: &FeatureTable) -> FeatureTable {
+        let versions = self.versions.iter().map(|info| {
+            let known = published
+                .metadata_version(info.version)
+                .filter(|_| published.is_production(info.version));
+            *known.unwrap_or(info)
+        });
+        let features = self
+            .features
+            .iter()
+            .map(|&(name, latest_production, ref levels)| {
+                let levels = levels.iter().map(|level| {
+                    let known = published
+                        .feature(name)
+                        .filter(|feature| level.level <= feature.latest_production);
+                    let known = known.and_then(|feature| feature.level(level.level));
+                    let known = known
+                        .filter(|known| published.is_production(known.bootstrap_metadata_version));
+                    FeatureLevel {
+                        ..*known.unwrap_or(level)
+                    }
+                });
+                Feature {
+                    name,
+                    latest_production,
+                    levels: levels.collect::<Vec<_>>().leak(),
+                }
+            });
+        let (lowest, highest) = (
+            self.versions[0].version,
+            self.versions[self.versions.len() - 1].version,
+        );
+        FeatureTable {
+            line: published.line,
+            metadata_versions: versions.collect::<Vec<_>>().leak(),
+            latest_production: self.latest_production,
+            latest_testing: highest,
+            minimum_supported: lowest,
+            minimum_bootstrap: published.minimum_bootstrap.max(lowest),
+            features: features.collect::<Vec<_>>().leak(),
+        }
+    }
+
+    fn new_records(&self, line: Line) -> Result<Vec<NewRecord>, DriverError> {
+        let mut new = Vec::new();
+        for record in &self.records {
+            // A build of an older line can use the api key that a later release has given to another type.
+            let is_same = |kind: &RecordKind| {
+                kind.type_name() == record.type_name || valid_versions(line, *kind).is_some()
+            };
+            let Some(kind) = RecordKind::from_api_key(record.api_key).filter(is_same) else {
+                new.push(NewRecord {
+                    shape: None,
+                    ..record.clone()
+                });
+                continue;
+            };
+            if valid_versions(line, kind).is_some_and(|(_, highest)| record.version <= highest) {
+                continue;
+            }
+            let missing = record.shape.as_ref().map_or(Some("any field"), |shape| {
+                shape.missing_field(kind, record.version)
+            });
+            if let Some(field) = missing {
+                return Err(DriverError(format!(
+                    "kraftsim cannot read {field} in version {} of {}: a new version may add fields, but must keep the names and \
+                     types of the others",
+                    record.version,
+                    kind.name()
+                )));
+            }
+            new.push(record.clone());
+        }
+        Ok(new)
+    }
+}

@@ -1,0 +1,83 @@
+//! [`Levels`]: the feature levels and record versions of a set of jars.
+
+mod listing;
+mod notes;
+#[cfg(test)]
+mod tests;
+
+use std::fs;
+use std::path::Path;
+use std::sync::OnceLock;
+
+use node::external::DriverError;
+use records::build::Build;
+use records::feature::Line;
+
+use crate::cache;
+use crate::jvm::{NEEDS_JDK, reason};
+use crate::launch::Launcher;
+use listing::Listing;
+
+const FILE_NAME: &str = "listing";
+
+/// What the jars declare, as a build of each line to which they are bound.
+pub(crate) struct Levels {
+    listing: Listing,
+    builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; Line::ALL.len()],
+}
+
+fn ask(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
+    let classes = folder.join("classes");
+    fs::write(&classes, launcher.class_path.kafka_files().join("\n")).map_err(cache::unwritable)?;
+    let output = launcher
+        .program("kraftsim.Versions")?
+        .arg(&classes)
+        .arg(folder.join(FILE_NAME))
+        .output();
+    let output = output
+        .map_err(|error| DriverError(format!("java does not start: {error}; {NEEDS_JDK}")))?;
+    if !output.status.success() {
+        let why = reason(&String::from_utf8_lossy(
+            &[output.stdout, output.stderr].concat(),
+        ));
+        return Err(DriverError(format!(
+            "the JVM cannot list the feature levels and records ({}): {why}",
+            output.status
+        )));
+    }
+    launcher.class_path.check_unchanged()?;
+    fs::remove_file(classes).map_err(cache::unwritable)
+}
+
+impl Levels {
+    /// Asks a JVM, unless the cache has the answer for this digest.
+    pub(crate) fn read(launcher: &Launcher) -> Result<Self, DriverError> {
+        let folder = cache::folder(&format!("levels-{}", launcher.digest()), |folder| {
+            ask(launcher, folder)
+        })?;
+        let text = fs::read_to_string(folder.join(FILE_NAME)).ok();
+        let listing = text.and_then(|text| Listing::parse(text.leak()));
+        let damaged = || {
+            DriverError(format!(
+                "the feature levels in {} cannot be read; delete that folder",
+                folder.display()
+            ))
+        };
+        Ok(Levels {
+            listing: listing.ok_or_else(damaged)?,
+            builds: Default::default(),
+        })
+    }
+
+    /// The jars as a build of `line`; `None` if they have exactly its levels and records.
+    pub(crate) fn build(&self, line: Line) -> Result<Option<&'static Build>, DriverError> {
+        self.builds[line as usize]
+            .get_or_init(|| self.listing.declare(line))
+            .clone()
+    }
+
+    /// The differences from `line`, for the user.
+    pub(crate) fn notes(&self, line: Line) -> Result<Vec<String>, DriverError> {
+        Ok(self.build(line)?.map(notes::notes).unwrap_or_default())
+    }
+}

@@ -1,0 +1,48 @@
+//! Tells the user how the levels and records of a build differ from the published ones.
+
+use records::build::Build;
+use records::feature::{FeatureTable, UnstableFeatureVersions};
+
+/// One sentence for each difference.
+pub(crate) fn notes(build: &Build) -> Vec<String> {
+    let (own, published) = (&build.features, FeatureTable::of(build.features.line));
+    let [stable, known_stable] =
+        [own, published].map(|table| table.supported_features(UnstableFeatureVersions::Disabled));
+    let [all, known] =
+        [own, published].map(|table| table.supported_features(UnstableFeatureVersions::Enabled));
+    let (line, mut notes) = (own.line, Vec::new());
+    for (name, range) in stable
+        .iter()
+        .filter(|feature| !known_stable.contains(feature))
+    {
+        notes.push(format!(
+            "{name} has the production levels {} to {}, unlike in {line}",
+            range.min, range.max
+        ));
+    }
+    for (name, _) in known_stable
+        .iter()
+        .filter(|(name, _)| stable.iter().all(|(other, _)| other != name))
+    {
+        notes.push(format!("{name} has no production level, unlike in {line}"));
+    }
+    // A new record may be gated on an unstable level that the published release has too.
+    let is_of_interest = |feature| !known.contains(feature) || !build.records.is_empty();
+    for (name, range) in all
+        .iter()
+        .filter(|feature| !stable.contains(feature) && is_of_interest(feature))
+    {
+        notes.push(format!("{name} {} is unstable, so no generated run finalizes it; make it a production level to test it", range.max));
+    }
+    notes.extend(build.records.iter().map(|record| {
+        let limit = match record.shape {
+            Some(_) => "its new fields are not checked",
+            None => "it is carried as bytes, and its meaning is not checked",
+        };
+        format!(
+            "{line} has no {} of version {}: {limit}",
+            record.type_name, record.version
+        )
+    }));
+    notes
+}

@@ -1,0 +1,327 @@
+//! Declares prototypes of 4.4 by editing its listing, and gives their records to nodes and invariants.
+
+use std::sync::LazyLock;
+
+use determinism::{Rng, Time};
+use disk::{Disk as _, MemDisk};
+use image::{Delta, Dialect, MetadataImage};
+use invariants::inspection::Inspection;
+use invariants::observation::KnownUpTo;
+use invariants::{
+    ExpectedBootstrap, Invariants, Observation, Observed, ObservedActivation, Skip, SourceKind,
+};
+use raft::{Address, Draws, RaftConfig, Replica};
+use raft_log::batch::{Batch, BatchBuilder};
+use records::build::{Build, Schemas};
+use records::feature::{Line, METADATA_VERSION, MetadataVersion};
+use records::metadata::{FeatureLevelRecord, RegisterControllerRecord, VersionedRecord};
+use records::{NodeId, Uuid};
+use releases::Release;
+
+use super::listing::Listing;
+
+/// What `Versions.java` writes for the published jars, without the records.
+const PUBLISHED: &str = include_str!("../../../../tests/fixtures/levels-4.4.0.txt");
+const ADDED: &str = "version 35 4.5-IV1 true 18 11\nfeature new.version 1\nlevel 0 N_0 7\nlevel 1 N_1 35 metadata.version 33\n\
+    record 77 0 NEW_RECORD - { }\n\
+    record 27 1 REGISTER_CONTROLLER_RECORD 35 { zones array nullable { name COMPACT_STRING } controller_id INT32 incarnation_id UUID \
+    zk_migration_ready BOOLEAN end_points array { name COMPACT_STRING host COMPACT_STRING port UINT16 security_protocol INT16 } \
+    features array { name COMPACT_STRING weight INT8 min_supported_version INT16 max_supported_version INT16 } }\nproduction 35";
+const NEW_TYPE: &[u8] = b"\x01\x4d\x00anything";
+/// Controller 7 in the zones null and `z`, with the levels 1 to 2 of the feature `f` at weight 9.
+const NEW_VERSION: &[u8] =
+    b"\x01\x1b\x01\x03\xff\x01\x02z\0\0\0\0\x07an incarnation..\0\x01\x02\x02f\x09\0\x01\0\x02\0\0";
+const NO_OP: &[u8] = b"\x01\x14\x00\x00";
+/// No schema declares this version.
+const NO_OP_1: &[u8] = b"\x01\x14\x01\x00";
+
+fn edited(from: &str, to: &str) -> Listing {
+    assert!(PUBLISHED.contains(from));
+    Listing::parse(PUBLISHED.replace(from, to).leak()).unwrap()
+}
+
+fn prototype() -> Release {
+    static BUILD: LazyLock<&Build> = LazyLock::new(|| {
+        edited("production 33", ADDED)
+            .declare(Line::V4_4)
+            .unwrap()
+            .unwrap()
+    });
+    Release::V4_4_0.with_build(&BUILD)
+}
+
+fn decode(bytes: &[u8]) -> Option<VersionedRecord> {
+    Schemas::of(prototype().features()).decode(bytes).ok()
+}
+
+fn feature(name: &str, feature_level: i16) -> Vec<u8> {
+    let (name, mut bytes) = (name.to_owned(), Vec::new());
+    VersionedRecord::new(
+        0,
+        FeatureLevelRecord {
+            name,
+            feature_level,
+            ..Default::default()
+        },
+    )
+    .encode(&mut bytes)
+    .unwrap();
+    bytes
+}
+
+fn batch(values: &[&[u8]]) -> Batch {
+    let mut builder = BatchBuilder::data(0, 1, 1_700_000_000_000);
+    for value in values {
+        builder.append_value(value);
+    }
+    builder.finish()
+}
+
+fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) {
+    invariants.observe(
+        Time::ZERO,
+        &Observation {
+            node: NodeId(node),
+            what,
+        },
+    );
+}
+
+fn violates(invariants: &Invariants, id: &str) -> bool {
+    invariants
+        .violations()
+        .iter()
+        .any(|violation| violation.id == id)
+}
+
+/// Node 1 is formatted with the first record, and commits all of them at its activation.
+fn activated_with(values: &[&[u8]]) -> Invariants {
+    let written: Vec<_> = values.iter().map(|value| decode(value).unwrap()).collect();
+    let (source, formatted, batch) = (SourceKind::LegacyFile, written[..1].to_vec(), batch(values));
+    let (expected, end_offset) = (
+        vec![ExpectedBootstrap::new(source, formatted.clone())],
+        batch.next_offset(),
+    );
+    let activation = ObservedActivation {
+        epoch: 1,
+        source,
+        expected,
+        formatted,
+        written,
+        end_offset,
+    };
+    let mut invariants = Invariants::new();
+    for what in [
+        Observed::Activated(&activation),
+        Observed::Appended(&batch),
+        Observed::HighWatermark(end_offset),
+    ] {
+        see(&mut invariants, 1, what);
+    }
+    invariants
+}
+
+#[test]
+fn only_unpublished_levels_come_from_the_jars() {
+    let differs = |from, to| edited(from, to).declare(Line::V4_4).unwrap().is_some();
+    assert!(!differs("4.4-IV2 true", "4.4-IV2 false"));
+    assert!(!differs(" metadata.version 23", ""));
+    assert!(differs("4.5-IV0 false", "4.5-IV0 true"));
+    let features = prototype().rules().features;
+    assert_eq!(
+        engine::describe::version_name(MetadataVersion(35)),
+        "4.5-IV1"
+    );
+    assert_eq!(features.latest_production, MetadataVersion(35));
+    assert!(
+        features
+            .default_levels(MetadataVersion(35))
+            .any(|level| level == ("new.version", 1))
+    );
+    assert_eq!(
+        scenario::feature_level(
+            METADATA_VERSION,
+            &scenario::Spanned::made("4.5-IV1".to_owned())
+        )
+        .ok(),
+        Some(35)
+    );
+    assert_eq!(
+        Release::V4_4_0.rules().features.latest_production,
+        MetadataVersion(33)
+    );
+}
+
+#[test]
+fn an_incomplete_listing_and_a_changed_field_are_refused() {
+    assert!((0..PUBLISHED.len()).all(|end| Listing::parse(&PUBLISHED[..end]).is_none()));
+    for field in ["controller_id INT64", ""] {
+        assert!(
+            edited(
+                "production 33",
+                &ADDED.replace("controller_id INT32", field)
+            )
+            .declare(Line::V4_4)
+            .is_err()
+        );
+    }
+}
+
+#[test]
+fn a_new_type_keeps_its_bytes_and_its_offset() {
+    let record = decode(NEW_TYPE).unwrap();
+    assert_eq!(
+        record
+            .carried()
+            .map(|carried| (carried.type_name, carried.bytes)),
+        Some(("NEW_RECORD", NEW_TYPE))
+    );
+    assert_eq!(decode(b"\x01\x4e\x00undeclared"), None);
+    let mixed = batch(&[NO_OP, NEW_TYPE, NO_OP]);
+    assert_eq!(
+        invariants::records(&mixed)[1..],
+        [record, decode(NO_OP).unwrap()]
+    );
+    assert!(!invariants::is_no_op(&mixed) && mixed.data_records().is_err());
+}
+
+#[test]
+fn a_new_version_is_read_without_its_new_fields() {
+    let feature = records::metadata::ControllerFeature {
+        name: "f".to_owned(),
+        min_supported_version: 1,
+        max_supported_version: 2,
+        ..Default::default()
+    };
+    let expected = RegisterControllerRecord {
+        controller_id: 7,
+        incarnation_id: Uuid::from_bytes(*b"an incarnation.."),
+        features: vec![feature],
+        ..Default::default()
+    };
+    assert_eq!(decode(NEW_VERSION), Some(VersionedRecord::new(1, expected)));
+    assert!((0..NEW_VERSION.len()).all(|end| decode(&NEW_VERSION[..end]).is_none()));
+    assert_eq!(decode(&[NEW_VERSION, &[0]].concat()), None);
+}
+
+#[test]
+fn only_the_build_starts_on_a_log_with_its_records() {
+    let starts = |release: Release, value| {
+        let (mut disk, directory) = (MemDisk::new(), "/kafka/__cluster_metadata-0");
+        disk.create_dir_all(directory).unwrap();
+        let segment = format!("{directory}/{:020}.log", 0);
+        disk.create(&segment).unwrap();
+        disk.append(&segment, batch(&[value]).bytes()).unwrap();
+        let config = RaftConfig {
+            static_voters: [(NodeId(1), Address::new("localhost", 9093))].into(),
+            ..RaftConfig::defaults(NodeId(2), Uuid::from_bytes([7; 16]), directory)
+        };
+        Replica::open(
+            config,
+            &release.rules(),
+            Time::ZERO,
+            Draws::from_rng(Rng::from_seed(1)),
+            &mut disk,
+        )
+        .is_ok()
+    };
+    for (value, is_published) in [(NO_OP, true), (NEW_TYPE, false), (NEW_VERSION, false)] {
+        assert!(starts(prototype(), value));
+        assert_eq!(
+            [Release::V4_3_1, Release::V4_4_0].map(|release| starts(release, value)),
+            [is_published; 2]
+        );
+    }
+}
+
+#[test]
+fn what_needs_the_meaning_is_reported_as_skipped() {
+    for (value, skipped) in [
+        (NO_OP, [false, false]),
+        (NEW_TYPE, [true, false]),
+        (NEW_VERSION, [false, true]),
+    ] {
+        let invariants = activated_with(&[&feature(METADATA_VERSION, 35), value]);
+        assert_eq!(
+            [Skip::UnknownRecord, Skip::UnknownRecordVersion]
+                .map(|skip| invariants.has_skipped(skip)),
+            skipped
+        );
+        assert_eq!(
+            violates(&invariants, "BOOT-3"),
+            value != NEW_TYPE,
+            "an activation may add only unknown types"
+        );
+    }
+}
+
+#[test]
+fn a_new_version_needs_a_new_level() {
+    for (value, version, other, is_allowed) in [
+        (NEW_VERSION, 35, 0, true),
+        (NEW_VERSION, 34, 0, false),
+        (NO_OP_1, 34, 0, true),
+        (NO_OP_1, 33, 0, false),
+        (NO_OP_1, 33, 1, true),
+    ] {
+        let invariants = activated_with(&[
+            &feature(METADATA_VERSION, version),
+            &feature("new.version", other),
+            value,
+        ]);
+        assert_eq!(
+            violates(&invariants, "FEAT-2"),
+            !is_allowed,
+            "{value:?} at {version} and {other}"
+        );
+    }
+}
+
+#[test]
+fn a_snapshot_at_published_levels_has_no_new_type() {
+    for (level, is_allowed) in [(35, true), (33, false)] {
+        let values = [feature(METADATA_VERSION, level), NEW_TYPE.to_vec()];
+        let mut invariants = activated_with(&[&values[0], &values[1]]);
+        let audit = Inspection::AuditedSnapshot {
+            end: 2,
+            values: &values,
+            readers: &[Release::V4_4_0.rules()],
+        };
+        invariants.inspect(Time::ZERO, NodeId(1), &audit);
+        assert_eq!(violates(&invariants, "SNAP-3"), !is_allowed);
+    }
+}
+
+#[test]
+fn images_are_judged_once_a_controller_shows_that_the_record_has_no_known_effect() {
+    let (rules, version) = (prototype().rules(), feature(METADATA_VERSION, 35));
+    let (mut right, wrong) = (MetadataImage::empty(), MetadataImage::empty());
+    right
+        .apply(
+            &decode(&version).unwrap(),
+            &Dialect::of(&rules),
+            &mut Delta::default(),
+        )
+        .unwrap();
+    // Node 2 has never been active, and offset 0 precedes the record.
+    for (witness, offset, is_judged) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
+        let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
+        for (node, offset, image) in [(witness, offset, &right), (3, 2, &wrong)] {
+            see(
+                &mut invariants,
+                node,
+                Observed::Image(KnownUpTo {
+                    offset,
+                    hash: image.hash(),
+                    image,
+                    rules: &rules,
+                }),
+            );
+        }
+        assert_eq!(violates(&invariants, "SNAP-3"), is_judged);
+        assert_eq!(
+            invariants.remarks().skipped.contains(&Skip::Replay),
+            !is_judged
+        );
+    }
+}

@@ -1,0 +1,49 @@
+//! [`Carried`]: a record of a type that kraftsim does not know.
+//!
+//! [`MetadataRecord`] is exhaustive, so such a record has the form of a no-op record with its name and bytes in tagged fields. It then
+//! keeps its offset, and has no effect on any image.
+
+use bytes::Bytes;
+
+use crate::metadata::{MetadataRecord, NoOpRecord, VersionedRecord};
+
+/// Kafka's tags are not negative as Java `int`s, so no schema has these.
+const NAME_TAG: u32 = u32::MAX - 1;
+const BYTES_TAG: u32 = u32::MAX;
+
+/// The content of a record whose meaning is unknown.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Carried<'a> {
+    /// Kafka's name of the type, such as `TOPIC_RECORD`.
+    pub type_name: &'a str,
+    /// The record as the log stores it.
+    pub bytes: &'a [u8],
+}
+
+impl VersionedRecord {
+    pub(super) fn carrying(type_name: &str, version: i16, bytes: &[u8]) -> Self {
+        let mut record = NoOpRecord::default();
+        for (tag, content) in [(NAME_TAG, type_name.as_bytes()), (BYTES_TAG, bytes)] {
+            record
+                .unknown_tagged_fields
+                .push(tag, Bytes::copy_from_slice(content));
+        }
+        VersionedRecord::new(version, record)
+    }
+
+    /// The record of a real node for which this no-op record stands; `None` if kraftsim knows the type.
+    #[doc(hidden)]
+    pub fn carried(&self) -> Option<Carried<'_>> {
+        let MetadataRecord::NoOp(record) = &self.record else {
+            return None;
+        };
+        match record.unknown_tagged_fields.as_slice() {
+            [name, bytes] if (name.tag, bytes.tag) == (NAME_TAG, BYTES_TAG) => Some(Carried {
+                type_name: std::str::from_utf8(&name.data).ok()?,
+                bytes: &bytes.data,
+            }),
+            _ => None,
+        }
+    }
+}

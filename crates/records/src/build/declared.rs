@@ -1,0 +1,64 @@
+//! [`Build`], and the list of all builds.
+
+use std::sync::OnceLock;
+
+use super::shape::Shape;
+use crate::feature::{FeatureTable, MetadataVersion};
+
+/// A type or a version of a metadata record that the line of a build lacks.
+#[derive(Clone, Debug)]
+pub struct NewRecord {
+    pub api_key: u32,
+    pub version: i16,
+    /// Kafka's name of the type, such as `TOPIC_RECORD`.
+    pub type_name: String,
+    /// The fields of this version of a known type; `None` for a new type.
+    pub shape: Option<Shape>,
+    /// The first metadata.version that selects this version; `None` if the build does not say.
+    pub since: Option<MetadataVersion>,
+}
+
+/// A build of Kafka whose feature levels or records differ from those of its line.
+#[derive(Debug)]
+pub struct Build {
+    pub features: FeatureTable,
+    pub records: Vec<NewRecord>,
+    next: OnceLock<&'static Build>,
+}
+
+/// The list only grows, so readers need no lock.
+static FIRST: OnceLock<&'static Build> = OnceLock::new();
+
+impl Build {
+    /// Makes a build known for the rest of the program. Scenarios can then name its levels, and observers can read its records. A node
+    /// can do so only if its release has this build's `features`.
+    pub fn declare(features: FeatureTable, records: Vec<NewRecord>) -> &'static Build {
+        let build: &'static Build = Box::leak(Box::new(Build {
+            features,
+            records,
+            next: OnceLock::new(),
+        }));
+        let mut last = *FIRST.get_or_init(|| build);
+        while !std::ptr::eq(last, build) {
+            last = last.next.get_or_init(|| build);
+        }
+        build
+    }
+
+    /// The declared builds, in order.
+    pub fn all() -> impl Iterator<Item = &'static Build> {
+        std::iter::successors(FIRST.get().copied(), |build| build.next.get().copied())
+    }
+
+    /// The build that owns this table; `None` for the table of a line.
+    pub fn of(features: &FeatureTable) -> Option<&'static Build> {
+        Build::all().find(|build| std::ptr::eq(&raw const build.features, features))
+    }
+
+    /// The description of a record; `None` if the build lacks it, or its line has it too.
+    pub fn record(&self, api_key: u32, version: i16) -> Option<&NewRecord> {
+        self.records
+            .iter()
+            .find(|record| (record.api_key, record.version) == (api_key, version))
+    }
+}

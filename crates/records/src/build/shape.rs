@@ -1,0 +1,151 @@
+//! [`Shape`]: as much of a schema as is needed to find the end of each field.
+
+use crate::metadata::RecordKind;
+use crate::wire::{FieldKind, FieldSchema, Path, Reader, StructSchema, write_uvarint};
+
+/// The layout of a value in the flexible encoding.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Shape {
+    /// This number of bytes.
+    Fixed(usize),
+    /// A string or bytes, or null.
+    Bytes,
+    /// An array, or null.
+    Array(Box<Shape>),
+    /// The untagged fields with their names, followed by any tagged fields.
+    Struct(Vec<(String, Shape)>),
+    /// A struct after a byte that is negative for null.
+    Nullable(Box<Shape>),
+}
+
+fn uvarint(input: &mut &[u8]) -> Option<u32> {
+    let mut reader = Reader::new(input);
+    let value = reader.uvarint(&Path::Root("length")).ok()?;
+    *input = &input[reader.position()..];
+    Some(value)
+}
+
+fn take_tagged<'a>(input: &mut &'a [u8]) -> Option<&'a [u8]> {
+    let start = *input;
+    for _ in 0..uvarint(input)? {
+        let (_tag, size) = (uvarint(input)?, uvarint(input)?);
+        input.split_off(..size as usize)?;
+    }
+    Some(&start[..start.len() - input.len()])
+}
+
+fn untagged(schema: &StructSchema, version: i16) -> impl Iterator<Item = &FieldSchema> {
+    schema
+        .fields
+        .iter()
+        .filter(move |field| field.tag.is_none() && (field.since..=field.until).contains(&version))
+}
+
+/// Kafka's classes name fields in snake case, and its JSON in camel case.
+fn position(fields: &[(String, Shape)], known: &FieldSchema) -> Option<usize> {
+    fields
+        .iter()
+        .position(|(name, _)| name.replace('_', "").eq_ignore_ascii_case(known.name))
+}
+
+impl Shape {
+    /// The first field of a known record that this shape lacks, or has with another type.
+    pub fn missing_field(&self, kind: RecordKind, version: i16) -> Option<&'static str> {
+        self.mismatch(kind.name(), FieldKind::Struct(kind.schema()), version)
+    }
+
+    fn mismatch(&self, name: &'static str, known: FieldKind, version: i16) -> Option<&'static str> {
+        match (self, known) {
+            (_, FieldKind::Nullable(inner)) => self.mismatch(name, *inner, version),
+            (Shape::Array(element), FieldKind::Array(inner)) => {
+                element.mismatch(name, *inner, version)
+            }
+            (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged(schema, version)
+                .find_map(|field| {
+                    position(fields, field).map_or(Some(field.name), |at| {
+                        fields[at].1.mismatch(field.name, field.kind, version)
+                    })
+                }),
+            (Shape::Fixed(1), FieldKind::Bool | FieldKind::Int8)
+            | (Shape::Fixed(2), FieldKind::Int16 | FieldKind::Uint16)
+            | (Shape::Fixed(4), FieldKind::Int32)
+            | (Shape::Fixed(8), FieldKind::Int64 | FieldKind::Float64)
+            | (Shape::Fixed(16), FieldKind::Uuid)
+            | (Shape::Bytes, FieldKind::String | FieldKind::Bytes) => None,
+            _ => Some(name),
+        }
+    }
+
+    /// Removes one value from the front of `input`; `None` if the input ends inside it.
+    fn take<'a>(&self, input: &mut &'a [u8]) -> Option<&'a [u8]> {
+        let start = *input;
+        match self {
+            Shape::Fixed(size) => _ = input.split_off(..*size)?,
+            Shape::Bytes => {
+                let size = uvarint(input)?.saturating_sub(1);
+                input.split_off(..size as usize)?;
+            }
+            Shape::Array(element) => {
+                for _ in 1..uvarint(input)? {
+                    element.take(input)?;
+                }
+            }
+            Shape::Struct(fields) => {
+                for (_, field) in fields {
+                    field.take(input)?;
+                }
+                take_tagged(input)?;
+            }
+            Shape::Nullable(inner) => {
+                if *input.split_off_first()? < 0x80 {
+                    inner.take(input)?;
+                }
+            }
+        }
+        Some(&start[..start.len() - input.len()])
+    }
+
+    /// Removes the body of a record from `input`, and appends it to `out` without the untagged fields that kraftsim does not know.
+    pub(super) fn copy_known(
+        &self,
+        kind: RecordKind,
+        version: i16,
+        input: &mut &[u8],
+        out: &mut Vec<u8>,
+    ) -> Option<()> {
+        self.copy(FieldKind::Struct(kind.schema()), version, input, out)
+    }
+
+    fn copy(
+        &self,
+        known: FieldKind,
+        version: i16,
+        input: &mut &[u8],
+        out: &mut Vec<u8>,
+    ) -> Option<()> {
+        match (self, known) {
+            (_, FieldKind::Nullable(inner)) => self.copy(*inner, version, input, out)?,
+            (Shape::Array(element), FieldKind::Array(inner)) => {
+                let count_plus_one = uvarint(input)?;
+                write_uvarint(out, count_plus_one);
+                for _ in 1..count_plus_one {
+                    element.copy(*inner, version, input, out)?;
+                }
+            }
+            (Shape::Struct(fields), FieldKind::Struct(schema)) => {
+                let values = fields.iter().map(|(_, field)| field.take(input));
+                let mut values: Vec<&[u8]> = values.collect::<Option<_>>()?;
+                for field in untagged(schema, version) {
+                    let at = position(fields, field)?;
+                    fields[at]
+                        .1
+                        .copy(field.kind, version, &mut values[at], out)?;
+                }
+                out.extend(take_tagged(input)?);
+            }
+            _ => out.extend(self.take(input)?),
+        }
+        Some(())
+    }
+}
