@@ -295,6 +295,8 @@ impl ClassPath {
         let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
         for (name, (entry, file)) in self.classes() {
             let before = match old.get(&name) {
+                // Installations choose their own Log4j, and loading it says nothing about a patch.
+                _ if file.starts_with("org/apache/logging/") => continue,
                 Some((other, file_before))
                     if other.files[*file_before].checksum == entry.files[file].checksum =>
                 {

@@ -19,6 +19,13 @@ pub(crate) fn name_of(path: &Path) -> &str {
         .unwrap_or_default()
 }
 
+/// Whether this is a jar that only writes logs. Kafka runs without it.
+pub(crate) fn is_logging_backend(path: &Path) -> bool {
+    let name = name_of(path);
+    let is_binding = name.contains("slf4j") && !name.starts_with("slf4j-api");
+    has_extension(path, "jar") && (is_binding || name.starts_with("log4j-core"))
+}
+
 pub(crate) fn has_extension(path: impl AsRef<Path>, extension: &str) -> bool {
     path.as_ref()
         .extension()

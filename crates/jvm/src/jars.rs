@@ -115,7 +115,7 @@ impl Jars {
 
     /// The classes that `baseline` lacks or has with other code, named like `kafka.Outer$Inner`. Debug information does not count.
     ///
-    /// Whole modules that the baseline lacks, such as Connect, are left out. So are interfaces without code, unless nothing else differs.
+    /// Log4j and whole modules that the baseline lacks are left out. So are interfaces without code, unless nothing else differs.
     pub fn changed_classes(&self, baseline: &Jars) -> Result<BTreeSet<String>, DriverError> {
         self.launcher()?
             .class_path

@@ -14,7 +14,7 @@ use tempfile::TempDir;
 use crate::cache;
 use crate::class_log::ClassLogs;
 use crate::class_path::ClassPath;
-use crate::entry::name_of;
+use crate::entry::is_logging_backend;
 use crate::jvm::{Jvm, NEEDS_JDK, reason};
 use crate::options::{self, JAVA_VARIABLES, Options};
 use crate::process::lock;
@@ -140,12 +140,10 @@ impl Launcher {
 
     fn java_class_path(&self) -> Result<OsString, DriverError> {
         // Starting a logging framework takes longer than a run.
-        let is_binding =
-            |jar: &Path| name_of(jar).contains("slf4j") && !name_of(jar).starts_with("slf4j-api");
         let entries = self
             .class_path
             .paths()
-            .filter(|entry| self.options.shows_output() || !is_binding(entry));
+            .filter(|entry| self.options.shows_output() || !is_logging_backend(entry));
         std::env::join_paths(std::iter::once(self.bridge.as_path()).chain(entries))
             .map_err(|error| DriverError(format!("Java cannot use this class path: {error}")))
     }

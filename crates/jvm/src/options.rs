@@ -80,6 +80,10 @@ impl Options {
         if !has("-Xmx") && !has("-XX:MaxHeapSize=") {
             arguments.push("-Xms512m");
         }
+        if !self.shows_output() {
+            // Log4j's complaint that it has no backend would pass for the reason of a failure.
+            arguments.push("-Dlog4j2.statusLoggerLevel=OFF");
+        }
         let own = self.0.iter().filter(|(name, _)| *name == OWN_VARIABLE);
         arguments.extend(own.flat_map(|(_, value)| value.split_whitespace()));
         arguments
