@@ -27,8 +27,8 @@ public final class Bridge {
     }
 
     /**
-     * The first argument is a directory with the list of Kafka's classes, which the bridge deletes when it exits. A second argument says that
-     * standard input is a socket, which also takes the replies.
+     * The first argument is a directory with the list of Kafka's classes, which the bridge deletes when it exits. A second argument says
+     * that standard input is a socket, which also takes the replies.
      */
     public static void main(String[] args) throws IOException, ReflectiveOperationException {
         System.setOut(System.err);

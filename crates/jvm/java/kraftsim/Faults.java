@@ -1,7 +1,9 @@
 package kraftsim;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 
 /** Kafka's fault handlers, and the distinction between its exceptions and those of the bridge. */
@@ -21,7 +23,10 @@ final class Faults {
     /** Causes can form a cycle. */
     private static final int MAX_CAUSES = 100;
     /** Java has no error numbers, so these are the C library's texts for EMFILE, ENFILE and ENOMEM. */
-    private static final List<String> HOST_LIMITS = List.of("Too many open files", "No file descriptors available", "Cannot allocate memory");
+    private static final List<String> HOST_LIMITS =
+        List.of("Too many open files", "No file descriptors available", "Cannot allocate memory");
+    /** What static initializers have thrown, by the message with which the JVM refuses their classes from then on. */
+    private static final Map<String, Throwable> FAILED_INITIALIZERS = new HashMap<>();
 
     private Faults() {
     }
@@ -47,7 +52,8 @@ final class Faults {
     }
 
     static void endlessRead(Mirror mirror, String file) {
-        report(mirror, Severity.ENDLESS_READ, "", new IllegalStateException("it reads the same bytes of " + file + " again and again"), false);
+        report(mirror, Severity.ENDLESS_READ, "",
+            new IllegalStateException("it reads the same bytes of " + file + " again and again"), false);
         throw new Halt();
     }
 
@@ -69,10 +75,21 @@ final class Faults {
         mirror.hasHalted = severity != Severity.LOGGED;
     }
 
+    /** The innermost cause. For a class whose initializer has failed in an earlier process, it is what a new JVM would throw. */
     private static Throwable rootOf(Throwable thrown) {
         Throwable root = thrown;
-        for (int depth = 0; root.getCause() != null && depth < MAX_CAUSES; depth++) {
+        for (int depth = 0; depth < MAX_CAUSES; depth++) {
+            if (root instanceof NoClassDefFoundError && FAILED_INITIALIZERS.containsKey(root.getMessage())) {
+                return FAILED_INITIALIZERS.get(root.getMessage());
+            } else if (root.getCause() == null) {
+                break;
+            }
             root = root.getCause();
+        }
+        for (StackTraceElement frame : root.getStackTrace()) {
+            if (frame.getMethodName().equals("<clinit>")) {
+                FAILED_INITIALIZERS.put("Could not initialize class " + frame.getClassName(), root);
+            }
         }
         return root;
     }
@@ -84,7 +101,8 @@ final class Faults {
         boolean isDefect = root instanceof NullPointerException || root instanceof ClassCastException
             || root instanceof IndexOutOfBoundsException || root instanceof java.util.NoSuchElementException;
         // Kafka also logs that an optional library is missing.
-        boolean lacksOwnClass = thrown instanceof LinkageError && root instanceof ClassNotFoundException && root.toString().contains("kafka.");
+        boolean lacksOwnClass = thrown instanceof LinkageError && root instanceof ClassNotFoundException
+            && root.toString().contains("kafka.");
         if (lacksOwnClass || isOfHost(root) || isDefect && isOfBridge(root)) {
             ofBridge(root);
         }

@@ -111,7 +111,8 @@ final class Logs {
             thrown.printStackTrace(new PrintWriter(writer));
         }
         // The frames of reflection depend on how often this JVM has made the call before.
-        String text = writer.toString().replaceAll("\t+at (java.base/)?(jdk.internal.reflect|jdk.proxy|java.lang.reflect).*\\R", "").strip();
+        String text = writer.toString()
+            .replaceAll("\t+at (java.base/)?(jdk.internal.reflect|jdk.proxy|java.lang.reflect).*\\R", "").strip();
         Mirror mirror = Mirror.current;
         synchronized (ENTRIES) {
             if (isFault || ENTRIES.size() < MAX_ENTRIES) {

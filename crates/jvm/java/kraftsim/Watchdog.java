@@ -65,7 +65,8 @@ final class Watchdog {
             long cpu = times.getThreadUserTime(watched.getId());
             long loaded = ManagementFactory.getClassLoadingMXBean().getTotalLoadedClassCount();
             // The debugger's agent has this thread while a debugger is attached.
-            boolean isDebugged = threads(Thread.currentThread()).stream().anyMatch(thread -> thread.getName().equals("JDWP Command Reader"));
+            boolean isDebugged = threads(Thread.currentThread()).stream()
+                .anyMatch(thread -> thread.getName().equals("JDWP Command Reader"));
             if (loaded != classes || isDebugged) {
                 classes = loaded;
                 cpuSince = cpu;
