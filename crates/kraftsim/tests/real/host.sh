@@ -42,6 +42,10 @@ import org.slf4j.helpers.NOPLogger;
 public class StaticLoggerBinder {
     static final List<Object> KEPT = new ArrayList<>();
 
+    static class Broken {
+        static final int VALUE = Integer.parseInt("injected");
+    }
+
     public static StaticLoggerBinder getSingleton() {
         return new StaticLoggerBinder();
     }
@@ -69,6 +73,7 @@ public class StaticLoggerBinder {
                 case "memory" -> KEPT.add(new long[1 << 30]);
                 case "files" -> KEPT.add(new java.io.FileInputStream("one.scenario"));
                 case "kill" -> new ProcessBuilder("sh", "-c", "kill -9 " + ProcessHandle.current().pid()).start().waitFor();
+                case "initializer" -> KEPT.add(Broken.VALUE);
                 case "wait" -> Thread.sleep(1000);
                 case "slow" -> {
                     // To its own threads, a process that gets no CPU looks like this.
@@ -85,6 +90,18 @@ JAVA
 expect build:4.4.0 2 'build/classes'
 patched='build/classes:4.4.0/libs/*'
 FAULT=memory expect "$patched" 2 OutOfMemoryError
+
+# An exception in a node is a violation, although the JVM throws a linkage error in every later node. Its folder has the stack and the logs.
+status=0
+FAULT=initializer "$kraftsim" explore --profile bootstrap --seeds 1..3 --jobs 1 --effort 1 --kafka "jars:$patched" --failures out >output || status=$?
+[ "$status" = 1 ]
+grep -q '^Caused by: .*NumberFormatException' out/*/stack-traces.txt
+grep -q 'QuorumController.java:[0-9]' out/*/stack-traces.txt
+grep -q '^\[[0-9.]*s\] INFO ' out/*/kafka-*.log
+if grep -q '^# ' out/*/kafka-*.log; then
+    echo "error: logging has changed the run" >&2
+    exit 1
+fi
 
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 FAULT='kill' expect "$patched" 2 SIGKILL

@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
+use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::shrink::{Shrinking, report_of};
@@ -297,7 +298,11 @@ pub(super) fn write_folder(
     (original, shrunk): (&RunReport, &RunReport),
     summary: &Value,
 ) -> Result<(), Diagnosis> {
+    let logs = KafkaLogs::of(shrunk)?.files();
     NewFolder::create_filled(parent, name, |folder| {
+        for (name, text) in &logs {
+            folder.file(name, text.as_bytes())?;
+        }
         folder.file("original.scenario", original.written().as_bytes())?;
         folder.file(SHRUNK_NAME, shrunk.written().as_bytes())?;
         folder.file("events.txt", events(shrunk).as_bytes())?;
