@@ -162,16 +162,17 @@ impl Launcher {
 
     pub(crate) fn start(&self) -> Result<Jvm, DriverError> {
         self.class_path.check_unchanged()?;
-        let unwritable = |error: io::Error| {
-            DriverError(format!(
-                "the JVM's temporary files cannot be written: {error}"
-            ))
-        };
         // Kafka syncs its small files in a way that the bridge cannot turn off, which is slow on a real disk.
         let in_memory = TempDir::with_prefix_in("kraftsim-", "/dev/shm");
         let directory = in_memory
             .or_else(|_| TempDir::with_prefix("kraftsim-"))
-            .map_err(unwritable)?;
+            .map_err(|error| DriverError(format!("the JVM has no temporary directory: {error}")))?;
+        let unwritable = |error: io::Error| {
+            let place = directory.path().display();
+            DriverError(format!(
+                "the JVM's temporary files in {place} cannot be written: {error}"
+            ))
+        };
         std::fs::write(
             directory.path().join("classes"),
             self.class_path.kafka_files().join("\n"),
