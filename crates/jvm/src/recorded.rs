@@ -28,6 +28,9 @@ const END: &[u8] = &[0];
 const FAILURE: &[u8] = &[4, 2, b'x', 0];
 const HANG: &[u8] = &[6, 2, b'x'];
 
+/// Three tools run and are dropped, and then the nodes start.
+const THIRD_START: usize = 8;
+
 /// The digest of each command, with its reply.
 type Exchanges = Vec<(u64, Bytes)>;
 
@@ -157,17 +160,23 @@ fn a_reply_that_is_not_understood_leaves_no_verdict() {
 }
 
 #[test]
-fn an_endless_loop_is_a_violation_and_the_other_nodes_are_replayed_in_a_new_jvm() {
+fn an_endless_loop_is_a_violation() {
+    let mut all = exchanges();
+    all[THIRD_START].1 = Bytes::from_static(HANG);
+    let (until_start, _) = SCENARIO.split_once("run until").unwrap();
+    let outcome = play_text(until_start, replaying(all).0).unwrap();
+    let mut violations = outcome.unexpected_violations();
+    assert!(violations.any(|violation| violation.id == "EXIT-1"));
+}
+
+#[test]
+fn after_an_endless_loop_the_other_nodes_are_replayed_in_a_new_jvm() {
     let mut all = exchanges();
     let at = all.len() / 3;
     all[at].1 = Bytes::from_static(HANG);
-    let (jars, received) = replaying(all.clone());
-    let outcome = play(jars).unwrap();
-    assert!(
-        outcome
-            .unexpected_violations()
-            .any(|one| one.id == "EXIT-1")
-    );
+    let (jars, received) = replaying(all);
+    // The recording has no replies for what follows, so the run has no outcome.
+    play(jars);
     assert_eq!(jars.notes().len(), 1);
     let received = lock(&received);
     assert_eq!(received[0].len(), at + 1);
@@ -178,9 +187,8 @@ fn an_endless_loop_is_a_violation_and_the_other_nodes_are_replayed_in_a_new_jvm(
 fn an_endless_loop_fails_a_scenario_that_is_not_strict() {
     let failures = |reply: Option<&'static [u8]>| {
         let mut all = exchanges();
-        // Three tools run and are dropped, and then the third node starts.
         if let Some(reply) = reply {
-            all[8].1 = Bytes::from_static(reply);
+            all[THIRD_START].1 = Bytes::from_static(reply);
         }
         let text = "version 2\ncontrollers 1 2 3\nformat all initial-controllers\nstart all\n";
         play_text(text, replaying(all).0).unwrap().failures.len()
