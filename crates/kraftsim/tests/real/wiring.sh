@@ -60,3 +60,27 @@ done
     run 2 "$work/gap.scenario"
     expect 'cannot store the files of real nodes in /.*kraftsim-'
 )
+
+[ -n "${KRAFTSIM_LONG:-}" ] || exit 0
+
+# A publisher of our own takes the place of one of Kafka's. It records its calls, and has a constructor that the bridge cannot call.
+cat >"$work/ScramPublisher.java" <<END
+package org.apache.kafka.metadata.publisher;
+
+import org.apache.kafka.image.*;
+
+public class ScramPublisher implements org.apache.kafka.image.publisher.MetadataPublisher {
+    public ScramPublisher() {}
+    public ScramPublisher(Thread unknown) {}
+    public String name() { return "probe"; }
+    public void onMetadataUpdate(MetadataDelta delta, MetadataImage image, org.apache.kafka.image.loader.LoaderManifest manifest) {
+        new java.io.File("$work/published").mkdir();
+    }
+    public void close() { new java.io.File("$work/closed").mkdir(); }
+}
+END
+javac -proc:none -cp "$JARS_4_4_0/*" -d "$work/classes" "$work/ScramPublisher.java"
+JARS_4_4_0="$work/classes:$JARS_4_4_0" run 0 "$work/gap.scenario"
+expect 'constructor of .*ScramPublisher with 0 parameters'
+[ -d "$work/published" ] || fail "the publisher has received no metadata"
+[ -d "$work/closed" ] || fail "the shutdown has not closed the publisher"
