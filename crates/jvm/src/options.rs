@@ -3,6 +3,15 @@
 const OPTIONS: &[&str] = &[
     // The optimizing compiler needs more time than it saves in runs of up to a minute.
     "-XX:TieredStopAtLevel=1",
+    // The code that starts a node runs only a few times in each seed, and would be interpreted for the first minute.
+    "-XX:Tier0InvokeNotifyFreqLog=6",
+    "-XX:Tier3InvocationThreshold=60",
+    "-XX:Tier3MinInvocationThreshold=10",
+    "-XX:Tier3BackEdgeThreshold=5000",
+    // Reflection generates a class for a method after this many calls, which pays only for the methods of steps.
+    "-Dsun.reflect.inflationThreshold=500",
+    // Nearly all objects die within a step, and a small young generation touches less memory.
+    "-Xmn32m",
     "-XX:+UseTransparentHugePages",
     "-Xmx2g",
     // The default causes full collections while the classes are loaded.
@@ -17,7 +26,7 @@ const OPTIONS: &[&str] = &[
     "-XX:-OmitStackTraceInFastThrow",
     // `Determinism` replaces the salt of these classes, which code that was compiled earlier would keep.
     "-XX:CompileCommand=quiet",
-    "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,20.0",
+    "-XX:CompileCommand=CompileThresholdScaling,java/util/ImmutableCollections*.*,70.0",
     // The JVM's own messages go to standard output by default.
     "-XX:+DisplayVMOutputToStderr",
     "-Xlog:disable",
