@@ -31,11 +31,11 @@ fn lines(prefix: &str, entry: &LogEntry) -> String {
 impl KafkaLogs {
     /// Runs the scenario of a report once more, with logging.
     pub(crate) fn of(report: &RunReport) -> Result<Self, Diagnosis> {
-        if report.jars.is_empty() {
+        if report.all_jars().is_empty() {
             return Ok(KafkaLogs::default());
         }
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
-        crate::jars_args::check(report.jars.iter().copied())?;
+        crate::jars_args::check(report.all_jars())?;
         let differs = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
         Ok(KafkaLogs { logs, differs })
     }

@@ -125,6 +125,9 @@ fn scenario(report: &RunReport, dir: &str) -> Result<(), KeepError> {
     for left in &report.outcome.left {
         node_left(left, &folder, &format!("node-{}", left.node))?;
     }
+    for (name, text) in super::kafka_logs::KafkaLogs::of(report)?.files() {
+        folder.file(&name, text.as_bytes())?;
+    }
     Ok(())
 }
 

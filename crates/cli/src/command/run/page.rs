@@ -9,6 +9,7 @@ use engine::playback::Mismatch;
 use records::NodeId;
 use scenario::{Place, Problem};
 
+use super::kafka_logs::KafkaLogs;
 use super::report::{RunReport, RunStatus};
 use engine::describe::shell;
 use engine::judge::{Checks, Status, describe_causes};
@@ -255,6 +256,9 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
     }
     violations(console, report)?;
     cause(console, report)?;
+    if report.status() == RunStatus::Failed && !report.only_output_differs() {
+        write!(console.out, "{}", KafkaLogs::of(report)?.stack_traces())?;
+    }
     if report.change == Some(super::report::Change::Introduced)
         && !report.outcome.bootstrap.exited.is_empty()
     {
