@@ -25,12 +25,25 @@ pub(super) fn is_same(expected: &[String], printed: &[String]) -> bool {
 }
 
 /// The lines without descriptions of exceptions and of error codes, Kafka's log messages and the widths of columns. Neighbouring
-/// callbacks of different listeners are sorted, because their threads race.
+/// violations, and callbacks of different listeners, are sorted, because their threads race.
 pub(super) fn comparable(lines: &[String]) -> Vec<String> {
-    let mut lines: Vec<&String> = lines.iter().filter(|line| !line.contains(LOGGED)).collect();
+    let mut lines: Vec<&String> = lines
+        .iter()
+        .filter(|line| !line.contains(LOGGED) && !is_producer_snapshot(line))
+        .collect();
+    if let Some(at) = lines
+        .windows(2)
+        .position(|pair| is_void_claim(pair[0], pair[1]))
+    {
+        lines.drain(at..at + 2);
+    }
     let is_callback = |line: &str| line.starts_with("loader ") || line.starts_with("controller  ");
     for callbacks in lines.chunk_by_mut(|line, next| is_callback(line) && is_callback(next)) {
         callbacks.sort_by_key(|line| line.starts_with("loader "));
+    }
+    let is_violation = |line: &str| line.starts_with("VIOLATION of ");
+    for violations in lines.chunk_by_mut(|line, next| is_violation(line) && is_violation(next)) {
+        violations.sort_by_key(|line| line.split(':').next());
     }
     let words = |line: &&String| {
         without_description(line)
@@ -50,6 +63,25 @@ pub(super) fn comparable_to(expected: &[String], printed: &[String]) -> Vec<Stri
             .unwrap_or(line)
     });
     comparable(&lines.cloned().collect::<Vec<_>>())
+}
+
+/// The row of `files` for a file that a real node does not keep on the simulated disk.
+fn is_producer_snapshot(line: &str) -> bool {
+    line.split(' ')
+        .next()
+        .and_then(|path| path.rsplit_once('.'))
+        .is_some_and(|(_, suffix)| suffix == "snapshot")
+}
+
+/// Whether a controller has renounced an epoch before its activation ended. If raft resigns a moment earlier, it never claims it.
+fn is_void_claim(line: &str, next: &str) -> bool {
+    let renounced = line
+        .split(',')
+        .next()
+        .and_then(|start| start.split_once(" renounces epoch "));
+    renounced.is_some_and(|(node, epoch)| {
+        next.starts_with(&format!("{node} is active in epoch {epoch}:"))
+    })
 }
 
 fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {

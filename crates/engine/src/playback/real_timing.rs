@@ -36,7 +36,11 @@ impl ScenarioOutcome {
             if open.is_empty() {
                 break;
             }
-            let other = model.with_schedule(seed);
+            let mut other = model.with_schedule(seed);
+            // Some events need two timers to expire together, which random delays prevent.
+            if seed.is_multiple_of(2) {
+                other.lines.retain(|line| !is_random_delays(line));
+            }
             let outcome = run(&other, &Options::default(), load).ok();
             let Some(outcome) = outcome.filter(ScenarioOutcome::expectations_hold) else {
                 continue;
@@ -59,6 +63,10 @@ impl ScenarioOutcome {
             .extract_if(.., |mismatch| !is_open(mismatch.span.end))
             .collect()
     }
+}
+
+fn is_random_delays(line: &ScenarioLine) -> bool {
+    matches!(line, ScenarioLine::Statement(statement) if statement.command.value == Command::Declaration(Declaration::RandomDelays))
 }
 
 fn on_model(scenario: &Scenario) -> Scenario {

@@ -28,6 +28,8 @@ final class Mirror {
     /** Kafka rebuilds these at every start. Indexes are written through memory maps, which cannot be traced. */
     private static final Set<String> DERIVED = Set.of("index", "timeindex", "txnindex", "snapshot", "lock");
     private static final Pattern SEGMENT = Pattern.compile(".*/\\d{20}\\.log");
+    /** The directory below the root that holds the relative paths. */
+    private static final String RELATIVE = "/.relative/";
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
     /** The mirror of the process that is running, or null. */
     static Mirror current;
@@ -95,7 +97,7 @@ final class Mirror {
             byte[] content = Pipe.bytes(in);
             if (!isDerived(name)) {
                 Files.write(real(name), content);
-                sizes.put(name, (long) content.length);
+                sizes.put(nameOf(real(name)), (long) content.length);
             }
             if (SEGMENT.matcher(name).matches()) {
                 restoreIndexes(name.substring(0, name.lastIndexOf('.')));
@@ -142,10 +144,10 @@ final class Mirror {
             String name = directory + entry;
             if (!isDerived(name)) {
                 File file = new File(prefix + name);
-                if (!has(name) && file.isDirectory()) {
+                if (!has(asConfigured(name)) && file.isDirectory()) {
                     list(name + "/", into);
                 } else {
-                    into.put(name, file.length());
+                    into.put(asConfigured(name), file.length());
                 }
             }
         }
@@ -159,9 +161,9 @@ final class Mirror {
     }
 
     private Path real(String name) {
-        Path path = Path.of(prefix + "/" + name).normalize();
-        if (!name.startsWith("/") || !path.startsWith(root)) {
-            throw new Undrivable("a real node needs absolute directories without `..`, and has " + name);
+        Path path = Path.of(prefix + (name.startsWith("/") ? name : RELATIVE + name)).normalize();
+        if (List.of(name.split("/")).contains("..")) {
+            throw new Undrivable("a real node needs directories without `..`, and has " + name);
         }
         return path;
     }
@@ -179,14 +181,19 @@ final class Mirror {
 
     /** A text with the paths that the simulated disk has. */
     String simulated(String text) {
-        return text.replace(prefix, "");
+        return text.replace(prefix + RELATIVE, "").replace(prefix, "");
     }
 
     /** The path on the simulated disk; null for a file that is not mirrored. */
     String nameOf(Path path) {
         String name = path.toAbsolutePath().normalize().toString();
         return name.startsWith(prefix) && name.startsWith("/", prefix.length()) && !isDerived(name)
-            ? name.substring(prefix.length()) : null;
+            ? asConfigured(name.substring(prefix.length())) : null;
+    }
+
+    /** The name on the simulated disk of a path below the root. */
+    private static String asConfigured(String name) {
+        return (name + "/").equals(RELATIVE) ? "." : name.startsWith(RELATIVE) ? name.substring(RELATIVE.length()) : name;
     }
 
     private void report(Operation operation, String name, ByteBuffer argument, long size) throws IOException {
@@ -225,7 +232,7 @@ final class Mirror {
     }
 
     void create(String name) throws IOException {
-        createDirectory(name.substring(0, name.lastIndexOf('/')));
+        createDirectory(name.substring(0, Math.max(name.lastIndexOf('/'), 0)));
         report(Operation.CREATE, name, NOTHING, 0);
         sizes.put(name, 0L);
     }

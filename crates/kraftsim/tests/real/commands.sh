@@ -27,7 +27,7 @@ expect 0 kraftsim run simulations/quorum/{changes-that-are-refused,first-electio
     simulations/findings/{refused-upgrade,removed-voter-voted-for-itself}.scenario simulations/museum/KAFKA-15911.scenario \
     --jars "4.4.0=$JARS_4_4_0" --json
 json 'assert all(run["real_nodes"] for run in out["scenarios"])'
-expect 2 kraftsim matrix --kafka "$jars" --rule activation.min-isr=never
+expect 2 kraftsim matrix --kafka "$jars" --rule both-files=legacy-file
 expect 2 kraftsim rehearse --path simulations/upgrades/restart.path --roll-brokers "$jars" --seeds 1
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 

@@ -95,8 +95,8 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
 /// A rule set has one line for each changed rule.
 fn label(release: Release) -> String {
     if release.is_jars() {
- return release.to_string();
- }
+        return release.to_string();
+    }
     let changes = release.changes().iter();
     changes.fold(release.base().to_string(), |all, one| {
         format!("{all}\n+{}={}", one.name, one.behaviour)

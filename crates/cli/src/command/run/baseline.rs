@@ -6,7 +6,6 @@ use engine::playback::{Options, ScenarioOutcome};
 use jvm::Jars;
 use releases::Release;
 use scenario::{Problem, Scenario, parse};
-use search::Failure;
 use search::explore::Comparison;
 use terminal::Diagnosis;
 
@@ -16,7 +15,8 @@ use super::schedules::rerun;
 /// A way in which a scenario fails. Commands are named by their position in the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Failed {
-    Violation(Failure),
+    /// With its signature.
+    Violation(String),
     Command(usize),
     /// With the lines that were printed instead.
     Output(usize, Vec<String>),
@@ -27,7 +27,7 @@ enum Failed {
 fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
     let violations = outcome
         .unexpected_violations()
-        .map(Failure::of)
+        .map(invariants::signature)
         .map(Failed::Violation);
     let commands = outcome
         .failures
