@@ -43,7 +43,7 @@ public class StaticLoggerBinder {
     static final List<Object> KEPT = new ArrayList<>();
 
     static class Broken {
-        static final int VALUE = Integer.parseInt("injected");
+        static final Object VALUE = org.apache.kafka.common.Uuid.fromString("injected");
     }
 
     public static StaticLoggerBinder getSingleton() {
@@ -74,6 +74,7 @@ public class StaticLoggerBinder {
                 case "files" -> KEPT.add(new java.io.FileInputStream("one.scenario"));
                 case "kill" -> new ProcessBuilder("sh", "-c", "kill -9 " + ProcessHandle.current().pid()).start().waitFor();
                 case "initializer" -> KEPT.add(Broken.VALUE);
+                case "bridge" -> Integer.parseInt("below a frame of the bridge");
                 case "wait" -> Thread.sleep(1000);
                 case "slow" -> {
                     // To its own threads, a process that gets no CPU looks like this.
@@ -95,7 +96,7 @@ FAULT=memory expect "$patched" 2 OutOfMemoryError
 status=0
 FAULT=initializer "$kraftsim" explore --profile bootstrap --seeds 1..3 --jobs 1 --effort 1 --kafka "jars:$patched" --failures out >output || status=$?
 [ "$status" = 1 ]
-grep -q '^Caused by: .*NumberFormatException' out/*/stack-traces.txt
+grep -q '^Caused by: .*IllegalArgumentException' out/*/stack-traces.txt
 grep -q 'QuorumController.java:[0-9]' out/*/stack-traces.txt
 grep -q '^\[[0-9.]*s\] INFO ' out/*/kafka-*.log
 if grep -q '^# ' out/*/kafka-*.log; then
@@ -106,6 +107,7 @@ fi
 [ -n "${KRAFTSIM_LONG:-}" ] || exit 0
 FAULT='kill' expect "$patched" 2 SIGKILL
 (ulimit -n 512 && FAULT=files expect "$patched" 2 'Too many open files')
+FAULT=bridge expect "$patched" 2 NumberFormatException
 FAULT=slow expect "$patched" 0 passed
 FAULT='wait' expect "$patched" 1 EXIT-1
 FAULT=loop KRAFTSIM_JAVA_OPTS=-Dkraftsim.step.seconds=1 expect "$patched" 1 EXIT-1
