@@ -5,6 +5,7 @@ use std::sync::{Arc, PoisonError};
 
 use invariants::logs::identity;
 use raft_log::batch::BATCH_OVERHEAD;
+use records::build::Schemas;
 
 use crate::inventory::contents::Expected;
 use crate::inventory::entity::{Entity, State};
@@ -103,6 +104,30 @@ fn prefix(log: &Source, other: &Source, end: i64) -> Prefix {
     if end <= 0 || have_same_base(log, other, end) {
         return Prefix::Shared(Witness::Identical);
     }
+    match by_state(log, other, end) {
+        // The states lack the records of unknown types, so their equality proves nothing.
+        Prefix::Shared(
+            Witness::Identical | Witness::EqualAcrossGap | Witness::ExtendedAcrossGap,
+        ) if has_unknown_type(log) || has_unknown_type(other) => Prefix::Unknown(BTreeSet::new()),
+        prefix => prefix,
+    }
+}
+
+fn has_unknown_type(log: &Source) -> bool {
+    let snapshots = log
+        .whole_snapshots()
+        .flat_map(|(_, snapshot)| &snapshot.batches);
+    let data = snapshots
+        .chain(log.content.values())
+        .filter(|batch| !batch.is_control());
+    Schemas::Declared.has_new_records()
+        && data
+            .flat_map(invariants::records)
+            .any(|record| record.carried().is_some())
+}
+
+/// Judges the records below `end` by the metadata that they lead to.
+fn by_state(log: &Source, other: &Source, end: i64) -> Prefix {
     let common = log.known_states().flat_map(|own| {
         other.known_states().filter_map(move |theirs| {
             let last = end.min(*own.end()).min(*theirs.end());
