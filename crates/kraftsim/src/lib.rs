@@ -40,11 +40,14 @@ mod scenario;
 pub mod upgrade;
 
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
-#[cfg(feature = "jars")]
-pub use jars::{Jars, JarsError};
 pub use scenario::{judge, play, verify};
 pub use simulator::judge;
 pub use upgrade::Path;
+#[cfg(feature = "jars")]
+pub use {
+    invariants::signature,
+    jars::{Jars, JarsError},
+};
 
 pub use records::NodeId;
 pub use releases::{Release, RuleChange, RuleError, Rules};

@@ -4,7 +4,7 @@ use std::num::NonZeroU8;
 use std::time::Duration;
 
 use kraftsim::judge::Policy;
-use kraftsim::property::{Checker, Generator, UpgradePath};
+use kraftsim::property::{self, Checker, UpgradePath};
 use kraftsim::{Action, Cluster, Error, Jars, QuorumKind, Release, State, Target};
 
 #[test]
@@ -52,13 +52,19 @@ fn jars_run_for_as_long_as_their_owner_lives() {
         .finalize()
         .build()
         .unwrap();
-    Checker::strict().check(&path).unwrap();
-    let generated = Generator::new([Release::V4_3_1], [jars.release()])
-        .generate(1)
-        .unwrap();
-    Checker::accepting_known_hazards()
-        .check(&generated)
-        .unwrap();
+    // The published jars keep the config of a deleted topic.
+    let Err(property::Error::Failed(verdict)) = Checker::strict().check(&path) else {
+        panic!("the path must show the bug of 4.4.0");
+    };
+    let mut checker = Checker::strict().accept_signature("LOG-1/other");
+    assert!(checker.check(&path).is_err());
+    for failure in verdict.judgement.failures() {
+        assert_eq!(failure.violation.id, "SNAP-3");
+        checker = checker.accept_signature(&kraftsim::signature(&failure.violation));
+    }
+    assert_eq!(checker.check(&path).unwrap().steps.len(), 3);
+    let injected = checker.clone().with_bug("KAFKA-20247").check(&path);
+    assert!(matches!(injected, Err(property::Error::InvalidArgument(_))));
 
     drop(jars);
     assert!(matches!(
@@ -66,5 +72,8 @@ fn jars_run_for_as_long_as_their_owner_lives() {
         Err(Error::Failed(_))
     ));
     assert!(!cluster.judge(Policy::default()).passed());
-    assert!(Checker::accepting_known_hazards().check(&path).is_err());
+    assert!(matches!(
+        checker.check(&path),
+        Err(property::Error::DriverFailed(_))
+    ));
 }

@@ -17,6 +17,9 @@ use super::verdict::Verdict;
 use crate::attribution::causes;
 use crate::known_bugs::evidence;
 
+/// The cause of a violation that [`Checker::accept_signature`] names.
+const ACCEPTED_SIGNATURE: &str = "an accepted signature";
+
 /// Checks paths, with every built-in invariant and an audit of all metadata after each step. A misspelled name is an error of
 /// [`Self::check`].
 #[derive(Clone, Debug)]
@@ -24,6 +27,7 @@ use crate::known_bugs::evidence;
 #[must_use]
 pub struct Checker {
     accepted: Accepted,
+    signatures: Vec<String>,
     bugs: Quirks,
     invariants: Vec<Arc<dyn OwnInvariant>>,
     error: Option<Error>,
@@ -50,6 +54,7 @@ impl Checker {
         };
         Checker {
             accepted,
+            signatures: Vec::new(),
             bugs,
             invariants: Vec::new(),
             error: None,
@@ -64,6 +69,15 @@ impl Checker {
             (None, _) => self.reject(format!(
                 "`{hazard}` is no known bug or finding; `kraftsim explain` lists them"
             )),
+        }
+        self
+    }
+
+    /// Also accepts the violations with exactly this signature, on paths with real nodes. Known bugs cannot be identified in jars.
+    pub fn accept_signature(mut self, signature: &str) -> Self {
+        self.signatures.push(signature.to_owned());
+        if let Accepted::Only(names) = &mut self.accepted {
+            names.insert(ACCEPTED_SIGNATURE.to_owned());
         }
         self
     }
@@ -158,6 +172,11 @@ impl Checker {
             return Err(Error::InvalidArgument(what));
         }
         for release in releases {
+            if release.is_jars() && !bugs.is_empty() {
+                return Err(Error::InvalidArgument(format!(
+                    "known bugs and rules cannot be switched in the jars of {release}"
+                )));
+            }
             let rules = bugs
                 .rules(release)
                 .map_err(|error| Error::InvalidArgument(error.to_string()))?;
@@ -173,7 +192,15 @@ impl Checker {
     pub(super) fn judge(&self, execution: Execution<'_>) -> Verdict {
         let mut judgement = execution.judge(self.policy());
         judgement.attribute(Status::Failed, &self.bugs.with, |violations| {
-            causes(&execution, &evidence(violations, execution.events()))
+            let mut found = causes(&execution, &evidence(violations, execution.events()));
+            for (causes, violation) in found.iter_mut().zip(violations) {
+                if execution.cluster.run.has_real_node()
+                    && self.signatures.contains(&invariants::signature(violation))
+                {
+                    *causes = vec![ACCEPTED_SIGNATURE];
+                }
+            }
+            found
         });
         Verdict::of(execution, judgement)
     }
