@@ -1,7 +1,9 @@
 //! The violations of a run with real nodes, in the form in which two builds are compared.
 
+use std::collections::BTreeSet;
+
 use engine::judge::{Accepted, Judgement};
-use invariants::{Violation, signature};
+use invariants::{Violation, can_follow, signature};
 use releases::Release;
 
 use crate::result::{SeedResult, Sighting, ViolationRecord, owned};
@@ -14,13 +16,19 @@ impl SeedResult {
         releases: &[Release],
         accepted: &Accepted,
     ) {
-        let records = distinct(judgement)
-            .into_iter()
-            .map(|violation| ViolationRecord {
+        let mut earlier = BTreeSet::new();
+        let records = distinct(judgement).into_iter().map(|violation| {
+            let mut causes = judgement.likely_causes(violation, releases);
+            earlier.extend(causes.iter().copied());
+            if causes.is_empty() {
+                causes.extend(earlier.iter().filter(|cause| can_follow(cause, violation)));
+            }
+            ViolationRecord {
                 signature: signature(violation),
-                probably: owned(judgement.likely_causes(violation, releases)),
+                probably: owned(causes),
                 ..ViolationRecord::of(violation, Vec::new())
-            });
+            }
+        });
         self.violations = records.collect();
         let mut sighting = Sighting {
             hash: self.hash,

@@ -116,7 +116,7 @@ pub use content::CommittedBatch;
 pub use content::{is_no_op, records, sets_metadata_version};
 use invariant::Checker;
 pub use invariant::{Invariant, OwnInvariant};
-pub use likely::likely_causes;
+pub use likely::{bugs_of_real_nodes, can_follow, likely_causes};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
 pub use process_exit::{ExitExcuse, ProcessExit};

@@ -38,6 +38,43 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
 ];
 
+/// Bugs of Kafka that the model lacks: the name, the end of the signature with which it shows, and a part of those that can follow.
+const NOT_MODELLED: [(&str, &str, &str); 3] = [
+    (
+        "config-of-a-deleted-topic",
+        "SNAP-3/image-differs/ConfigRecord-not-exist",
+        "/config",
+    ),
+    (
+        "lost-scram-users",
+        "SNAP-3/image-differs/UserScramCredentialRecord-missing",
+        "credential",
+    ),
+    (
+        "standby-refuses-deletion",
+        "/delete-topic/UNKNOWN_TOPIC_OR_PARTITION",
+        "/delete-topic/unknown",
+    ),
+];
+
+/// The likely causes that only real nodes have.
+pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
+    NOT_MODELLED.into_iter().map(|(name, ..)| name)
+}
+
+/// Whether a known bug or finding that has shown in a run is known to lead to such a violation.
+pub fn can_follow(cause: &str, violation: &Violation) -> bool {
+    let (own, exit) = (
+        signature(violation).to_lowercase(),
+        violation.breach.exit_reason(),
+    );
+    NOT_MODELLED
+        .iter()
+        .any(|(name, _, later)| *name == cause && own.contains(later))
+        || KnownFailure::named(cause)
+            .is_some_and(|row| row.matches(violation.breach.symptom(), exit))
+}
+
 /// The known bugs and findings that probably cause a violation in a run of these releases.
 pub fn likely_causes(
     violation: &Violation,
@@ -52,6 +89,9 @@ pub fn likely_causes(
     let own = signature(violation);
     if let Some((_, names)) = FIRST_SIGNS.iter().find(|(sign, _)| own.starts_with(sign)) {
         return names.iter().copied().filter(is_present).collect();
+    }
+    if let Some((name, ..)) = NOT_MODELLED.iter().find(|(_, sign, _)| own.ends_with(sign)) {
+        return vec![name];
     }
     let exit = violation.breach.exit_reason();
     let held = remarks.circumstances_at(violation.at, exit);

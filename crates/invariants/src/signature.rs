@@ -7,7 +7,7 @@ use crate::breach::Breach;
 use crate::violation::Violation;
 
 /// The words that classify a difference. The released breaches hold it only as text, which run hashes have frozen.
-const DIFFERENCES: &str = "feature features fencing broker controller controllers topic partition config acl quota credential token producer \
+const DIFFERENCES: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
                            missing another not exist";
 
 /// The invariant, the symptom, and what else stays the same in all runs that fail in this way, such as
@@ -73,7 +73,9 @@ fn details(breach: &Breach) -> Vec<String> {
             request,
             difference,
         } => vec![operation(request), kind_of(difference)],
-        Breach::ReplayDiffers { difference, .. } | Breach::SnapshotDiffers { difference, .. } => {
+        Breach::RecordDiffers { difference, .. }
+        | Breach::ReplayDiffers { difference, .. }
+        | Breach::SnapshotDiffers { difference, .. } => {
             vec![kind_of(difference)]
         }
         Breach::RequestNotRefused { api, found, .. } | Breach::RequestRefused { api, found } => {
@@ -109,17 +111,23 @@ fn error_code(response: &str) -> String {
 }
 
 fn kind_of(difference: &str) -> String {
-    let is_kind = |word: &&str| {
-        word.ends_with("Record")
-            || DIFFERENCES
-                .split(' ')
-                .any(|kind| kind.eq_ignore_ascii_case(word))
-    };
-    difference
-        .split(' ')
-        .filter(is_kind)
-        .collect::<Vec<_>>()
-        .join("-")
+    // The fields of a record are in braces, and only the owner of a config is in backquotes.
+    let mut depth = 0;
+    let words = difference.split(' ').filter_map(|word| {
+        depth += word.matches('{').count();
+        let is_kind = depth == 0
+            && (word.ends_with("Record")
+                || DIFFERENCES
+                    .split(' ')
+                    .any(|kind| kind.eq_ignore_ascii_case(word)));
+        depth = depth.saturating_sub(word.matches('}').count());
+        if word.starts_with('`') {
+            Some("config")
+        } else {
+            is_kind.then_some(word)
+        }
+    });
+    words.collect::<Vec<_>>().join("-")
 }
 
 fn hyphenated(text: &str) -> String {

@@ -13,7 +13,7 @@ use super::decision::{Suspicion, ratio};
 use super::probe::{Probe, Translation};
 use super::tally::tally;
 use crate::campaign::Campaign;
-use crate::compared::{BASELINE, Change, ComparedFailure, PATCHED};
+use crate::compared::{BASELINE, Change, ComparedFailure};
 use crate::jobs::Jobs;
 use crate::result::{SeedResult, Sighting, ViolationRecord};
 use crate::sighting::distinct;
@@ -103,12 +103,18 @@ impl Gate {
                 let cause = decided
                     .iter()
                     .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
-                if cause.is_none_or(|cause| {
-                    cause.result != Change::Introduced && failure.build() == PATCHED
-                }) {
+                let is_settled = cause.is_some_and(|cause| {
+                    cause.result == Change::Introduced || failure.build() == BASELINE
+                });
+                if !is_settled {
                     self.search(campaign, &mut failure, diverged, until);
                 }
-                if failure.follows.is_some() && failure.result != Change::Introduced {
+                // Coming later is no proof of a cause, so a failure that nothing explains stays open.
+                if is_settled
+                    || failure.follows.is_some()
+                        && failure.result != Change::Introduced
+                        && !failure.is_open()
+                {
                     failure.result = Change::Consequence;
                 }
                 failure
@@ -143,9 +149,7 @@ impl Gate {
         );
         campaigns.swap(0, build);
         seeds.swap(0, build);
-        let is_known = build == BASELINE
-            || failure.follows.is_some()
-            || !failure.violation.probably.is_empty();
+        let is_known = build == BASELINE || !failure.violation.probably.is_empty();
         // The rest of the time is for the other failures.
         let start = Instant::now();
         let is_past = |percent| {

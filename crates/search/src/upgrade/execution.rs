@@ -147,7 +147,7 @@ fn take(
         fault.end(&mut operator.cluster);
     }
     if planned.step == Step::Start {
-        operator.age()?;
+        operator.age(has_jars)?;
     }
     operator.verify()
 }

@@ -164,13 +164,13 @@ impl Operator<'_> {
     }
 
     /// Gives the cluster its past.
-    pub(super) fn age(&mut self) -> Option<()> {
+    pub(super) fn age(&mut self, has_jars: bool) -> Option<()> {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
             return Some(());
         }
         self.verify()?;
-        for request in workload::history(self.goal) {
+        for request in workload::history(self.goal, has_jars) {
             self.repeat(&request, &response("NONE").into())?;
             self.wait([response("NONE")], QUORUM_WORKS)?;
         }

@@ -28,7 +28,7 @@ const USERS: [&str; 3] = [
 ];
 
 /// The requests that give a cluster its past. Each of them must succeed.
-pub(super) fn history(state: &Expected) -> Vec<ClientAction> {
+pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
     let is_scripted = state.setup.brokers == Brokers::None;
     let brokers = SCRIPTED_BROKERS
         .into_iter()
@@ -47,6 +47,14 @@ pub(super) fn history(state: &Expected) -> Vec<ClientAction> {
     let lines = ENTITIES
         .into_iter()
         .chain(USERS.into_iter().filter(|_| state.has(Capability::Scram)));
+    // Deleting a topic with a config would give most real nodes config-of-a-deleted-topic, which hides other differences.
+    let lines = lines.map(|line| {
+        if has_jars {
+            line.trim_end_matches(" config cleanup.policy compact")
+        } else {
+            line
+        }
+    });
     let requests = lines.map(|line| match parse_command(line) {
         Ok(Command::Action(Action::Client(request))) => request,
         _ => unreachable!("`{line}` is a request"),

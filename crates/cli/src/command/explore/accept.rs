@@ -23,7 +23,12 @@ pub(super) fn is_signature(name: &str) -> bool {
 
 /// A signature, or the standard spelling of a known bug, of a finding, or of one of the two words.
 pub(super) fn cause(given: &str) -> Result<&'static str, String> {
-    let others = || findings().map(|(name, _)| name).chain([ALL, NONE]);
+    let others = || {
+        findings()
+            .map(|(name, _)| name)
+            .chain(invariants::bugs_of_real_nodes())
+            .chain([ALL, NONE])
+    };
     let given = given.trim();
     if is_signature(given) {
         return Ok(given.to_owned().leak());
