@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use invariants::Violation;
+use invariants::{Breach, Violation};
 use node::ExitReason;
 use rehearse::upgrade::{Ending, Outcome};
 use scenario::Scenario;
@@ -150,7 +150,12 @@ impl ViolationRecord {
             node: violation.node.map(|node| node.0),
             at_us: violation.at.as_micros(),
             symptom: failure.symptom.name().to_owned(),
-            what: violation.what.clone(),
+            what: match &violation.breach {
+                Breach::RecordDiffers { difference, .. } => {
+                    format!("{}: {difference}", violation.what)
+                }
+                _ => violation.what.clone(),
+            },
             says: violation.sentence.to_owned(),
             known_bugs,
             exit: failure.exit.map(ExitReason::stored_name),
