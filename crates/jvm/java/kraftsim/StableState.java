@@ -62,6 +62,10 @@ final class StableState {
         List<Entry> before = entries;
         entries = new ArrayList<>(before.size());
         read();
+        if (mayBeAssumed()) {
+            entries = before;
+            return;
+        }
         boolean isSame = before.size() == entries.size();
         for (int at = 0; isSame && at < entries.size(); at++) {
             isSame = before.get(at).isSame(entries.get(at));
@@ -77,6 +81,12 @@ final class StableState {
         }
         PIPE.item(Pipe.Item.STABLE).number(offset).flag(true);
         options.send(records);
+    }
+
+    /** 4.0 begins with its newest metadata.version (FeatureControlManager.Builder), so that alone does not show a replayed record. */
+    private boolean mayBeAssumed() {
+        return entries.stream().allMatch(entry -> entry.kind == Kind.VERSION || entry.kind == Kind.MIGRATION)
+            && entries.get(0).value == call(Classes.type("MetadataVersion"), "latestProduction");
     }
 
     private void read() {
