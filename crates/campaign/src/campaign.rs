@@ -243,7 +243,7 @@ impl Campaign {
         if exploration.releases().any(Release::is_jars) {
             result.judge_on_jars(
                 &judgement,
-                &Vec::from_iter(exploration.releases()),
+                &exploration.releases().collect::<Vec<_>>(),
                 self.accepted(),
             );
         }

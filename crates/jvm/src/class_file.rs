@@ -10,7 +10,7 @@ const MAX_DEPTH: u8 = 8;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(crate) struct ClassFile {
-    /// With slashes.
+    /// The binary name, with slashes between its packages.
     pub(crate) name: String,
     pub(crate) has_code: bool,
     digest: Digest,

@@ -75,7 +75,7 @@ pub(crate) struct Member {
 
 /// An entry of the JVM's class path.
 pub(crate) struct Entry {
-    /// Absolute.
+    /// It is absolute, so that it does not depend on the working directory of the JVM.
     pub(crate) path: PathBuf,
     pub(crate) files: BTreeMap<String, Member>,
     modified: Option<SystemTime>,

@@ -42,6 +42,15 @@ pub struct LoaderView<'a> {
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
         impl<'a> NodeView<'a> {
+    /// The last stable offset that an external controller has reported, with its state there.
+    #[doc(hidden)]
+    pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
+        match self {
+            NodeView::Model(_) => None,
+            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
+        }
+    }
+
             $(
                 $(#[$doc])*
                 #[inline]

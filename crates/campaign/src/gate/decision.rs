@@ -1,4 +1,8 @@
 //! Decides whether a failure belongs to one build. Each test gives the probability of the evidence if both builds fail equally often.
+#![expect(
+    clippy::float_arithmetic,
+    reason = "no run depends on these probabilities"
+)]
 
 use crate::compared::{Attempts, Change};
 

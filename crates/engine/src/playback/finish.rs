@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 
 use invariants::{Violation, standard_wording};
 use scenario::document::{Scenario, Statement};
-use scenario::secrets::{is_same_output, output_without_secrets};
+use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
 use world::Machine;
 
 use super::demands::Ineffective;
 use super::executor::{Executor, Options, unchecked, unreached_format};
 use super::outcome::{Left, Mismatch, ScenarioOutcome};
-use super::real_output;
+use super::real_output::{self, is_expected};
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, Status};
 use crate::run::{Echo, Effect, Run};
@@ -171,13 +171,6 @@ fn left(run: &Run) -> Vec<Left> {
 pub(super) fn other_output(span: &Span, printed: &[String]) -> Problem {
     let what = format!("the output differs; printed: {}", printed.join(" / "));
     Problem::new(span.clone(), what)
-}
-
-/// Whether a command has printed the lines of its transcript.
-pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
-    let mut pairs = expected.iter().zip(printed);
-    expected.len() == printed.len()
-        && pairs.all(|(one, other)| is_same_output(one.trim_end(), other.trim_end()))
 }
 
 /// The statements whose printed output differs from the expected output.

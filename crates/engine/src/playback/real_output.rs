@@ -2,7 +2,7 @@
 //!
 //! A transcript is stored text, so this works on its lines.
 
-use super::finish::is_expected;
+use scenario::secrets::is_same_output;
 
 /// The start of the line for a fault that Kafka has logged. The model has no such line.
 const LOGGED: &str = " warns: Kafka logs ";
@@ -127,6 +127,13 @@ fn without_description(line: &str) -> &str {
         .filter_map(|mark| line.find(mark))
         .min()
         .map_or(line, up_to_colon)
+}
+
+/// Whether a command has printed the lines of its transcript.
+pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
+    let mut pairs = expected.iter().zip(printed);
+    expected.len() == printed.len()
+        && pairs.all(|(one, other)| is_same_output(one.trim_end(), other.trim_end()))
 }
 
 #[cfg(test)]

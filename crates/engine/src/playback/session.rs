@@ -65,7 +65,7 @@ impl<'l, 's> Session<'l, 's> {
             self.statement(statement)?;
             let printed = self.executor.agent.take_printed();
             let expected = &statement.expected.value;
-            if !expected.is_empty() && !super::finish::is_expected(expected, &printed) {
+            if !expected.is_empty() && !super::real_output::is_expected(expected, &printed) {
                 let failure = super::finish::other_output(&statement.command.span, &printed);
                 self.executor.agent.failures.push(failure);
             }

@@ -31,7 +31,7 @@ pub struct ExternalNode {
     pub(crate) observed: Observed,
     pub(crate) traffic: Traffic,
     pub(crate) lifecycle: Lifecycle,
-    pub(super) stable: Stable,
+    pub(crate) stable: Stable,
     driver: &'static dyn Driver,
     /// With the number of steps that the process has made.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,

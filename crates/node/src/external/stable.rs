@@ -5,14 +5,13 @@ use releases::Rules;
 
 use super::driver::{DriverError, Metadata};
 use super::observed::image_of;
-use crate::NodeView;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct Stable {
+pub(crate) struct Stable {
     /// `None` if the state cannot be compared with a replay up to an offset.
-    offset: Option<i64>,
+    pub(crate) offset: Option<i64>,
     /// `None` if a snapshot cannot express all of the state.
-    image: Option<MetadataImage>,
+    pub(crate) image: Option<MetadataImage>,
     /// The end offsets of the snapshots that raft has given to the controller.
     pub(super) snapshot_ends: Vec<i64>,
 }
@@ -31,16 +30,5 @@ impl Stable {
         // Kafka counts the exclusive end offset of a snapshot as stable, although the state lacks that record.
         self.offset = (!self.snapshot_ends.contains(&offset)).then_some(offset);
         Ok(())
-    }
-}
-
-impl<'a> NodeView<'a> {
-    /// The last stable offset that an external controller has reported, with its state there.
-    #[doc(hidden)]
-    pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
-        match self {
-            NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
-        }
     }
 }

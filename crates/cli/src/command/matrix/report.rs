@@ -61,14 +61,8 @@ pub(super) fn save(
     }
     for (quorum, servers) in kinds {
         let rows = DirectoryState::ALL.map(|row| {
-            (
-                format!(
-                    "state {}: {}",
-                    row.number(),
-                    row.files(servers[servers.len() - 1])
-                ),
-                row,
-            )
+            let files = row.files(servers[servers.len() - 1]);
+            (format!("state {}: {files}", row.number()), row)
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
         tables.push((
