@@ -55,7 +55,8 @@ final class Raft {
             constant("KafkaRaftClient", "MAX_FETCH_WAIT_MS"), true, server.clusterId,
             call(quorumConfig, "parseBootstrapServers", server.setting("controller.quorum.bootstrap.servers")),
             call(type("raft.Endpoints"), "fromInetSocketAddresses", server.addresses),
-            call(kraftVersion, "supportedVersionRange"),
+            Reflect.method(kraftVersion.getClass(), "supportedVersionRange", 0) != null ? call(kraftVersion, "supportedVersionRange")
+                : call(kraftVersion, "supportedVersionRange", server.setting("unstable.feature.versions.enable")),
             server.logContext, random, create("raft.QuorumConfig", server.config));
         thread.drive(client);
         staticVoters = call(quorumConfig, "parseVoterConnections", server.setting("controller.quorum.voters"));

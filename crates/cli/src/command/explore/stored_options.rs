@@ -62,7 +62,7 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     if args.has_jars() {
         match args.upgrade.lists() {
             Some((from, to)) => {
-                (options["from"], options["to"]) = (stored_names(&from.0)?, stored_names(&to.0)?)
+                (options["from"], options["to"]) = (stored_names(&from.0)?, stored_names(&to.0)?);
             }
             None => options["kafka"] = stored_names(args.kafka.iter().flat_map(|set| &set.0))?,
         }
