@@ -215,26 +215,27 @@ impl ClassPath {
             })
     }
 
-    /// Names the directories of classes that have no effect.
-    pub(crate) fn notes(&self) -> Vec<String> {
-        let hidden = self.entries.iter().enumerate().filter(|(at, entry)| {
+    /// Refuses a directory whose classes are all hidden, because the unpatched classes would pass in their place.
+    pub(crate) fn check_order(&self) -> Result<(), DriverError> {
+        let hidden = self.entries.iter().enumerate().find(|(at, entry)| {
             let is_hidden = |file: &str| {
                 self.entries[..*at]
                     .iter()
                     .any(|earlier| earlier.files.contains_key(file))
             };
-            entry.path.is_dir()
-                && entry.class_files().next().is_some()
-                && entry.class_files().all(is_hidden)
+            // A patch can add nested classes, which no earlier entry has.
+            let mut outer = entry
+                .class_files()
+                .filter(|file| !file.contains('$'))
+                .peekable();
+            entry.path.is_dir() && outer.peek().is_some() && outer.all(is_hidden)
         });
-        hidden
-            .map(|(_, entry)| {
-                format!(
-                    "no class of {} is used, because earlier entries have them all",
-                    entry.path.display()
-                )
-            })
-            .collect()
+        hidden.map_or(Ok(()), |(_, entry)| {
+            let path = entry.path.display();
+            Err(DriverError(format!(
+                "no class of {path} is used, because earlier entries have them all; put it first"
+            )))
+        })
     }
 
     /// The class files in Kafka's packages.

@@ -38,7 +38,7 @@ impl Jars {
             Box::new(move || Ok(Box::new(launcher.start()?))),
         );
         jars.launcher.get_or_init(|| launcher);
-        lock(&jars.shared.notes).extend(launcher.class_path.notes());
+        launcher.class_path.check_order()?;
         let levels = Levels::read(launcher)?;
         lock(&jars.shared.notes).extend(levels.notes(jars.base.rule_set().line())?);
         jars.levels.get_or_init(|| levels);

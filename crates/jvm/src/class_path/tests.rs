@@ -145,7 +145,8 @@ fn a_class_is_changed_if_the_first_of_its_name_has_other_code() {
     };
     assert_eq!(changed("new old kafka"), ["a.A", "b.Added"]);
     assert_eq!(changed("old new kafka"), ["b.Added"]);
-    assert_eq!(build.read("new old kafka").unwrap().notes().len(), 1);
+    assert!(build.read("new old kafka").unwrap().check_order().is_err());
+    assert!(build.read("new kafka").unwrap().check_order().is_ok());
 }
 
 #[test]

@@ -26,6 +26,9 @@ pub(super) fn headline(summary: &Summary) -> String {
         count if summary.has_no_verdict() => {
             format!("no verdict, {} undecided", counted(count, "failure"))
         }
+        0 if summary.changed_classes.is_empty() => {
+            "no introduced failure, but no class differs from the baseline's".to_owned()
+        }
         0 => "no introduced failure".to_owned(),
         count => format!("no introduced failure, {count} undecided and probably known"),
     }
