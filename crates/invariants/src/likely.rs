@@ -4,7 +4,7 @@ use node::ExitReason;
 use raft::Assertion;
 use releases::{Quirk, Release};
 
-use crate::known_failures::{KNOWN_FAILURES, KnownFailure};
+use crate::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
 use crate::remarks::Remarks;
 use crate::signature::signature;
 use crate::violation::Violation;
@@ -34,6 +34,12 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
     (
         "DUR-3/voters-not-stored",
         &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
+    ),
+    ("FEAT-1/features-differ", &["KAFKA-18979"]),
+    ("FEAT-1/features-guessed", &["KAFKA-19964"]),
+    (
+        "LIVE-1/feature-change-pending/kraft.version/1",
+        &["REFUSED-UPGRADE"],
     ),
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
 ];
@@ -101,6 +107,14 @@ pub fn likely_causes(
     let exit = thrown
         .map(|(_, assertion)| ExitReason::Assertion(*assertion))
         .or(exit);
+    // Kafka refuses a level that is too old in the same place as one that is too new.
+    let is_too_old =
+        exit == Some(ExitReason::LevelTooNew) && held.contains(&Circumstance::OldFirstLevel);
+    let exit = if is_too_old {
+        Some(ExitReason::LevelTooOld)
+    } else {
+        exit
+    };
     let fits = |row: &&KnownFailure| {
         row.matches(violation.breach.symptom(), exit)
             && (row.finding.is_some() || !row.needs.is_empty())

@@ -86,6 +86,21 @@ fn details(breach: &Breach) -> Vec<String> {
         | Breach::NotDurable { what: detail }
         | Breach::PartitionState { what: detail, .. }
         | Breach::FormatAccepted { reason: detail } => vec![(*detail).to_owned()],
+        Breach::FeatureChangePending { unmet } => {
+            // The text ends with what was found, and only kraft.version has the same levels in every run.
+            let (name, level) = unmet
+                .rsplit(": ")
+                .next()
+                .and_then(|found| found.split_once(' '))
+                .unwrap_or_default();
+            let level = (name == records::feature::KRAFT_VERSION).then_some(level);
+            name.contains('.')
+                .then_some(name)
+                .into_iter()
+                .chain(level)
+                .map(str::to_owned)
+                .collect()
+        }
         Breach::FormattedLevel { name, .. } => vec![name.clone()],
         _ => Vec::new(),
     }

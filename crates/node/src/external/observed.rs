@@ -172,7 +172,15 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
             return Some((Ended::Hangs { thread, reason }, ExitReason::EndlessLoop));
         }
         Severity::Fatal if fault.exception == Some("IOException") => ExitReason::DiskError,
-        Severity::Fatal if LEVEL_CHECKS.contains(&fault.place) => ExitReason::LevelTooNew,
+        Severity::Fatal
+            if LEVEL_CHECKS.contains(&fault.place)
+                && matches!(
+                    fault.exception,
+                    Some("RuntimeException" | "IllegalArgumentException")
+                ) =>
+        {
+            ExitReason::LevelTooNew
+        }
         // Kafka's `ApiException`s have no stack trace.
         Severity::Fatal if fault.place.is_empty() => {
             ExitReason::Thrown(fault.exception.unwrap_or_default())
