@@ -11,7 +11,7 @@ use crate::result::ViolationRecord;
 pub enum Change {
     /// Only the patched build has it, or has it clearly more often.
     Introduced,
-    /// One build has shown it, but too rarely to conclude that the other lacks it.
+    /// It was too rare, or the time too short, for a conclusion.
     Undecided,
     /// Both have it.
     Shared,

@@ -104,7 +104,8 @@ impl Gate {
                     .iter()
                     .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
                 let is_settled = cause.is_some_and(|cause| {
-                    cause.result == Change::Introduced || failure.build() == BASELINE
+                    cause.result == Change::Introduced && failure.baseline_seeds == 0
+                        || failure.build() == BASELINE
                 });
                 if !is_settled {
                     self.search(campaign, &mut failure, diverged, until);

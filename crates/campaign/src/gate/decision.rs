@@ -56,6 +56,7 @@ impl Suspicion {
         let is_new = !self.is_known && !is_on_both;
         // The first seed is the reason for the test, and so no evidence.
         let prior = (2.0 * of_seeds).min(1.0) * if is_new { of_divergence } else { 1.0 };
+        let mut is_explained = false;
         while attempts.runs < MAX_ROUNDS
             && let Some([has, other_has]) = round(
                 attempts.runs + 1,
@@ -80,10 +81,13 @@ impl Suspicion {
             let is_even = failed_on_other_build > 0 && failed <= 3 * failed_on_other_build;
             let is_too_rare = !is_new && runs >= MIN_ROUNDS * (failed + 1);
             if !is_clear && (is_even || is_too_rare) {
+                is_explained = true;
                 break;
             }
         }
-        let is_shared = is_on_both || attempts.failed_on_other_build > 0;
+        // A rate that may have risen is not cleared by a search that had no time to end.
+        let is_shared = (is_on_both || attempts.failed_on_other_build > 0)
+            && (is_explained || of_seeds > WORTH_A_SEARCH);
         (
             if is_shared {
                 Change::Shared

@@ -33,8 +33,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
         }
     }
     let failures = occurrences.into_iter().filter_map(|(signature, all)| {
-        let &((build, .., example_seed), violation, first) =
-            all.iter().min_by_key(|(rank, ..)| *rank)?;
+        let &((.., example_seed), violation, first) = all.iter().min_by_key(|(rank, ..)| *rank)?;
         let on = |wanted| {
             all.iter()
                 .map(|(rank, ..)| *rank)
@@ -48,7 +47,8 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             common_seeds: on(PATCHED).filter(|(_, is_common, ..)| *is_common).count() as u64,
             example_seed,
             violation: violation.clone(),
-            follows: on(build)
+            follows: on(PATCHED)
+                .chain(on(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone()),
             search: Attempts::default(),

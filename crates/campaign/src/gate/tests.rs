@@ -66,6 +66,23 @@ fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_c
     assert_eq!(decide(0.01, None), Change::Undecided);
 }
 
+#[test]
+fn a_suspicious_rate_without_a_search_is_undecided() {
+    let decide = |seeds| {
+        Suspicion {
+            seeds,
+            diverged: 1.0,
+            is_known: false,
+        }
+        .decide(|_, _| None)
+        .0
+    };
+    assert_eq!(
+        [[4, 0, 1], [2, 1, 1]].map(decide),
+        [Change::Undecided, Change::Shared]
+    );
+}
+
 /// A run with a violation of one invariant for each letter.
 fn run(signatures: &str) -> Sighting {
     let records = signatures

@@ -17,11 +17,18 @@ pub(super) fn conclude(
     campaign: &Campaign,
     runner: &Runner,
     mut ledger: Ledger,
-    (mut summary, ended, earlier): (Summary, Ended, &[Seeds]),
+    (mut summary, mut ended, earlier): (Summary, Ended, &[Seeds]),
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     if let Some(gate) = &runner.gate {
+        writeln!(
+            console.err,
+            "comparing the builds, which can take minutes for a rare failure"
+        )?;
         gate.conclude(campaign, &mut summary, (&runner.jobs, runner.until));
+        if runner.jobs.interrupted() {
+            ended = Ended::Interrupted;
+        }
     }
     let summary = &summary;
     args.check_jars()?;
