@@ -303,8 +303,8 @@ pub(super) fn write_folder(
         for (name, text) in &logs {
             folder.file(name, text.as_bytes())?;
         }
-        folder.file("original.scenario", original.written().as_bytes())?;
-        folder.file(SHRUNK_NAME, shrunk.written().as_bytes())?;
+        folder.file("original.scenario", text_of(original).as_bytes())?;
+        folder.file(SHRUNK_NAME, text_of(shrunk).as_bytes())?;
         folder.file("events.txt", events(shrunk).as_bytes())?;
         let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;
@@ -316,6 +316,14 @@ pub(super) fn write_folder(
             .found(error.to_string())
             .advice("name another folder with --failures, or write none with --no-failures")
     })
+}
+
+/// A transcript would describe the bug, so that the scenario would fail on a fixed build too.
+fn text_of(report: &RunReport) -> String {
+    let text = report.written();
+    text.split_inclusive('\n')
+        .filter(|line| report.jars.is_empty() || !line.starts_with('|'))
+        .collect()
 }
 
 /// A line for each event that led to the violation.
