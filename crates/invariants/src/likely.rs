@@ -41,6 +41,10 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         "LIVE-1/feature-change-pending/kraft.version/1",
         &["REFUSED-UPGRADE"],
     ),
+    (
+        "SNAP-4/snapshot-voters",
+        &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
+    ),
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
 ];
 

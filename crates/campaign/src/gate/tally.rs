@@ -50,7 +50,14 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             follows: on(PATCHED)
                 .chain(on(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
-                .then(|| first.signature.clone()),
+                .then(|| first.signature.clone())
+                // A known failure with a cause of its own needs no other.
+                .filter(|_| {
+                    violation
+                        .probably
+                        .iter()
+                        .all(|cause| first.probably.contains(cause))
+                }),
             search: Attempts::default(),
         })
     });
