@@ -111,6 +111,7 @@ fn operation(request: &str) -> String {
     let is_word = |word: &&str| word.chars().all(|c| c.is_ascii_alphabetic() || c == '-');
     let words: Vec<&str> = request.split(' ').take(2).take_while(is_word).collect();
     match words[..] {
+        ["upgrade" | "downgrade", ..] => "update-features".to_owned(),
         [command, _] if command.contains('-') => command.to_owned(),
         _ => words.join("-"),
     }
