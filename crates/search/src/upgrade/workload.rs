@@ -55,6 +55,18 @@ pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
             line
         }
     });
+    // Real nodes run too few paths for random requests to reach these records.
+    let rare = [
+        Some("reassign orders 0 to 101 102 103"),
+        state
+            .has(Capability::DirectoryAssignment)
+            .then_some("broker-heartbeat 104 offline 2"),
+    ];
+    let lines = lines.chain(
+        rare.into_iter()
+            .flatten()
+            .filter(|_| has_jars && is_scripted),
+    );
     let requests = lines.map(|line| match parse_command(line) {
         Ok(Command::Action(Action::Client(request))) => request,
         _ => unreachable!("`{line}` is a request"),
