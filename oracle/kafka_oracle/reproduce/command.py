@@ -10,10 +10,10 @@ from collections.abc import Callable
 from pathlib import Path
 
 from .. import home, jars
-from . import eligible_leaders, faults, late_registration, scheduled, scram_users, startup
+from . import eligible_leaders, faults, late_registration, scheduled, scram_users, startup, two_leaders
 from .finding import REPRODUCED, Finding, Run, verdict
 
-MODULES = (eligible_leaders, faults, late_registration, scheduled, scram_users, startup)
+MODULES = (eligible_leaders, faults, late_registration, scheduled, scram_users, startup, two_leaders)
 FINDINGS = {finding.name: finding for module in MODULES for finding in module.FINDINGS}
 RELEASES = ("3.9.1", "3.9.2", "4.0.0", "4.0.1", "4.0.2", "4.1.1", "4.1.2", "4.2.0", "4.2.1", "4.3.0", "4.3.1", "4.4.0")
 
@@ -51,7 +51,7 @@ def reproduce(finding: Finding, release: str, folder: Path) -> dict[str, str]:
         result[key] = value.replace(str(folder), "<work>")
         print(f"{key + ':':10}{result[key]}", flush=True)
 
-    report("finding", finding.name)
+    report("finding", finding.page or finding.name)
     report("release", release)
     report("evidence", finding.evidence)
     report("expected", finding.expected)

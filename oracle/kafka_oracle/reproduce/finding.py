@@ -53,6 +53,8 @@ class Finding:
     control: str
     """How the control run differs."""
     experiment: Callable[[Run], Observation]
+    page: str | None = None
+    """The page in docs/findings, if this is a second experiment for it."""
 
     def observe(self, run: Run) -> Observation:
         run.folder.mkdir(parents=True)
