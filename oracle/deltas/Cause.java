@@ -11,7 +11,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.image.TopicDelta;
 import org.apache.kafka.image.TopicImage;
 
-/** Why an image differs. A known bug explains a value only if the delta has the bug's trigger, and the value is the one that it predicts. */
+/** A known bug explains a value only if the delta has the bug's trigger, and the value is the one that it predicts. */
 enum Cause {
     ABORTED_RECORDS, CONFIG_OF_A_DELETED_TOPIC, ELR_NOT_IN_SNAPSHOT, KAFKA_19497, LOST_SCRAM_USERS, UNEXPLAINED;
 
@@ -27,7 +27,8 @@ enum Cause {
         if (difference.expected() == null && difference.actual() instanceof TopicImage topic && isAborted(delta, topic)) {
             return ABORTED_RECORDS;
         }
-        return difference.key(ConfigResource.class).filter(key -> keepsConfigs(delta, key)).isPresent() ? CONFIG_OF_A_DELETED_TOPIC : UNEXPLAINED;
+        return difference.key(ConfigResource.class).filter(key -> keepsConfigs(delta, key)).isPresent()
+            ? CONFIG_OF_A_DELETED_TOPIC : UNEXPLAINED;
     }
 
     /** KAFKA-19497 drops a delta that creates a topic, deletes it, and then clears all ELRs. */
@@ -64,7 +65,8 @@ enum Cause {
             oldUsers.forEach(user -> isRemoved.putIfAbsent(user, true));
         }
         List<String> removedFirst = isRemoved.keySet().stream().takeWhile(isRemoved::get).toList();
-        return !removedFirst.isEmpty() && removedFirst.containsAll(oldUsers) && !delta.update().image().scram().mechanisms().containsKey(mechanism);
+        return !removedFirst.isEmpty() && removedFirst.containsAll(oldUsers)
+            && !delta.update().image().scram().mechanisms().containsKey(mechanism);
     }
 
     /** The topic was created in a transaction that this delta aborts. */

@@ -33,7 +33,8 @@ final class Fixture {
             var loader = new Loader(MetadataImage.EMPTY);
             List<String> groups = new ArrayList<>();
             // The first group is metadata.version alone, so that the image can be written even after a dropped delta.
-            for (int start = 0, end = 1; start < logEnd && loader.faults.isEmpty(); end = Math.min(logEnd, end + 1 + random.nextInt(size))) {
+            for (int start = 0, end = 1; start < logEnd && loader.faults.isEmpty();
+                end = Math.min(logEnd, end + 1 + random.nextInt(size))) {
                 loader.commit(history.log.subList(start, end), size);
                 groups.add(json(history.log.subList(start, end)));
                 start = end;
@@ -48,7 +49,8 @@ final class Fixture {
             boolean differs = !Difference.between(history.images.get(update.end()), update.image()).isEmpty();
             // Faults are rare, so they have their own quota.
             if (counts.merge(!loader.faults.isEmpty() ? "fault" : differs ? "different" : "equal", 1, Integer::sum) <= caseCount) {
-                System.out.printf("{\"differs\": %s, \"groups\": %s%s, \"image\": %s}%n", differs, groups, extra, json(Kafka.snapshot(update.image())));
+                System.out.printf("{\"differs\": %s, \"groups\": %s%s, \"image\": %s}%n",
+                    differs, groups, extra, json(Kafka.snapshot(update.image())));
             }
         }
     }

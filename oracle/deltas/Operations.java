@@ -122,7 +122,8 @@ final class Operations {
             change.setReplicas(target).setIsr(target).setLeader(target.get(0)).setAddingReplicas(List.of()).setRemovingReplicas(List.of());
         } else {
             int added = activeBroker(Stream.of(11, 12, 13).filter(id -> !replicas.contains(id)).findFirst().orElseThrow()).id();
-            change.setReplicas(List.of(replicas.get(0), replicas.get(1), added)).setAddingReplicas(List.of(added)).setRemovingReplicas(first);
+            change.setReplicas(List.of(replicas.get(0), replicas.get(1), added))
+                .setAddingReplicas(List.of(added)).setRemovingReplicas(first);
         }
         if (change.replicas() != null && supports("DirectoryAssignment")) {
             change.setDirectories(directories(change.replicas()));
@@ -237,7 +238,8 @@ final class Operations {
     private BrokerRegistration activeBroker(int id) {
         if (image().cluster().broker(id) == null) {
             register(id);
-            append(new BrokerRegistrationChangeRecord().setBrokerId(id).setBrokerEpoch(image().cluster().broker(id).epoch()).setFenced((byte) -1));
+            append(new BrokerRegistrationChangeRecord().setBrokerId(id).setBrokerEpoch(image().cluster().broker(id).epoch())
+                .setFenced((byte) -1));
         }
         return image().cluster().broker(id);
     }
@@ -253,7 +255,8 @@ final class Operations {
     private void controller() {
         int id = pick(1, 2);
         if (deletes(image().cluster().controllers().containsKey(id)) && supports("ControllerUnregistration")) {
-            append((ApiMessage) Kafka.call(MetadataRecordType.valueOf("UNREGISTER_CONTROLLER_RECORD").newMetadataRecord(), "setControllerId", id));
+            append((ApiMessage) Kafka.call(MetadataRecordType.valueOf("UNREGISTER_CONTROLLER_RECORD").newMetadataRecord(),
+                "setControllerId", id));
             return;
         }
         var record = new RegisterControllerRecord().setControllerId(id).setIncarnationId(uuid()).setZkMigrationReady(random.nextBoolean());
@@ -298,7 +301,8 @@ final class Operations {
         if (deletes(image().delegationTokens().tokens().containsKey(id))) {
             append(new RemoveDelegationTokenRecord().setTokenId(id));
         } else {
-            append(new DelegationTokenRecord().setTokenId(id).setOwner("User:alice").setRequester("User:bob").setRenewers(List.of("User:carol"))
+            append(new DelegationTokenRecord().setTokenId(id).setOwner("User:alice").setRequester("User:bob")
+                .setRenewers(List.of("User:carol"))
                 .setIssueTimestamp(1).setMaxTimestamp(1000).setExpirationTimestamp(random.nextInt(2, 1000)));
         }
     }
