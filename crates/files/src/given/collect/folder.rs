@@ -124,12 +124,9 @@ mod tests {
     /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
     fn write_segment(place: &Path, base: i64, size: usize) {
         let batch = |offset: i64| {
-            [
-                &offset.to_be_bytes()[..],
-                &[0, 0, 0, 88, 0, 0, 0, 0, 2],
-                &[0; 83],
-            ]
-            .concat()
+            let mut batch = raft_log::batch::BatchBuilder::data(offset, 0, 0);
+            batch.append_value(&[0; 32]);
+            batch.finish().bytes().to_vec()
         };
         let bytes: Vec<u8> = (base..base + 100).flat_map(batch).take(size).collect();
         fs::write(place.join(format!("{base:020}.log")), bytes).unwrap();
