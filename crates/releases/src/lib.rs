@@ -42,6 +42,7 @@ pub mod listener;
 pub mod loader;
 pub mod mutant;
 mod names;
+mod published_bugs;
 pub mod quirk;
 pub mod raft;
 pub mod release;
