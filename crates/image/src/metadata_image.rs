@@ -32,7 +32,7 @@ pub struct MetadataImage {
     pub(crate) acls: AclsImage,
     pub(crate) scram: ScramImage,
     pub(crate) delegation_tokens: DelegationTokensImage,
-    hash: u64,
+    pub(crate) hash: u64,
 }
 
 impl MetadataImage {

@@ -169,6 +169,8 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     // A controller whose memory differs from its log never counts as caught up.
     bugs(&["RECORD-AFTER-CHECKPOINT"]).symptoms(&[&[ImageDiffers, NodeBehind]]).exits(&[Exit::Transaction]),
     bugs(&["ELR-NOT-IN-SNAPSHOT"]).symptoms(&[&[ImageDiffers, ReplayDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bugs(&["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"]).symptoms(&[&[ImageDiffers, SnapshotDiffers, BrokerImageDiffers]]),
+    bugs(&["KAFKA-19497"]).symptoms(&[&[BrokerImageDiffers]]).exits(&[Exit::Replay]),
     bugs(&["TIMED-OUT-REMOVAL"]).symptoms(&[&[NodeBehind]]).exits(&[Exit::BrokerRegistration]),
     bugs(&["LATE-REGISTRATION"]).symptoms(&[&[NoProgress]]),
     bugs(&["STALE-ELR-INDEX"]).symptoms(&[&[UnexpectedError, OtherEffect]]),

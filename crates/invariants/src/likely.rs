@@ -48,15 +48,15 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
 ];
 
-/// Bugs of Kafka that the model lacks: the name, the end of the signature with which it shows, and a part of those that can follow.
-const NOT_MODELLED: [(&str, &str, &str); 3] = [
+/// Bugs that concern one kind of entity: the name, the end of the signature with which it shows, and a part of those that can follow.
+const OF_ONE_ENTITY: [(&str, &str, &str); 3] = [
     (
-        "config-of-a-deleted-topic",
+        "CONFIG-OF-A-DELETED-TOPIC",
         "SNAP-3/image-differs/ConfigRecord-not-exist",
         "/config",
     ),
     (
-        "lost-scram-users",
+        "LOST-SCRAM-USERS",
         "SNAP-3/image-differs/UserScramCredentialRecord-missing",
         "credential",
     ),
@@ -69,7 +69,10 @@ const NOT_MODELLED: [(&str, &str, &str); 3] = [
 
 /// The likely causes that only real nodes have.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
-    NOT_MODELLED.into_iter().map(|(name, ..)| name)
+    OF_ONE_ENTITY
+        .into_iter()
+        .map(|(name, ..)| name)
+        .filter(|name| Quirk::named(name).is_err())
 }
 
 /// Whether a known bug or finding that has shown in a run is known to lead to such a violation.
@@ -78,11 +81,11 @@ pub fn can_follow(cause: &str, violation: &Violation) -> bool {
         signature(violation).to_lowercase(),
         violation.breach.exit_reason(),
     );
-    NOT_MODELLED
-        .iter()
-        .any(|(name, _, later)| *name == cause && own.contains(later))
-        || KnownFailure::named(cause)
-            .is_some_and(|row| row.matches(violation.breach.symptom(), exit))
+    match OF_ONE_ENTITY.iter().find(|(name, ..)| *name == cause) {
+        Some((.., later)) => own.contains(later),
+        None => KnownFailure::named(cause)
+            .is_some_and(|row| row.matches(violation.breach.symptom(), exit)),
+    }
 }
 
 /// The known bugs and findings that probably cause a violation in a run of these releases.
@@ -100,7 +103,10 @@ pub fn likely_causes(
     if let Some((_, names)) = FIRST_SIGNS.iter().find(|(sign, _)| own.starts_with(sign)) {
         return names.iter().copied().filter(is_present).collect();
     }
-    if let Some((name, ..)) = NOT_MODELLED.iter().find(|(_, sign, _)| own.ends_with(sign)) {
+    if let Some((name, ..)) = OF_ONE_ENTITY
+        .iter()
+        .find(|(_, sign, _)| own.ends_with(sign))
+    {
         return vec![name];
     }
     let exit = violation.breach.exit_reason();

@@ -232,4 +232,26 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/unsynced-tail.scenario"),
         apply: |rules| rules.safeguards.log_is_synced_at_start = Safeguard::Missing,
     },
+    Quirk {
+        id: "CONFIG-OF-A-DELETED-TOPIC",
+        affects: between(Release::V3_8_1, Release::Kip1170),
+        field: "safeguards.deletion_clears_new_configs",
+        summary: "A node that replays a topic's first config and its deletion together, as after a restart, keeps the config. A \
+                  new topic of that name inherits it, and an old retention.ms deletes its messages.",
+        source: "metadata/src/main/java/org/apache/kafka/image/ConfigurationsDelta.java; \
+                 docs/findings/config-of-a-deleted-topic.md",
+        scenario: Some("simulations/museum/CONFIG-OF-A-DELETED-TOPIC.scenario"),
+        apply: |rules| rules.safeguards.deletion_clears_new_configs = Safeguard::Missing,
+    },
+    Quirk {
+        id: "LOST-SCRAM-USERS",
+        affects: &Release::ALL,
+        field: "safeguards.deletion_keeps_other_users",
+        summary: "A node that replays new SCRAM users and the deletion of another one together, as after a restart, can lose all \
+                  users of that mechanism.",
+        source: "metadata/src/main/java/org/apache/kafka/image/ScramDelta.java; \
+                 docs/findings/lost-scram-users.md",
+        scenario: Some("simulations/museum/LOST-SCRAM-USERS.scenario"),
+        apply: |rules| rules.safeguards.deletion_keeps_other_users = Safeguard::Missing,
+    },
 ];

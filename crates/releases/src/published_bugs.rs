@@ -207,4 +207,15 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20839.scenario"),
         apply: |rules| rules.controller.empty_log_test = EmptyLogTest::NoRecordEverReplayed,
     },
+    Quirk {
+        id: "KAFKA-19497",
+        affects: between(Release::V4_0_0, Release::V4_1_2),
+        field: "safeguards.deleted_topic_leaves_delta",
+        summary: "A controller exits at every start if its log after the last snapshot creates a topic, deletes it, and then \
+                  changes the cluster's min.insync.replicas with ELR enabled.",
+        source: "metadata/src/main/java/org/apache/kafka/image/TopicsDelta.java; \
+                 docs/findings/KAFKA-19497.md",
+        scenario: Some("simulations/museum/KAFKA-19497.scenario"),
+        apply: |rules| rules.safeguards.deleted_topic_leaves_delta = Safeguard::Missing,
+    },
 ];

@@ -150,6 +150,15 @@ rules! {
         /// Does `kafka-storage format` refuse a controller with neither static voters nor an option for a dynamic quorum?
         quorum_flag_is_required: Safeguard = Present;
             "core/src/main/scala/kafka/tools/StorageTool.scala";
+        /// Does a delta that deletes a topic also drop the configs that the same delta gave it?
+        deletion_clears_new_configs: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/image/ConfigurationsDelta.java";
+        /// Does a delta that deletes a SCRAM user keep the users that it adds?
+        deletion_keeps_other_users: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/image/ScramDelta.java";
+        /// Does a delta forget a topic that it has both created and deleted?
+        deleted_topic_leaves_delta: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/image/TopicsDelta.java";
     }
 }
 

@@ -7,6 +7,7 @@ use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
 use super::fault::{LoadingFault, RecordFault};
+use super::grouping::Grouping;
 use super::publication::{Manifest, Publication};
 use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
 
@@ -43,6 +44,7 @@ pub struct BatchLoader {
     image: MetadataImage,
     accumulated: MetadataImage,
     delta: Delta,
+    grouping: Grouping,
     last_offset: i64,
     last_epoch: i32,
     last_log_time_ms: i64,
@@ -62,6 +64,7 @@ impl BatchLoader {
             image: MetadataImage::empty(),
             accumulated: MetadataImage::empty(),
             delta: Delta::default(),
+            grouping: Grouping::new(&rules.safeguards),
             last_offset: Provenance::EMPTY.last_contained_offset,
             last_epoch: Provenance::EMPTY.last_contained_epoch,
             last_log_time_ms: Provenance::EMPTY.last_contained_log_time_ms,
@@ -101,6 +104,7 @@ impl BatchLoader {
             RecordSeen::ImageNotEmpty => !self.image.is_empty(),
         };
         self.delta = Delta::default();
+        self.grouping.clear();
         self.last_offset = provenance.last_contained_offset;
         self.last_epoch = provenance.last_contained_epoch;
         self.last_log_time_ms = provenance.last_contained_log_time_ms;
@@ -163,6 +167,7 @@ impl BatchLoader {
             TransactionState::Aborted => {
                 self.accumulated = self.image.clone();
                 self.delta = Delta::default();
+                self.grouping.clear();
                 self.hand_out(Alignment::BatchAligned, publish)
             }
             TransactionState::Ended | TransactionState::None => {
@@ -182,6 +187,7 @@ impl BatchLoader {
             last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
         };
+        self.grouping.finish(&self.image, &mut self.accumulated);
         let publication = Publication {
             image: self.accumulated.clone(),
             provenance,
@@ -217,6 +223,7 @@ impl BatchLoader {
                 if self.aborted_records == AbortedRecords::ForgottenAtAbort {
                     self.accumulated = self.image.clone();
                     self.delta = Delta::default();
+                    self.grouping.clear();
                 }
                 Ok(())
             }
@@ -234,7 +241,13 @@ impl BatchLoader {
                 {
                     self.drop_credentials(dialect)?;
                 }
-                Ok(self.accumulated.apply(record, dialect, &mut self.delta)?)
+                Ok(self.grouping.apply(
+                    &self.image,
+                    &mut self.accumulated,
+                    record,
+                    dialect,
+                    &mut self.delta,
+                )?)
             }
         }
     }

@@ -12,6 +12,7 @@ use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
 use super::batch_loader::BatchLoader;
 use super::fault::{FaultPolicy, LoadingFault};
+use super::grouping::Grouping;
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
 use crate::ReplayCache;
@@ -320,13 +321,14 @@ impl Loader {
         }
         let last_contained_offset = reader.last_contained_log_offset();
         let LoadedSnapshot {
-            image,
+            mut image,
             mut delta,
             logged,
             log_time_ms,
         } = self.read_snapshot(reader);
         self.faults.extend(logged);
         let log_time_ms = log_time_ms?;
+        Grouping::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
         // Entries that are not in the snapshot are deleted. They also count as changed.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta

@@ -5,6 +5,7 @@
 
 mod batch_loader;
 mod fault;
+mod grouping;
 mod metadata_loader;
 mod publication;
 mod replay;

@@ -80,6 +80,17 @@ impl ScramImage {
         );
     }
 
+    pub(crate) fn remove_mechanism(&mut self, mechanism: i8, hash: &mut u64) {
+        for key in self
+            .credentials
+            .clone()
+            .keys()
+            .filter(|key| key.0 == mechanism)
+        {
+            remove(&mut self.credentials, key, hash, HASHED_VERSION);
+        }
+    }
+
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {
         if !options.can(Capability::Scram) {
             return;

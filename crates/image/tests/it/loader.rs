@@ -379,3 +379,91 @@ fn a_broken_snapshot_ends_a_controller() {
         "{fault}"
     );
 }
+
+fn decoded(records: &serde_json::Value) -> Vec<VersionedRecord> {
+    let decode = |hex: &str| {
+        let bytes = (0..hex.len())
+            .step_by(2)
+            .map(|at| u8::from_str_radix(&hex[at..at + 2], 16).unwrap());
+        VersionedRecord::decode(&bytes.collect::<Vec<_>>()).unwrap()
+    };
+    records
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|hex| decode(hex.as_str().unwrap()))
+        .collect()
+}
+
+/// Whether the loader gives the image that Kafka's gave for a line of `tests/fixtures/deltas`.
+fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool {
+    let config = LoaderConfig {
+        listener: ListenerId(0),
+        fault_policy: FaultPolicy::Logged,
+    };
+    let [mut model, mut kafka] = [(); 2].map(|()| Fixture {
+        loader: Loader::new(config, rules),
+        ..Fixture::controller(rules.release)
+    });
+    let mut offset = 0;
+    for group in case["groups"].as_array().unwrap().iter().map(decoded) {
+        model.tell(commit(vec![batch(offset, &group)])).unwrap();
+        offset += group.len() as i64;
+    }
+    let load = |records| {
+        Event::LoadSnapshot(snapshot(
+            OffsetAndEpoch::new(offset + 1, 1),
+            &decoded(records),
+        ))
+    };
+    if let Some(records) = case.get("snapshot") {
+        model.tell(load(records)).unwrap();
+    }
+    kafka.tell(load(&case["image"])).unwrap();
+    let [model, kafka] = [model, kafka].map(|fixture| {
+        let image = fixture.loader.image();
+        image
+            .features()
+            .metadata_version()
+            .map(|version| image.snapshot_records(version, &image::Dialect::of(rules)))
+    });
+    model == kafka
+}
+
+#[test]
+fn grouped_records_give_the_images_of_kafkas_loader() {
+    for (release, lines, bug) in [
+        (
+            Release::V3_7_2,
+            include_str!("../../../../tests/fixtures/deltas/3.7.2.jsonl"),
+            "LOST-SCRAM-USERS",
+        ),
+        (
+            Release::V3_9_2,
+            include_str!("../../../../tests/fixtures/deltas/3.9.2.jsonl"),
+            "CONFIG-OF-A-DELETED-TOPIC",
+        ),
+        (
+            Release::V4_1_2,
+            include_str!("../../../../tests/fixtures/deltas/4.1.2.jsonl"),
+            "KAFKA-19497",
+        ),
+        (
+            Release::V4_4_0,
+            include_str!("../../../../tests/fixtures/deltas/4.4.0.jsonl"),
+            "CONFIG-OF-A-DELETED-TOPIC",
+        ),
+    ] {
+        let differing = |rules| {
+            let numbered = lines.lines().zip(1..);
+            let wrong =
+                numbered.filter(|(line, _)| !agrees_with_kafka(&rules, &line.parse().unwrap()));
+            wrong.map(|(_, number)| number).collect::<Vec<u32>>()
+        };
+        assert_eq!(differing(release.rules()), [0_u32; 0], "{release}");
+        assert!(
+            !differing(release.rules().without(bug).unwrap()).is_empty(),
+            "{release} without {bug}"
+        );
+    }
+}
