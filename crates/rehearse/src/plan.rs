@@ -185,6 +185,33 @@ pub enum RollOrder {
 }
 
 impl Plan {
+    /// The configuration and the release of a node in each phase.
+    pub(crate) fn starts<'a>(
+        &'a self,
+        node: &'a PlannedNode,
+    ) -> impl Iterator<Item = (&'a NodeConfig, Release)> {
+        let (id, mut config, mut release) = (node.config.node_id(), &node.config, node.release);
+        std::iter::once(None)
+            .chain(self.steps.iter().map(Some))
+            .map(move |step| {
+                if let Some(Step::Restart(exchange, _) | Step::Roll(exchange, _)) = step {
+                    config = exchange.configs.get(&id).unwrap_or(config);
+                    release = exchange.releases.get(&id).copied().unwrap_or(release);
+                }
+                if let Some(Step::RollBrokers(new)) = step
+                    && !config.server().has_role(config::ProcessRole::Controller)
+                {
+                    release = *new;
+                }
+                if let Some(Step::Start(started, new)) = step
+                    && *started == id
+                {
+                    release = *new;
+                }
+                (config, release)
+            })
+    }
+
     /// The nodes that are left out of the first start: a [`Step::Start`] starts them, and no earlier step stops them.
     pub fn joins_later(&self) -> Vec<NodeId> {
         let (mut seen, mut joining) = (BTreeSet::new(), Vec::new());

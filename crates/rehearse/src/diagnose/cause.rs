@@ -25,6 +25,7 @@ pub enum Cause {
     ReplicaBehind,
     PartitionWithoutTopicId,
     ReplicasGone,
+    UnsafeRestart,
 }
 
 impl Cause {
@@ -59,6 +60,7 @@ impl Cause {
             Cause::ReplicaBehind,
             Cause::PartitionWithoutTopicId,
             Cause::ReplicasGone,
+            Cause::UnsafeRestart,
         ])
     }
 
@@ -74,7 +76,7 @@ impl Cause {
 }
 
 /// The name and the description of each cause, in the order of the variants.
-const TEXTS: [(&str, &str); 23] = [
+const TEXTS: [(&str, &str); 24] = [
     (
         "no-voter-known",
         "neither the log nor the configuration names a voter",
@@ -160,5 +162,9 @@ const TEXTS: [(&str, &str); 23] = [
     (
         "replicas-gone",
         "no given replica of a partition has its records any more",
+    ),
+    (
+        "unsafe-restart",
+        "the log is intact, but a bug of Kafka replays it wrongly at a restart",
     ),
 ];

@@ -5,7 +5,8 @@
 //! `state` (a log at one offset), `obligation` (what has to be shown), `comparison` (the witnesses), `audit` (each phase of a run),
 //! `live` (copies of running nodes).
 //!
-//! The inventory does not use the code with which a node opens its log or builds its image, because it checks that code's result.
+//! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
+//! checks that code's result.
 
 mod audit;
 mod bootstrap;
@@ -18,6 +19,7 @@ mod history;
 mod live;
 mod obligation;
 mod relation;
+pub(crate) mod replay_hazards;
 mod salvage;
 mod source;
 mod state;

@@ -43,6 +43,14 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
     found.extend(
         stray_folders(now).filter(|_| found.iter().all(|one| one.cause == Cause::LogsApart)),
     );
+    found.extend(
+        inputs
+            .next_restart
+            .faults
+            .iter()
+            .chain(&inputs.next_restart.warnings)
+            .cloned(),
+    );
     // Adding voters repairs nothing else, so it must not pass for the procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
         found.extend(inputs.observers(plan, verdict.timings));

@@ -26,7 +26,7 @@ pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
 pub use self::search::{Runner, Sequential};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
-use crate::diagnose::{Finding, NodeFacts, ProcedureKind, Trial, majority_end};
+use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_end};
 use crate::verdict::{
     Claim, Inputs, LostRange, MetadataState, ProblemKind, Status, Verdict, message_losses,
 };
@@ -109,11 +109,10 @@ impl<'a> Diagnosis<'a> {
                 trial,
                 obligations,
             } = candidate;
-            // No procedure brings back the end of a log.
-            let torn = verdict
+            let lasting = verdict
                 .problems
                 .iter()
-                .filter(|problem| matches!(problem.kind, ProblemKind::AllLogsTorn(_)));
+                .filter(|problem| is_lasting(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
             Procedure {
@@ -127,7 +126,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
-                claim: Claim::of(obligations, &trial.messages, torn),
+                claim: Claim::of(obligations, &trial.messages, lasting),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -293,5 +292,13 @@ fn leaders(trial: &Trial) -> String {
             "node {} or {last} leads in {led} of {all} seeds",
             others.join(", ")
         ),
+    }
+}
+
+/// No procedure brings back the end of a log, and each one restarts the nodes.
+fn is_lasting(kind: &ProblemKind) -> bool {
+    match kind {
+        ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,
+        _ => matches!(kind, ProblemKind::AllLogsTorn(_)),
     }
 }

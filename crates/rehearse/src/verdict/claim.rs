@@ -42,6 +42,9 @@ impl Claim {
                 ProblemKind::Fault(fault) if fault.cause == Cause::OtherVoters => {
                     Doubt::OtherElection
                 }
+                ProblemKind::Fault(fault) if fault.cause == Cause::UnsafeRestart => {
+                    Doubt::UnsafeRestart
+                }
                 ProblemKind::Fault(fault) if fault.cause == Cause::ReplicaBehind => {
                     messages = messages.max(MessageState::PossiblyLost);
                     continue;

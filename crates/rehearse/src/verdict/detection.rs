@@ -35,9 +35,13 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
         .map(ProblemKind::Damage)
         .chain(all_logs_torn(given, plan))
         .chain(exits)
-        .chain(gathered(&check.faults).into_iter().map(ProblemKind::Fault))
         .chain(
-            gathered(&check.warnings)
+            gathered(check.faults.iter().chain(&given.next_restart.faults))
+                .into_iter()
+                .map(ProblemKind::Fault),
+        )
+        .chain(
+            gathered(check.warnings.iter().chain(&given.next_restart.warnings))
                 .into_iter()
                 .map(ProblemKind::Irregularity),
         )
@@ -77,7 +81,7 @@ fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pro
     let changes = |(config, release): (&NodeConfig, Release)| {
         release != node.release || config.server().lines != node.config.server().lines
     };
-    let step = starts(plan, node).position(changes);
+    let step = plan.starts(node).position(changes);
     let is_replaced = step.is_some();
     // A new cluster has data by the time of its first step.
     (has_data || is_replaced).then_some(Problem {
@@ -91,37 +95,10 @@ fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Pro
     })
 }
 
-/// The configuration and the release of a node in each phase.
-fn starts<'a>(
-    plan: &'a Plan,
-    node: &'a PlannedNode,
-) -> impl Iterator<Item = (&'a NodeConfig, Release)> {
-    let (id, mut config, mut release) = (node.config.node_id(), &node.config, node.release);
-    std::iter::once(None)
-        .chain(plan.steps.iter().map(Some))
-        .map(move |step| {
-            if let Some(Step::Restart(exchange, _) | Step::Roll(exchange, _)) = step {
-                config = exchange.configs.get(&id).unwrap_or(config);
-                release = exchange.releases.get(&id).copied().unwrap_or(release);
-            }
-            if let Some(Step::RollBrokers(new)) = step
-                && !config.server().has_role(config::ProcessRole::Controller)
-            {
-                release = *new;
-            }
-            if let Some(Step::Start(started, new)) = step
-                && *started == id
-            {
-                release = *new;
-            }
-            (config, release)
-        })
-}
-
 /// The properties that a node has at some start, and that the release of that start has removed.
 fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     let mut ignored = BTreeSet::new();
-    for (config, release) in plan.nodes.iter().flat_map(|node| starts(plan, node)) {
+    for (config, release) in plan.nodes.iter().flat_map(|node| plan.starts(node)) {
         let read = config.server().read_by(&release.rules());
         ignored.extend(read.iter().flat_map(removed_properties));
     }

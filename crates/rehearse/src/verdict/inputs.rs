@@ -8,7 +8,7 @@ use engine::describe::nodes;
 use raft_log::SegmentOffsets;
 use records::NodeId;
 
-use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NodeFacts, host_names};
+use crate::diagnose::{Assumption, Cause, CrossCheck, Finding, NextRestart, NodeFacts, host_names};
 use crate::messages::Copies;
 use crate::{Inventory, Plan, catch_up};
 
@@ -82,6 +82,7 @@ pub struct Inputs {
     pub(crate) nodes: BTreeMap<NodeId, NodeInput>,
     pub(crate) is_live: bool,
     pub(crate) check: CrossCheck,
+    pub(crate) next_restart: NextRestart,
     confirmed: Vec<String>,
 }
 
@@ -135,7 +136,22 @@ impl Inputs {
                 plan.nodes.clone_from(&first.nodes);
             }
         }
+        let next_restart = NextRestart::of(&plans, &inventory);
+        // Only the first violation of an invariant is reported, so a bug that has its finding would hide any other.
+        for plan in &mut plans {
+            if !plan
+                .nodes
+                .iter()
+                .flat_map(|node| plan.starts(node))
+                .any(|(_, release)| release.is_jars())
+            {
+                plan.quirks
+                    .without
+                    .extend(next_restart.reported_bugs.iter().map(|id| (*id).to_owned()));
+            }
+        }
         let mut inputs = Inputs {
+            next_restart,
             plans,
             as_found: as_found.nodes.clone(),
             inventory,

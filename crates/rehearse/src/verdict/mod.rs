@@ -160,7 +160,10 @@ impl<'a> Verdict<'a> {
             }
             ProblemKind::MajorityBehind(_) | ProblemKind::AllLogsTorn(_) => true,
             ProblemKind::Fault(finding) => {
-                matches!(finding.cause, Cause::ReplicaBehind | Cause::OtherVoters)
+                matches!(
+                    finding.cause,
+                    Cause::ReplicaBehind | Cause::OtherVoters | Cause::UnsafeRestart
+                )
             }
             _ => false,
         }
