@@ -213,6 +213,13 @@ breaches! {
     Own "own-invariant" { what: String } => ("{what}");
     EarlierEpochCommitted "earlier-epoch-committed" { offset: i64, epoch: i32, found: i32 } => (
         "it leads epoch {epoch} with the high watermark {offset}, and the record before that is of epoch {found}");
+
+    // The pedantic checks.
+    RaftSpins "raft-spins" { millis: u64 } => ("its raft thread has polled without waiting for more than {millis} ms");
+    SlowHandover "slow-handover" { epoch: i32 } => ("it refuses a pre-vote, although it knows that the leader of epoch {epoch} has resigned");
+    FetchWaits "fetch-waits" { epoch: i32 } => ("it does not lead epoch {epoch}, and leaves a fetch waiting until its timeout");
+    OtherFactor "other-replication-factor" { topic: String, found: usize, expected: usize } => (
+        "a new partition of {topic} has the replication factor {found}, and partition 0 has {expected}");
 }
 
 impl Breach {

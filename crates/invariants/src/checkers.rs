@@ -13,9 +13,10 @@ use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::OwnInvariant;
 use super::known_failures::{Circumstance, only_pretends_an_upgrade};
-use super::liveness_property::LIVENESS_PROPERTIES;
+use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
+use super::pedantic::Pedantic;
 use super::process_exit::ProcessExit;
 use super::remarks::{Remarks, Skip};
 use super::reports::Reports;
@@ -30,6 +31,7 @@ pub struct Invariants {
     checkers: Checkers,
     own: Vec<Custom>,
     strict: Option<Box<StrictCheckers>>,
+    pedantic: Option<Pedantic>,
     reports: Reports,
     /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
     nodes: BTreeSet<NodeId>,
@@ -83,6 +85,14 @@ impl Invariants {
         invariants
     }
 
+    /// The invariants of a run that declares `pedantic`.
+    pub fn pedantic() -> Self {
+        Invariants {
+            pedantic: Some(Pedantic::default()),
+            ..Invariants::strict()
+        }
+    }
+
     /// Records the violation of a strict property that the caller checks. Returns whether the violation is new.
     pub fn report(
         &mut self,
@@ -106,6 +116,14 @@ impl Invariants {
         self.checkers.inspect(&self.logs, node, seen, &mut report);
         if let Some((property, what)) = self.checkers.answers_are_true.checker.0.take_stricter() {
             report(property.definition(), what);
+        }
+        if let Some(pedantic) = &mut self.pedantic {
+            pedantic.inspect(node, seen, |invariant, result| match result {
+                Ok(()) => _ = self.reports.remarks.checked.insert(invariant.0),
+                Err(what) => _ = self.reports.add(now, Some(node), invariant, what),
+            });
+        } else if matches!(seen, Inspection::Event { node, .. } if node.is_spinning()) {
+            self.skip(Skip::Spin);
         }
         self.violations().len() - before
     }
@@ -364,6 +382,9 @@ impl Invariants {
     fn follow_disks(&mut self, seen: &Observation<'_>) {
         match seen.what {
             Observed::Started => {
+                if let Some(pedantic) = &mut self.pedantic {
+                    pedantic.process_starts(seen.node);
+                }
                 self.nodes.insert(seen.node);
                 self.replaced.remove(&seen.node);
             }
@@ -399,12 +420,7 @@ impl Invariants {
             .iter()
             .find(|property| property.id == id);
         let property = property.expect("the id is that of a liveness property");
-        self.reports.add(
-            now,
-            None,
-            (property.id, property.sentence, property.source),
-            breach,
-        )
+        self.reports.add(now, None, property.definition(), breach)
     }
 
     /// The violations so far, in order, with at most one for each invariant.
@@ -434,7 +450,7 @@ impl Invariants {
     pub fn catalogue() -> Vec<(&'static str, &'static str, &'static str)> {
         let (checkers, strict) = (Checkers::default(), StrictCheckers::default());
         let observing = checkers.all().into_iter().chain(strict.all());
-        let liveness = LIVENESS_PROPERTIES.map(|one| (one.id, one.sentence, one.source));
+        let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
         let stricter = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
         let mut all: Vec<_> = observing
             .map(|(checker, _)| (checker.id(), checker.sentence(), checker.source()))

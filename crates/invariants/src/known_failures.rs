@@ -214,6 +214,10 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-19719"]).symptoms(&[&[FormatRefused]]),
     bugs(&["KAFKA-19489"]).symptoms(&[&[TwoLeaders, LogsDiffer, TransactionVisible, FormattedVoters, FormatAccepted], LOST, DIVERGED])
         .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]),
+    bugs(&["KAFKA-20895"]).symptoms(&[&[SlowHandover]]),
+    bugs(&["KAFKA-20914"]).symptoms(&[&[FetchWaits]]),
+    bugs(&["KAFKA-21252"]).symptoms(&[&[OtherFactor]]),
+    bugs(&["KAFKA-21657"]).symptoms(&[&[RaftSpins]]),
     bugs(&["KAFKA-19964"]).symptoms(&[&[FeaturesGuessed]]),
 ];
 

@@ -85,6 +85,7 @@ pub mod observation;
 pub mod one_line;
 pub mod one_voter_change;
 mod partitions;
+mod pedantic;
 mod plain_entries;
 mod plain_state;
 mod process_exit;

@@ -46,6 +46,10 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
     ),
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
+    ("LIVE-4/slow-handover", &["KAFKA-20895"]),
+    ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
+    ("LIN-3/other-replication-factor", &["KAFKA-21252"]),
+    ("LIVE-5/raft-spins", &["KAFKA-21657"]),
 ];
 
 /// Bugs that concern one kind of entity: the name, the end of the signature with which it shows, and a part of those that can follow.

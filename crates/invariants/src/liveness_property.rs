@@ -35,10 +35,18 @@ pub const LIVENESS_PROPERTIES: [LivenessProperty; 5] = [
                 committed records and registers, and every request gets a response.",
         source: "KIP-595; KIP-919; 4.4:core/src/main/scala/kafka/server/ControllerRegistrationManager.scala",
     },
-    LivenessProperty {
-        id: "LIVE-4",
-        sentence: "Without faults, nothing waits for a timeout: followers learn of a commit before their fetch expires, and a \
-                leader that shuts down is replaced before a fetch timeout.",
-        source: "KIP-595, EndQuorumEpoch; KIP-1166",
-    },
+    PROMPTNESS,
 ];
+
+pub(crate) const PROMPTNESS: LivenessProperty = LivenessProperty {
+    id: "LIVE-4",
+    sentence: "Without faults, nothing waits for a timeout: followers learn of a commit before their fetch expires, and a \
+                leader that shuts down is replaced before a fetch timeout.",
+    source: "KIP-595, EndQuorumEpoch; KIP-1166",
+};
+
+impl LivenessProperty {
+    pub(crate) fn definition(self) -> (&'static str, &'static str, &'static str) {
+        (self.id, self.sentence, self.source)
+    }
+}

@@ -86,6 +86,7 @@ pub enum Skip {
     NewCluster,
     UnknownRecord,
     UnknownRecordVersion,
+    Spin,
 }
 
 impl Skip {
@@ -107,6 +108,7 @@ impl Skip {
         Skip::NewCluster,
         Skip::UnknownRecord,
         Skip::UnknownRecordVersion,
+        Skip::Spin,
     ];
 
     /// Why the check does not apply.
@@ -150,6 +152,9 @@ impl Skip {
             Skip::UnknownRecordVersion => {
                 "The new fields of a record version that only the jars know are not checked."
             }
+            Skip::Spin => {
+                "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that."
+            }
             Skip::Outage => {
                 "EXIT-1 accepts that a broker gives up its registration during an outage."
             }
@@ -174,6 +179,7 @@ impl Skip {
             Skip::NewCluster => &["LOG-1", "BOOT-3", "LDR-1", "LDR-2", "LIN-1", "LOG-2"],
             Skip::UnknownRecord => &["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
             Skip::UnknownRecordVersion => &["SNAP-3", "BOOT-2", "LIN-3"],
+            Skip::Spin => &["LIVE-5"],
             Skip::Audit => &["SNAP-3"],
             Skip::RealNode => &["CB-2", "CB-1", "CB-3"],
             Skip::RealFault | Skip::Outage => &["EXIT-1"],
@@ -192,6 +198,7 @@ impl Skip {
             Skip::Promptness => "LIVE-4/not-promised",
             Skip::StableLeader => "LDR-3/no-pre-vote",
             Skip::Liveness => "LIVE-1/outside-fault-model",
+            Skip::Spin => "LIVE-5/not-pedantic",
             Skip::Audit => "SNAP-3/no-audit",
             Skip::RealNode => "CB-2/real-node",
             Skip::RealFault => "EXIT-1/real-node-faults",

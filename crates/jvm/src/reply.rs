@@ -246,6 +246,8 @@ impl Reader {
                 .and_then(|(is_there, offset)| is_there.then_some(offset)),
             kraft_version: self.small()?,
             log_kraft_version: self.small()?,
+            idle_polls: self.number()?,
+            waiting_fetches: self.number()?,
             loaded: self.number()?,
             is_catching_up: self.flag()?,
             loader_leader: self.leader()?,

@@ -38,6 +38,9 @@ pub struct LoaderView<'a> {
     pub is_complete: bool,
 }
 
+/// A correct thread polls once or twice without waiting when a timer expires.
+const MIN_POLLS_OF_A_SPIN: i64 = 3;
+
 /// Each getter with its expression for a modelled and for an external node.
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
@@ -84,6 +87,10 @@ getters! {
     high_watermark -> Option<i64> { node => node.replica().high_watermark(), node.observed.state.high_watermark }
     log_start_offset -> i64 { node => node.replica().log().start_offset(), node.observed.state.log_start }
     log_end_offset -> i64 { node => node.replica().log_end_offset(), node.observed.state.log_end }
+    /// Whether the raft thread polls without waiting.
+    is_spinning -> bool { node => node.replica().is_spinning(), node.observed.state.idle_polls >= MIN_POLLS_OF_A_SPIN }
+    /// Whether a fetch waits for new records.
+    has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.observed.state.waiting_fetches > 0 }
     /// The newest voter set, committed or not.
     voters -> &'a VoterSet { node => node.replica().voters(), &node.observed.voters }
     /// The offset of that voter set; `None` for static voters.

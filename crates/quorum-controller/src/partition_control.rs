@@ -81,7 +81,7 @@ fn add_partitions(
             format!("each of the {additional} new partitions needs one assignment"),
         );
     }
-    let Some(factor) = replication_factor(topic) else {
+    let Some(factor) = replication_factor(view, topic) else {
         return refuse(
             ErrorCode::UnknownServerError,
             format!("topic {name} has no partitions"),
@@ -110,7 +110,15 @@ fn add_partitions(
 }
 
 /// Kafka takes the number of replicas from the first partition of its hash table, which is not always partition 0.
-fn replication_factor(topic: &TopicImage) -> Option<usize> {
+fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
+    if view
+        .rules
+        .safeguards
+        .factor_is_of_partition_zero
+        .is_present()
+    {
+        return Some(topic.partition(0)?.replicas.len());
+    }
     let mut table = TimelineTable::new(|index: &i32| *index);
     // A change replaces its entry, which can grow the table.
     let changed = topic.partitions().find(|it| it.partition_epoch > 0);

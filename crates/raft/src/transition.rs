@@ -89,6 +89,7 @@ impl Replica {
             update_voter_period_ms,
             update_voter_timer: Timer::new(cx.now_ms, update_voter_period_ms),
             has_fetched_from_leader: false,
+            has_leader_resigned: false,
             has_updated_leader: false,
             fetching_snapshot: None,
         })

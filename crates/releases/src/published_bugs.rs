@@ -218,4 +218,42 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-19497.scenario"),
         apply: |rules| rules.safeguards.deleted_topic_leaves_delta = Safeguard::Missing,
     },
+    Quirk {
+        id: "KAFKA-20895",
+        affects: between(Release::V4_0_0, Release::Kip1170),
+        field: "safeguards.resignation_frees_pre_vote",
+        summary: "Followers refuse pre-votes although their leader has resigned. With more than three voters, the preferred \
+                  successor loses, and the handover waits for the next one.",
+        source: "raft/src/main/java/org/apache/kafka/raft/FollowerState.java",
+        scenario: Some("simulations/museum/KAFKA-20895.scenario"),
+        apply: |rules| rules.safeguards.resignation_frees_pre_vote = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-20914",
+        affects: &Release::ALL,
+        field: "safeguards.deposed_leader_ends_fetches",
+        summary: "A leader that becomes unattached leaves the waiting fetches until they expire, so its followers learn of the new \
+                  epoch up to 500 ms late.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        scenario: Some("simulations/museum/KAFKA-20914.scenario"),
+        apply: |rules| rules.safeguards.deposed_leader_ends_fetches = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-21252",
+        affects: &Release::ALL,
+        field: "safeguards.factor_is_of_partition_zero",
+        summary: "If the partitions of a topic differ in their number of replicas, new ones get that of an arbitrary partition.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        scenario: Some("simulations/museum/KAFKA-21252.scenario"),
+        apply: |rules| rules.safeguards.factor_is_of_partition_zero = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-21657",
+        affects: &Release::ALL,
+        field: "safeguards.observer_ignores_expired_timer",
+        summary: "The raft thread of a broker or another observer runs in a busy loop while it finds no leader.",
+        source: "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java",
+        scenario: Some("simulations/museum/KAFKA-21657.scenario"),
+        apply: |rules| rules.safeguards.observer_ignores_expired_timer = Safeguard::Missing,
+    },
 ];

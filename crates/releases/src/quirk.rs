@@ -74,7 +74,15 @@ const DELAYS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 /// Bugs that need faults outside of the fault contract of random runs.
 const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
 
+/// Bugs that only the pedantic checks report.
+const PEDANTIC: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
+
 impl Quirk {
+    /// Whether the bug fails only a run that declares `pedantic`. Other searches do not remove it, which would change their seeds.
+    pub fn is_pedantic(&self) -> bool {
+        PEDANTIC.contains(&self.id)
+    }
+
     /// Whether the bug harms only runs that leave the fault contract. Its fix changes the timing of many other runs, too. Searches
     /// therefore do not remove such a bug: a run that then holds would mostly hold by luck.
     pub fn is_outside_the_contract(&self) -> bool {

@@ -159,6 +159,18 @@ rules! {
         /// Does a delta forget a topic that it has both created and deleted?
         deleted_topic_leaves_delta: Safeguard = Present;
             "metadata/src/main/java/org/apache/kafka/image/TopicsDelta.java";
+        /// Does a follower grant pre-votes once its leader has resigned?
+        resignation_frees_pre_vote: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/FollowerState.java";
+        /// Does a leader that becomes unattached respond to its waiting fetches?
+        deposed_leader_ends_fetches: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Do new partitions get the replication factor of partition 0?
+        factor_is_of_partition_zero: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does an observer that finds no leader wait between its fetches?
+        observer_ignores_expired_timer: Safeguard = Present;
+            "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
     }
 }
 

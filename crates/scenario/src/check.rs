@@ -233,6 +233,7 @@ impl Checker {
                 | Declaration::Wire(_)
                 | Declaration::ConnectionErrors
                 | Declaration::Strict
+                | Declaration::Pedantic
                 | Declaration::Version(_)
         );
         let kind = std::mem::discriminant(declaration);

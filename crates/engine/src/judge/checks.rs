@@ -157,6 +157,9 @@ impl Checks {
         let lines = groups.into_iter();
         lines
             .map(|(heading, ids)| format!("{heading}: {}", ids.join(", ")))
+            .chain(self.skipped.contains(&Skip::Spin).then(|| {
+                "LIVE-5 fails for the busy loop of KAFKA-21657 only with `pedantic`".to_owned()
+            }))
             .collect()
     }
 }

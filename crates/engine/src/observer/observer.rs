@@ -36,9 +36,9 @@ impl Observer {
     }
 
     /// An observer that also checks each [`StrictProperty`](invariants::StrictProperty).
-    pub(crate) fn strict() -> Self {
+    pub(crate) fn strict(invariants: Invariants) -> Self {
         let notes = Notes {
-            invariants: Invariants::strict(),
+            invariants,
             is_strict: true,
             ..Notes::default()
         };

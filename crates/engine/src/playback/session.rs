@@ -92,6 +92,7 @@ impl<'l, 's> Session<'l, 's> {
             | Declaration::Wire(_)
             | Declaration::ConnectionErrors
             | Declaration::Strict
+            | Declaration::Pedantic
             | Declaration::Seed(_)
             | Declaration::FormatSeed(_)
             | Declaration::Quorum(_)

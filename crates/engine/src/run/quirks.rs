@@ -1,4 +1,4 @@
-use releases::{QUIRKS, Release, Rules, UnknownQuirk};
+use releases::{QUIRKS, Quirk, Release, Rules, UnknownQuirk};
 
 use scenario::Spanned;
 use scenario::action::Declaration;
@@ -19,10 +19,22 @@ impl Quirks {
     }
 
     /// Also removes every known bug of these releases that was not added, so that only new failures remain. Bugs that need
-    /// faults outside of the contract of random runs stay.
+    /// faults outside of the contract of random runs stay, and so do the [pedantic](Quirk::is_pedantic) ones.
     #[must_use]
-    pub fn without_known_bugs(mut self, releases: &[Release]) -> Self {
-        for bug in QUIRKS.iter().filter(|bug| !bug.is_outside_the_contract()) {
+    pub fn without_known_bugs(self, releases: &[Release]) -> Self {
+        self.without_all(releases, |bug| {
+            !bug.is_outside_the_contract() && !bug.is_pedantic()
+        })
+    }
+
+    /// Also removes the [pedantic](Quirk::is_pedantic) bugs of these releases that were not added.
+    #[must_use]
+    pub fn without_pedantic_bugs(self, releases: &[Release]) -> Self {
+        self.without_all(releases, Quirk::is_pedantic)
+    }
+
+    fn without_all(mut self, releases: &[Release], is_removed: fn(&Quirk) -> bool) -> Self {
+        for bug in QUIRKS.iter().filter(|bug| is_removed(bug)) {
             let is_named = self
                 .with
                 .iter()

@@ -107,8 +107,10 @@ impl Run {
         Run {
             shared: super::sharing::pool(&mut world),
             world,
-            observer: if setting.is_strict {
-                Observer::strict()
+            observer: if setting.is_pedantic {
+                Observer::strict(invariants::Invariants::pedantic())
+            } else if setting.is_strict {
+                Observer::strict(invariants::Invariants::strict())
             } else {
                 Observer::new()
             },

@@ -25,6 +25,10 @@ pub const DIRECTORY: &str = "/data";
 
 /// The nodes, their releases and their configurations.
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent declarations"
+)]
 pub struct Setting {
     pub seed: u64,
     pub controllers: Vec<NodeId>,
@@ -50,6 +54,7 @@ pub struct Setting {
     pub(crate) may_start_brokers: bool,
     pub(super) connection_errors: bool,
     pub(super) is_strict: bool,
+    pub(super) is_pedantic: bool,
     pub(super) format_seed: Option<u64>,
     /// The default release for running and formatting.
     release: Release,
@@ -119,6 +124,7 @@ impl Default for Setting {
             may_start_brokers: true,
             connection_errors: false,
             is_strict: false,
+            is_pedantic: false,
             format_seed: None,
             release: Release::V4_4_0,
             forced: None,
@@ -190,6 +196,7 @@ impl Setting {
             Declaration::Title(_) | Declaration::Shows(_) | Declaration::Version(_) => {}
             Declaration::ConnectionErrors => self.connection_errors = true,
             Declaration::Strict => self.is_strict = true,
+            Declaration::Pedantic => (self.is_strict, self.is_pedantic) = (true, true),
             Declaration::FormatSeed(seed) => self.format_seed = Some(*seed),
             Declaration::Seed(seed) => self.seed = *seed,
             Declaration::Controllers(nodes) => self.controllers = ids(nodes),

@@ -123,5 +123,6 @@ final class Raft {
         PIPE.flag(votersOffset.isPresent()).number(votersOffset.orElse(0))
             .number(Reflect.<Short>call(call(client, "kraftVersion"), "featureLevel"))
             .number(Reflect.<Short>call(call(partition, "lastKraftVersion"), "featureLevel"));
+        PIPE.number(thread.spins).number(Reflect.<Integer>call(get(client, "fetchPurgatory"), "numWaiting"));
     }
 }

@@ -48,7 +48,7 @@ final class RaftThread {
     /** The token of the request that the resumed `poll` has handled, or -1. */
     private long taken = -1;
     /** The number of consecutive polls that neither waited nor took a message. */
-    private long spins;
+    long spins;
 
     void drive(Object client) {
         this.client = client;

@@ -209,6 +209,9 @@ pub struct State {
     /// With an upgrade that the leader has accepted and not yet written.
     pub kraft_version: i16,
     pub log_kraft_version: i16,
+    /// The number of consecutive polls of raft that neither waited nor took a message.
+    pub idle_polls: i64,
+    pub waiting_fetches: i64,
     /// The last offset in the loader's image.
     pub loaded: i64,
     pub is_catching_up: bool,

@@ -238,6 +238,17 @@ impl Replica {
         state.min(background.map_or(Time::MAX, |ms| self.shared.config.clock.time_of(ms)))
     }
 
+    /// Whether Kafka's thread polls without waiting. The model skips those iterations.
+    pub fn is_spinning(&self) -> bool {
+        let schedule = &self.shared.schedule;
+        schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
+    }
+
+    /// Whether a fetch waits for new records.
+    pub fn has_waiting_fetch(&self) -> bool {
+        self.shared.waiting_fetches.next_deadline_ms().is_some()
+    }
+
     /// What the raft thread waits for.
     pub fn waiting(&self) -> Waiting {
         self.shared.schedule.waiting

@@ -83,6 +83,16 @@ impl Replica {
     fn begin_wait(&mut self, cx: &mut Cx<'_>, now: Time, turn: Turn) -> Result<(), RaftFault> {
         let (timeout_ms, due) = match turn {
             Turn::Wait(timeout_ms) => (timeout_ms, later(now, timeout_ms)),
+            Turn::Spin(quiet_ms)
+                if self
+                    .shared
+                    .rules
+                    .safeguards
+                    .observer_ignores_expired_timer
+                    .is_present() =>
+            {
+                (quiet_ms, later(now, quiet_ms))
+            }
             Turn::Spin(quiet_ms) => (0, later(now, quiet_ms)),
             Turn::Change(change) => {
                 self.change_role(cx, change)?;

@@ -72,6 +72,12 @@ impl Replica {
             && follower.leader == NodeId(leader)
         {
             follower.fetch_timer.restart(cx.now_ms, backoff_ms);
+            follower.has_leader_resigned = self
+                .shared
+                .rules
+                .safeguards
+                .resignation_frees_pre_vote
+                .is_present();
         }
         Ok(self.quorum_epoch_response(asker, Errors::NONE))
     }

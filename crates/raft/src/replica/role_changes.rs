@@ -108,6 +108,16 @@ impl Replica {
         self.become_unattached(cx, epoch, leader)?;
         self.announce_leader();
         self.shared.requests.reset_all();
+        if self
+            .shared
+            .rules
+            .safeguards
+            .deposed_leader_ends_fetches
+            .is_present()
+        {
+            self.shared
+                .fail_waiting_fetches(&*self.role, Errors::NOT_LEADER_OR_FOLLOWER);
+        }
         Ok(())
     }
 

@@ -22,6 +22,8 @@ pub(crate) struct Follower {
     pub(crate) update_voter_timer: Timer,
     /// Whether the leader answered a fetch in this epoch. As long as the leader answers, no other leader is needed.
     pub(crate) has_fetched_from_leader: bool,
+    /// Whether the leader has resigned, in a release that remembers this.
+    pub(crate) has_leader_resigned: bool,
     /// With kraft.version 0: whether the leader of this epoch knows the endpoints and versions of this voter.
     pub(crate) has_updated_leader: bool,
     /// The checkpoint that the follower is fetching instead of batches.
@@ -91,6 +93,6 @@ impl EpochState for Follower {
 
     fn can_grant_vote(&self, _replica: ReplicaKey, log: LogComparison, kind: VoteKind) -> bool {
         let would = kind == VoteKind::PreVote && log == LogComparison::UpToDate;
-        would && !self.has_fetched_from_leader
+        would && (!self.has_fetched_from_leader || self.has_leader_resigned)
     }
 }

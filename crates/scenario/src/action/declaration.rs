@@ -54,6 +54,8 @@ pub enum Declaration {
     ConnectionErrors,
     /// `strict`: the invariants for runs within the fault model are checked too.
     Strict,
+    /// `pedantic`: like `strict`, and defects that lose no data fail too, such as a slow handover.
+    Pedantic,
     /// `version 1`: the version of the file format.
     Version(u32),
 }

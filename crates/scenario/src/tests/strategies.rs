@@ -43,6 +43,7 @@ fn declaration() -> Made<Declaration> {
         made(word()).prop_map(Declaration::Without),
         Just(Declaration::RandomDelays),
         Just(Declaration::Strict),
+        Just(Declaration::Pedantic),
         any::<u32>().prop_map(Declaration::SmallAppends),
         select(vec![Wire::On, Wire::Off]).prop_map(Declaration::Wire),
     ]
@@ -318,7 +319,21 @@ fn timing() -> Made<Timing> {
             }),
         (time(), boxed()).prop_map(|(at, command)| Timing::At(at, command)),
         (0..1000_u32, boxed()).prop_map(|(step, command)| Timing::After(step, command)),
-        (condition(), boxed()).prop_map(|(when, command)| Timing::When(when, command)),
+        (condition(), boxed())
+            .prop_filter(
+                "these words would continue the condition",
+                |(_, command)| {
+                    !matches!(
+                        **command,
+                        Command::Declaration(
+                            Declaration::Controllers(_)
+                                | Declaration::Observers(_)
+                                | Declaration::Brokers(_)
+                        )
+                    )
+                }
+            )
+            .prop_map(|(when, command)| Timing::When(when, command)),
     ]
     .boxed()
 }

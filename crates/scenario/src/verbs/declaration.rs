@@ -56,7 +56,10 @@ fn rules(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
-        keyword("strict").value(Declaration::Strict),
+        alt((
+            keyword("strict").value(Declaration::Strict),
+            keyword("pedantic").value(Declaration::Pedantic),
+        )),
         after("release", release).map(Declaration::Release),
         after(
             "set",
@@ -137,6 +140,7 @@ impl fmt::Display for Declaration {
             Declaration::Version(version) => write!(f, "version {version}"),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::Strict => f.write_str("strict"),
+            Declaration::Pedantic => f.write_str("pedantic"),
             Declaration::RandomDelays => f.write_str("random delays"),
             Declaration::SmallAppends(records) => write!(f, "small appends {records}"),
             Declaration::Wire(Wire::On) => f.write_str("wire on"),
