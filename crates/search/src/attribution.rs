@@ -2,11 +2,13 @@
 //!
 //! Known bugs are the cause only if all of this holds:
 //!
-//! 1. The run has them, and the failure matches their rows in the [table](invariants::known_failures).
+//! 1. The run has them, and their preconditions in the [table](invariants::known_failures) hold.
 //! 2. Without them, and with everything else unchanged, the invariant holds. If it then fails in a way that other known bugs
 //!    explain, those are removed too.
 //! 3. That was not a coincidence: the failure does not disappear without the injected mutants. If the fix changes the schedule of
 //!    most runs, the failure is also absent under other schedules.
+//!
+//! The table lists the usual symptoms, whose bugs are tried first. For any other symptom, the reruns must show more.
 //!
 //! A finding has no fix. It is the cause if its row matches, its circumstances held at the failure, and the failure needs no injected bug.
 
@@ -71,6 +73,12 @@ pub trait Subject {
         self.circumstances()
     }
 
+    /// The ids of everything that the published releases lack: mutants, added bugs and changed rules.
+    #[doc(hidden)]
+    fn additions(&self) -> Vec<&'static str> {
+        self.mutants()
+    }
+
     /// Runs again without anything that was injected; `None` if nothing was.
     #[doc(hidden)]
     fn as_released(&self) -> Option<Evidence> {
@@ -98,8 +106,13 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quir
     }
     let mut search = Attribution::new(subject, run);
     let each = run.failures.iter();
-    each.map(|(failure, at)| search.bugs(failure, *at))
-        .collect()
+    each.map(|(failure, at)| match search.bugs(failure, *at) {
+        bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
+            search.with_unusual_symptom(failure, *at)
+        }
+        bugs => bugs,
+    })
+    .collect()
 }
 
 /// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
@@ -110,15 +123,14 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
     }
     let mut search = Attribution::new(subject, run);
     let each = run.failures.iter().map(|(failure, at)| {
-        let bugs = search.bugs(failure, *at);
-        match &bugs[..] {
-            [] => search
-                .finding(failure, *at)
-                .map_or_else(Vec::new, |finding| {
-                    [vec![finding], bugs_that_exit_first(subject, run, failure)].concat()
-                }),
-            bugs => bugs.iter().map(|bug| bug.id).collect(),
+        let mut bugs = search.bugs(failure, *at);
+        if bugs.is_empty() {
+            if let Some(finding) = search.finding(failure, *at) {
+                return [vec![finding], bugs_that_exit_first(subject, run, failure)].concat();
+            }
+            bugs = search.with_unusual_symptom(failure, *at);
         }
+        bugs.iter().map(|bug| bug.id).collect()
     });
     each.collect()
 }
@@ -175,6 +187,90 @@ impl<'a> Attribution<'a> {
     fn fits(&self, row: &KnownFailure, failure: &Failure, at: Time) -> bool {
         let holds = |needed| self.subject.circumstances_of(failure, at).contains(needed);
         failure.is_of(row) && row.needs.iter().all(holds)
+    }
+
+    fn preconditions(bug: &Quirk) -> &'static [Circumstance] {
+        KnownFailure::named(bug.id).map_or(&[], |row| row.needs)
+    }
+
+    /// The bugs that cause a failure although their rows do not list it.
+    ///
+    /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have done damage earlier in the run, or
+    /// the coincidence must be ruled out in another way.
+    fn with_unusual_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
+        // A rerun lacks custom invariants, and the caller may have passed only some of the run's failures.
+        let Some(whole) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
+            return Vec::new();
+        };
+        if !is_independent_of_mutants(self.subject, failure) {
+            return Vec::new();
+        }
+        let held = self.subject.circumstances_of(failure, at);
+        let mut suspects = self.present.clone();
+        suspects.retain(|bug| match Self::preconditions(bug) {
+            [] => !changes_most_runs(bug) && !bug.is_pedantic(),
+            needs => needs.iter().all(|needed| held.contains(needed)),
+        });
+        let earlier = whole
+            .failures
+            .iter()
+            .filter(|(other, then)| *then <= at && other != failure);
+        let shown: Vec<_> = earlier
+            .flat_map(|(other, then)| self.bugs(other, *then))
+            .map(|bug| bug.id)
+            .collect();
+        let (shown, silent): (Bugs, Bugs) =
+            suspects.iter().partition(|bug| shown.contains(&bug.id));
+        let mut found = self.each_needed(&shown, failure, at);
+        if found.is_empty() && shown.len() > 1 {
+            found = self.least(shown, failure, at);
+        }
+        if found.is_empty() && self.rerun(&silent).is_some_and(|fixed| !fixed.has(failure)) {
+            found = self.least(silent, failure, at);
+            if found.is_empty() || !self.is_no_coincidence(&found, failure, whole.events) {
+                return Vec::new();
+            }
+        }
+        let mut others = self.subject.additions();
+        others.retain(|id| found.iter().all(|bug| bug.id != *id));
+        let needs_others = || {
+            !self
+                .subject
+                .rerun(&others, None)
+                .is_some_and(|run| run.has(failure))
+        };
+        if !found.is_empty() && !others.is_empty() && needs_others() {
+            return Vec::new();
+        }
+        QUIRKS
+            .iter()
+            .filter(|bug| found.iter().any(|cause| cause.id == bug.id))
+            .collect()
+    }
+
+    /// Whether the fix leaves the schedule as it is, or the failure recurs in other schedules, and only with the bugs.
+    fn is_no_coincidence(
+        &mut self,
+        bugs: &[&'static Quirk],
+        failure: &Failure,
+        events: Option<u64>,
+    ) -> bool {
+        if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
+            return true;
+        }
+        let ids: Vec<&str> = bugs.iter().map(|bug| bug.id).collect();
+        let fails = |without: &[&str], schedule| {
+            self.subject
+                .rerun(without, Some(schedule))
+                .is_some_and(|run| run.has(failure))
+        };
+        let schedules = 1..=2 * CONTROL_SCHEDULES;
+        schedules
+            .clone()
+            .filter(|schedule| fails(&[], *schedule))
+            .count() as u64
+            >= CONTROL_SCHEDULES
+            && !schedules.into_iter().any(|schedule| fails(&ids, schedule))
     }
 
     fn candidates(&self, failure: &Failure, at: Time) -> Bugs {

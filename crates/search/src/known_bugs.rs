@@ -11,6 +11,7 @@ use super::attribution::{Evidence, Subject, attribute, causes};
 use super::failure::Failure;
 use super::shrink::files_of;
 use crate::Given;
+use engine::observer::JournalEvent;
 use engine::playback::{Options, attempt};
 use engine::run::Run;
 use invariants::{Remarks, Violation};
@@ -166,6 +167,22 @@ impl Subject for Rerun<'_> {
 
     fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
         self.remarks().circumstances_at(at, failure.exit)
+    }
+
+    fn additions(&self) -> Vec<&'static str> {
+        let run = self.attempt(&[], None);
+        let journal = run.iter().flat_map(|(run, _)| run.observer().journal());
+        let releases = journal.filter_map(|entry| match &entry.what {
+            JournalEvent::Started(release) => release.parse().ok(),
+            _ => None,
+        });
+        self.added()
+            .chain(
+                releases
+                    .flat_map(Release::changes)
+                    .map(|change| change.id()),
+            )
+            .collect()
     }
 
     fn as_released(&self) -> Option<Evidence> {

@@ -271,6 +271,20 @@ impl Subject for Outcome {
         self.rehearsal.remarks.circumstances_at(at, failure.exit)
     }
 
+    fn additions(&self) -> Vec<&'static str> {
+        let added = self
+            .quirks
+            .with
+            .iter()
+            .filter_map(|id| Rules::known_bug(id).ok());
+        let changes = self
+            .path
+            .releases()
+            .into_iter()
+            .flat_map(releases::Release::changes);
+        added.chain(changes.map(|change| change.id())).collect()
+    }
+
     fn as_released(&self) -> Option<Evidence> {
         Some(self.released()?.evidence())
     }

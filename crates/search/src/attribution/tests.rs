@@ -29,6 +29,10 @@ struct Scripted {
     mutants: Vec<&'static str>,
     stuck_at: Option<Time>,
     control: Option<Symptom>,
+    /// Whether other schedules give the same result.
+    recurs: bool,
+    /// Whether bug `A` first violates another invariant.
+    has_earlier_damage: bool,
     circumstances: BTreeSet<Circumstance>,
     released: Option<Evidence>,
 }
@@ -41,6 +45,8 @@ impl Scripted {
             mutants: Vec::new(),
             stuck_at: None,
             control: None,
+            recurs: false,
+            has_earlier_damage: false,
             circumstances: BTreeSet::new(),
             released: None,
         }
@@ -70,10 +76,26 @@ impl Subject for Scripted {
         let has = |id: &str| {
             self.bugs.iter().chain(&self.mutants).any(|it| *it == id) && !without.contains(&id)
         };
-        let symptom = schedule.map_or((self.shows)(&has), |_| self.control);
+        let own = (self.shows)(&has);
+        let symptom = if schedule.is_none() || self.recurs {
+            own
+        } else {
+            self.control
+        };
+        let mut found = run(symptom.as_slice(), 9 + without.len() as u64);
+        let earlier = run(&[EpochsIncomplete], 0).failures.remove(0).0;
+        if self.has_earlier_damage && has(A) {
+            found.failures.push((
+                Failure {
+                    id: "Y-1",
+                    ..earlier
+                },
+                Time::from_secs(1),
+            ));
+        }
         Some(Evidence {
             stuck_at: self.stuck_at,
-            ..run(symptom.as_slice(), 9)
+            ..found
         })
     }
 
@@ -118,7 +140,7 @@ fn a_failure_is_new_unless_each_condition_holds() {
     assert!(!is_new(known()));
     assert!(
         is_new(Scripted::new(&[A], |has| has(A).then_some(TwoLeaders))),
-        "another signature"
+        "an unusual symptom vanished only once"
     );
     assert!(
         is_new(Scripted::new(&[A, B], |_| Some(ImageDiffers))),
@@ -202,4 +224,23 @@ fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
     };
     assert_eq!(causes(1), ["first-level-too-old", "KAFKA-19192"]);
     assert_eq!(causes(5), ["first-level-too-old"]);
+}
+
+#[test]
+fn reruns_decide_an_unusual_symptom_and_excuse_no_mutant() {
+    for (recurs, has_earlier_damage) in [(true, false), (false, true)] {
+        let causes = |shows: Shows| {
+            Scripted {
+                recurs,
+                has_earlier_damage,
+                mutants: vec!["MUTANT"],
+                ..Scripted::new(&[A, B], shows)
+            }
+            .causes()
+        };
+        assert_eq!(causes(|has| has(A).then_some(TwoLeaders)), [A].into());
+        assert!(causes(|_| Some(TwoLeaders)).is_empty());
+        assert!(causes(|has| (has(A) && has("MUTANT")).then_some(TwoLeaders)).is_empty());
+        assert!(causes(|has| (has(A) || has("MUTANT")).then_some(TwoLeaders)).is_empty());
+    }
 }

@@ -106,6 +106,13 @@ impl Subject for Seed<'_> {
         self.1.remarks.circumstances_at(at, failure.exit)
     }
 
+    fn additions(&self) -> Vec<&'static str> {
+        let changes = self.0.releases().flat_map(releases::Release::changes);
+        self.injected()
+            .chain(changes.map(|change| change.id()))
+            .collect()
+    }
+
     fn as_released(&self) -> Option<Evidence> {
         let injected: Vec<&str> = self.injected().collect();
         (!injected.is_empty()).then(|| self.rerun(&injected, None))?

@@ -189,6 +189,10 @@ impl Subject for Execution<'_> {
         self.remarks.circumstances_at(at, failure.exit)
     }
 
+    fn additions(&self) -> Vec<&'static str> {
+        self.injected()
+    }
+
     fn as_released(&self) -> Option<Evidence> {
         let injected = Some(self.injected()).filter(|ids| !ids.is_empty())?;
         let (mut released, own) = (self.rerun(&injected, None)?, self.evidence());
