@@ -19,6 +19,7 @@
 
 mod campaign;
 mod compared;
+mod consequences;
 mod counts;
 pub mod coverage;
 mod gate;
@@ -43,6 +44,7 @@ mod wording;
 
 pub use self::campaign::Campaign;
 pub use compared::{Attempts, Change, ComparedFailure};
+pub use consequences::FailureGroup;
 pub use counts::{Count, Counts};
 pub use engine::judge::Accepted;
 pub use gate::{Gate, Replacement};

@@ -97,6 +97,16 @@ impl SeedResult {
             || self.path.as_ref().is_some_and(|path| path.is_rejected)
     }
 
+    /// The first of its violations with the same known or likely causes as this one; `None` if that is this one.
+    pub fn predecessor_of(&self, later: &ViolationRecord) -> Option<&ViolationRecord> {
+        let related = self.violations.iter().filter(|other| {
+            (&other.known_bugs, &other.probably) == (&later.known_bugs, &later.probably)
+        });
+        related
+            .min_by_key(|other| other.at_us)
+            .filter(|first| *first != later)
+    }
+
     /// Whether it has a failure without a known cause.
     pub fn is_new(&self) -> bool {
         self.violations.iter().any(|one| one.known_bugs.is_empty())
@@ -168,6 +178,11 @@ impl ViolationRecord {
     pub(crate) fn label(&self) -> String {
         let exit = self.exit.as_ref().map(|exit| format!(" {exit}"));
         format!("{} {}{}", self.id, self.symptom, exit.unwrap_or_default())
+    }
+
+    /// Identifies it among the failures with the same known causes.
+    pub(crate) fn key(&self) -> String {
+        format!("{} {}", self.label(), self.signature)
     }
 
     /// The key that groups violations of the same failure. New failures sort first.

@@ -88,6 +88,9 @@ pub struct DistinctFailure {
     pub earliest: u64,
     /// The violation in that run.
     pub violation: ViolationRecord,
+    /// The key of its [predecessor](SeedResult::predecessor_of) in that run; `None` if it has none in some run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) follows: Option<String>,
 }
 
 /// Two summaries have a seed in common, which a merge would count twice.
@@ -157,6 +160,7 @@ impl Summary {
                 seeds: vec![seed],
                 earliest: seed,
                 violation: violation.clone(),
+                follows: result.predecessor_of(violation).map(ViolationRecord::key),
             });
         let mut distinct: Vec<_> = distinct.collect();
         distinct.sort_by(|one, other| one.violation.identity().cmp(&other.violation.identity()));
@@ -360,8 +364,11 @@ impl DistinctFailure {
         self.seeds.extend(other.seeds);
         self.seeds.sort_unstable();
         self.seeds.truncate(MAX_NAMED);
+        let always_follows = self.follows.is_some() && other.follows.is_some();
         if (other.violation.at_us, other.earliest) < (self.violation.at_us, self.earliest) {
-            (self.earliest, self.violation) = (other.earliest, other.violation);
+            (self.earliest, self.violation, self.follows) =
+                (other.earliest, other.violation, other.follows);
         }
+        self.follows.take_if(|_| !always_follows);
     }
 }

@@ -1,4 +1,4 @@
-//! A folder for each distinct failure: the shortest scenario that reproduces it, and the files for debugging it.
+//! A folder for each failure with its consequences: the shortest scenario that reproduces it, and the files for debugging it.
 
 use std::path::{Path, PathBuf};
 use std::time::Instant;
@@ -28,9 +28,9 @@ pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 /// The longest name of a folder.
 const MAX_NAME: usize = 60;
 
-/// A distinct failure and its folder.
+/// The folder of a group of failures.
 pub(super) struct KeptFailure {
-    seeds: DistinctFailure,
+    failures: Vec<DistinctFailure>,
     /// `None` if no failures are written.
     folder: Option<PathBuf>,
     /// `None` if the folder exists already: it is not changed.
@@ -45,7 +45,7 @@ struct WrittenFailure {
     run: Option<RunReport>,
 }
 
-/// Shrinks each distinct failure, the new ones first, and writes it to its folder. After Ctrl-C, the failures are
+/// Shrinks the worst failure of each group, the new ones first, and writes it to its folder. After Ctrl-C, the failures are
 /// written as they are. After the end of `--for`, only the first one is.
 pub(super) fn keep(
     args: &ExploreArgs,
@@ -54,8 +54,10 @@ pub(super) fn keep(
     runner: &Runner,
 ) -> Result<Vec<KeptFailure>, Diagnosis> {
     let mut kept: Vec<KeptFailure> = Vec::new();
-    let count = summary.distinct.len();
-    for (at, seeds) in summary.distinct.iter().enumerate() {
+    let groups = summary.groups();
+    let count = groups.len();
+    for (at, group) in groups.into_iter().enumerate() {
+        let seeds = group.worst;
         let (mut folder, mut written) = (None, None);
         // Writing a failure runs it several times.
         let is_late = runner.until.is_some_and(|until| Instant::now() >= until)
@@ -79,7 +81,7 @@ pub(super) fn keep(
             folder = Some(args.failures.join(name));
         }
         kept.push(KeptFailure {
-            seeds: seeds.clone(),
+            failures: group.failures.into_iter().cloned().collect(),
             folder,
             written,
         });
@@ -223,7 +225,7 @@ fn shortened(
     Ok((original, shrunk, report))
 }
 
-/// The runs for a page: the shortest scenario of each distinct failure, or else the last seed.
+/// The runs for a page: the shortest scenario of each group of failures, or else the last seed.
 pub(super) fn runs_to_show(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -240,29 +242,34 @@ pub(super) fn runs_to_show(
     }
     // `keep` has returned the failures in the same order.
     let mut known = kept.into_iter().map(|one| one.written?.run);
-    let left = (1..=summary.distinct.len()).rev();
-    let runs = summary.distinct.iter().zip(left).map(|(seeds, left)| {
-        let (id, seed) = (&seeds.violation.id, seeds.earliest);
-        let what = format!("{id}: looking for a shorter scenario");
-        let mut run = match known.next().flatten() {
-            Some(run) => run,
-            None => {
-                shortened(
-                    args,
-                    campaign,
-                    seeds,
-                    &shrinking(args, runner, seeds, what, left),
-                )?
-                .2
-            }
-        };
-        let count = counted(seeds.count, "seed");
-        run.outcome.title = Some(format!(
-            "{id} is violated in {count}, for example seed {seed}"
-        ));
-        run.source.name = format!("{id}-{seed}.scenario");
-        Ok(run)
-    });
+    let groups = summary.groups();
+    let left = (1..=groups.len()).rev();
+    let runs = groups
+        .iter()
+        .map(|group| group.worst)
+        .zip(left)
+        .map(|(seeds, left)| {
+            let (id, seed) = (&seeds.violation.id, seeds.earliest);
+            let what = format!("{id}: looking for a shorter scenario");
+            let mut run = match known.next().flatten() {
+                Some(run) => run,
+                None => {
+                    shortened(
+                        args,
+                        campaign,
+                        seeds,
+                        &shrinking(args, runner, seeds, what, left),
+                    )?
+                    .2
+                }
+            };
+            let count = counted(seeds.count, "seed");
+            run.outcome.title = Some(format!(
+                "{id} is violated in {count}, for example seed {seed}"
+            ));
+            run.source.name = format!("{id}-{seed}.scenario");
+            Ok(run)
+        });
     runs.collect()
 }
 
@@ -350,18 +357,21 @@ fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> Val
 }
 
 impl KeptFailure {
-    pub(super) fn document(&self) -> Value {
-        json!({
-            "id": self.seeds.violation.id,
-            "place": self.seeds.violation.place,
-            "seeds": self.seeds.count,
-            "symptom": self.seeds.violation.symptom,
-            "first_seeds": self.seeds.seeds,
+    /// The entry of a distinct failure in JSON; `None` if it is not in this group.
+    pub(super) fn document(&self, failure: &DistinctFailure) -> Option<Value> {
+        let position = self.failures.iter().position(|own| own == failure)?;
+        Some(json!({
+            "id": failure.violation.id,
+            "place": failure.violation.place,
+            "seeds": failure.count,
+            "symptom": failure.violation.symptom,
+            "first_seeds": failure.seeds,
             "folder": self.folder.as_ref().map(|folder| folder.display().to_string()),
             "existed": self.folder.is_some() && self.written.is_none(),
             "commands": self.written.as_ref().map(|written| written.commands),
-            "known_bugs": self.seeds.violation.known_bugs,
-        })
+            "known_bugs": failure.violation.known_bugs,
+            "grouped_with": (position > 0).then(|| &self.failures[0].violation.id),
+        }))
     }
 
     pub(super) fn has_folder(&self) -> bool {

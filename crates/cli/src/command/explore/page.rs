@@ -51,7 +51,9 @@ pub(super) fn new_findings(
     }
     let found = format!("found with seed {}", result.seed);
     let is_new = |one: &&ViolationRecord| {
-        result.path.is_none() && !before.has(one) && (args.verbose || one.known_bugs.is_empty())
+        result.path.is_none()
+            && !before.has(one)
+            && (args.verbose || one.known_bugs.is_empty() && result.predecessor_of(one).is_none())
     };
     let mut lines: Vec<String> = result
         .violations

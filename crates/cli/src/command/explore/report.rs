@@ -124,7 +124,8 @@ fn print(
         document["distinct"] = if is_upgrade {
             json!(paths)
         } else {
-            failures.iter().map(KeptFailure::document).collect()
+            let entry = |failure| failures.iter().find_map(|kept| kept.document(failure));
+            summary.distinct.iter().filter_map(entry).collect()
         };
         document["coverage"] = coverage::document(summary, ledger.to_reach());
         if let Some(report) = traced {

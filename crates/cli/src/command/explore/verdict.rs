@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use campaign::{Counts, Summary};
+use campaign::{Counts, Summary, ViolationRecord};
 use engine::describe::counted;
 use serde_json::{Value, json};
 use terminal::Console;
@@ -15,7 +15,7 @@ use super::failures::KeptFailure;
 /// The entries end when they have this many lines, unless `--verbose` is given.
 const MAX_LINES: usize = 20;
 
-/// A new failure, or all failures with the same known causes.
+/// A new failure with its consequences, or all failures with the same known causes.
 struct Entry<'a> {
     /// The ids of the invariants.
     subjects: Vec<&'a str>,
@@ -24,6 +24,8 @@ struct Entry<'a> {
     likely: &'a [String],
     /// What a new failure looks like.
     example: Option<&'a str>,
+    /// The worst consequence; `None` if none is worse than the first failure.
+    worst: Option<&'a ViolationRecord>,
     repeat: String,
 }
 
@@ -39,6 +41,7 @@ impl Entry<'_> {
             .subjects
             .iter()
             .copied()
+            .take(1)
             .filter(|_| self.causes.is_empty());
         let explain: Vec<String> = explained
             .chain(invariant)
@@ -52,7 +55,11 @@ impl Entry<'_> {
             explain.unwrap_or_default()
         );
         let example = self.example.map(invariants::standard_wording);
-        let rest = example.into_iter().chain([self.repeat.clone()]);
+        let worst = self.worst.map(|worst| format!("at worst: {worst}"));
+        let rest = example
+            .into_iter()
+            .chain(worst)
+            .chain([self.repeat.clone()]);
         std::iter::once(first)
             .chain(rest.map(|line| format!("  {line}")))
             .collect()
@@ -65,35 +72,27 @@ fn entries<'a>(
     kept: &'a [KeptFailure],
 ) -> Vec<Entry<'a>> {
     let again = |seed| args.again(&args.releases(), &args.selection(), seed);
-    let mut entries: Vec<Entry<'a>> = Vec::new();
-    for (at, seeds) in summary.distinct.iter().enumerate() {
-        let violation = &seeds.violation;
-        let is_known = !violation.known_bugs.is_empty();
-        match entries.last_mut() {
-            // One seed often violates several invariants for one cause, so the counts do not add up.
-            Some(last) if is_known && !args.verbose && last.causes == violation.known_bugs => {
-                last.subjects.push(&violation.id);
-                last.subjects.dedup();
-                last.seeds = summary
-                    .failed_for
-                    .times(&violation.known_bugs)
-                    .max(last.seeds)
-                    .max(seeds.count);
-            }
-            _ => entries.push(Entry {
-                subjects: vec![&violation.id],
-                seeds: seeds.count,
-                causes: &violation.known_bugs,
-                likely: &violation.probably,
-                example: (!is_known).then_some(&violation.what),
-                repeat: kept
-                    .get(at)
-                    .and_then(|kept| kept.commands(args))
-                    .unwrap_or_else(|| again(seeds.earliest)),
-            }),
+    let entries = summary.groups().into_iter().enumerate().map(|(at, group)| {
+        let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
+        let mut listed = BTreeSet::new();
+        let ids = group
+            .failures
+            .iter()
+            .map(|failure| failure.violation.id.as_str());
+        Entry {
+            subjects: ids.filter(|id| listed.insert(*id)).collect(),
+            seeds: group.seeds,
+            causes: &first.known_bugs,
+            likely: &first.probably,
+            example: first.known_bugs.is_empty().then_some(&first.what),
+            worst: (worst != first).then_some(worst),
+            repeat: kept
+                .get(at)
+                .and_then(|kept| kept.commands(args))
+                .unwrap_or_else(|| again(group.worst.earliest)),
         }
-    }
-    entries
+    });
+    entries.collect()
 }
 
 pub(super) fn print(

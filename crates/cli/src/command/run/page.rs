@@ -297,13 +297,24 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
 /// Prints the violations that fail the run, and the known causes of the exits that are only warnings.
 fn violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
     let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
-    for judged in judgement.failures() {
+    let mut failures: Vec<_> = judgement.failures().collect();
+    while !failures.is_empty() {
+        let judged = failures.remove(0);
         let violation = &judged.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
         writeln!(console.out, "{}", console.paint(Tone::Bad, &visible(&line)))?;
         writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
         if let Some(causes) = &judged.causes {
             writeln!(console.out, "  {}", describe_causes(causes))?;
+            for later in failures.extract_if(.., |later| {
+                !causes.is_empty() && later.causes == judged.causes
+            }) {
+                let line = format!(
+                    "  it also causes: {} (after {})",
+                    later.violation, later.violation.at
+                );
+                writeln!(console.out, "{}", visible(&line))?;
+            }
         }
     }
     for judged in judgement.with_status(Status::Warning) {

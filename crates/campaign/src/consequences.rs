@@ -1,0 +1,99 @@
+//! Groups the distinct failures of a campaign, so that a failure and its consequences are reported and shrunk once.
+
+use std::collections::BTreeMap;
+
+use crate::summary::{DistinctFailure, Summary};
+
+/// The invariants whose violations do the most harm, the worst first: lost records, two histories, wrong metadata, an outage.
+const WORST_FIRST: [&str; 12] = [
+    "LOG-1", "LIN-1", "LOG-2", "LDR-1", "LOG-3", "BOOT-1", "BOOT-2", "SNAP-3", "BRK-1", "Q-1",
+    "EXIT-1", "LIVE-1",
+];
+
+/// All failures with the same known causes, or a new failure with those that never occur first in a run.
+#[derive(Clone, Debug)]
+#[non_exhaustive]
+pub struct FailureGroup<'a> {
+    /// It is not empty, and begins with a failure that occurs first.
+    pub failures: Vec<&'a DistinctFailure>,
+    /// The one that does the most harm.
+    pub worst: &'a DistinctFailure,
+    /// The number of seeds with these known causes, or else with the first failure.
+    pub seeds: u64,
+}
+
+impl Summary {
+    /// The groups of [`Self::distinct`], the new ones first.
+    pub fn groups(&self) -> Vec<FailureGroup<'_>> {
+        let mut groups: BTreeMap<_, Vec<&DistinctFailure>> = BTreeMap::new();
+        for failure in &self.distinct {
+            let causes = &failure.violation.known_bugs;
+            let first = causes.is_empty().then(|| {
+                failure
+                    .follows
+                    .clone()
+                    .unwrap_or_else(|| failure.violation.key())
+            });
+            groups.entry((causes, first)).or_default().push(failure);
+        }
+        let rank = |failure: &&DistinctFailure| {
+            WORST_FIRST
+                .iter()
+                .take_while(|id| **id != failure.violation.id)
+                .count()
+        };
+        let groups = groups
+            .into_iter()
+            .filter_map(|((causes, _), mut failures)| {
+                failures
+                    .sort_by_key(|failure| (failure.follows.is_some(), failure.violation.at_us));
+                Some(FailureGroup {
+                    worst: failures.iter().copied().min_by_key(rank)?,
+                    seeds: self.failed_for.times(causes).max(failures[0].count),
+                    failures,
+                })
+            });
+        groups.collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::result::{SeedResult, ViolationRecord};
+
+    /// The first and the worst invariant of each group, for seeds that violate these invariants in order.
+    fn groups(seeds: &[&[&str]]) -> Vec<[String; 2]> {
+        let mut summary = Summary::default();
+        for (seed, ids) in (1..).zip(seeds) {
+            let violations = (1..).zip(*ids).map(|(at_us, id)| ViolationRecord {
+                id: (*id).to_owned(),
+                at_us,
+                ..ViolationRecord::default()
+            });
+            summary
+                .merge(Summary::of(&SeedResult {
+                    seed,
+                    violations: violations.collect(),
+                    ..SeedResult::default()
+                }))
+                .unwrap();
+        }
+        summary
+            .groups()
+            .iter()
+            .map(|group| {
+                [group.failures[0], group.worst].map(|failure| failure.violation.id.clone())
+            })
+            .collect()
+    }
+
+    #[test]
+    fn a_failure_is_a_consequence_until_it_occurs_first() {
+        let chain = &["DUR-3", "LDR-1", "LOG-1", "EXIT-1"][..];
+        assert_eq!(groups(&[&["DUR-3"], chain]), [["DUR-3", "LOG-1"]]);
+        for seeds in [[chain, &["LOG-1"]], [&["LOG-1"], chain]] {
+            assert_eq!(groups(&seeds), [["DUR-3", "LDR-1"], ["LOG-1", "LOG-1"]]);
+        }
+    }
+}
