@@ -209,6 +209,7 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
     bugs(&["KAFKA-15076"]).symptoms(&[&[ListenerSkipsSnapshot, OtherBootstrapSource]]),
     bugs(&["KAFKA-15078"]).symptoms(&[&[ReplicaSkipsSnapshot]]),
     bugs(&["KAFKA-17304", "STALE-DIRECTORY-INDEX"]).symptoms(&[&[UnexpectedError]]),
+    bugs(&["KAFKA-13503", "KAFKA-18907", "KAFKA-20532", "KAFKA-21129"]).symptoms(&[&[UnexpectedError]]),
     bugs(&["KAFKA-17636"]).symptoms(&[&[FormattedCredential]]),
     bugs(&["KAFKA-17794", "KAFKA-17868"]).symptoms(&[&[FormatAccepted, FormattedLevel]]),
     bugs(&["KAFKA-19719"]).symptoms(&[&[FormatRefused]]),

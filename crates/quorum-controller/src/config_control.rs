@@ -233,7 +233,19 @@ fn check_value(
     if is_node && key == MIN_ISR && value.is_none() && view.has_eligible_leaders() {
         return invalid("the cluster needs it while eligible leaders are enabled");
     }
+    let safeguards = &view.rules.safeguards;
+    let is_no_count = |value| !can_be(ConfigKind::Number(1, i32::MAX.into()), value);
+    if is_node
+        && key == MIN_ISR
+        && safeguards.min_isr_of_brokers_is_validated.is_present()
+        && value.is_some_and(is_no_count)
+    {
+        return invalid("it must be a positive number");
+    }
     let value = value.unwrap_or_default();
+    if safeguards.config_bytes_are_limited.is_present() && value.len() > MAX_VALUE_LENGTH {
+        return invalid("the value is too long");
+    }
     if is_node && key == CORDONED_LOG_DIRS {
         match view.rules.replication.cordoned_log_dirs {
             CordonedLogDirs::Unknown => {}

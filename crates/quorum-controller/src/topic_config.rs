@@ -79,9 +79,14 @@ pub(crate) fn file_config(view: View<'_>, config: &'static TopicConfig) -> Optio
 
 fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
     let config = TopicConfig::named_in(view.rules.release, name);
-    config
+    let value = config
         .and_then(|config| effective_config(view, config, Some(topic)).value)
-        .unwrap_or_default()
+        .unwrap_or_default();
+    if view.rules.safeguards.config_values_are_trimmed.is_present() {
+        value.trim().to_owned()
+    } else {
+        value
+    }
 }
 
 pub(crate) fn allows_unclean_elections(view: View<'_>, topic: &str) -> bool {
@@ -124,7 +129,8 @@ pub fn can_be(kind: ConfigKind, value: &str) -> bool {
         }
         ConfigKind::Ratio => {
             let ratio = value.parse::<f64>();
-            ratio.is_ok_and(|of| (0.0..=1.0).contains(&of))
+            // Kafka refuses what is below or above the range, and NaN is neither.
+            value == "NaN" || ratio.is_ok_and(|of| (0.0..=1.0).contains(&of))
         }
         ConfigKind::OneOf(words) => words.contains(&value),
         ConfigKind::ListOf(words) => value.is_empty() || items().all(|item| words.contains(&item)),

@@ -256,4 +256,45 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-21657.scenario"),
         apply: |rules| rules.safeguards.observer_ignores_expired_timer = Safeguard::Missing,
     },
+    Quirk {
+        id: "KAFKA-13503",
+        affects: &Release::ALL,
+        field: "safeguards.min_isr_of_brokers_is_validated",
+        summary: "A controller stores any value of a broker config that it receives directly. If min.insync.replicas is not a \
+                  number, it resigns at every change of a partition.",
+        source: "core/src/main/scala/kafka/server/ControllerConfigurationValidator.scala",
+        scenario: Some("simulations/museum/KAFKA-13503.scenario"),
+        apply: |rules| rules.safeguards.min_isr_of_brokers_is_validated = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-18907",
+        affects: &Release::ALL,
+        field: "safeguards.config_bytes_are_limited",
+        summary: "The controller resigns if an append makes a config value too long for a record. The fix counts characters, so \
+                  later releases still resign on other text than ASCII.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java",
+        scenario: Some("simulations/museum/KAFKA-18907.scenario"),
+        apply: |rules| rules.safeguards.config_bytes_are_limited = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-20532",
+        affects: &Release::ALL,
+        field: "safeguards.config_values_are_trimmed",
+        summary: "A topic's min.insync.replicas with a blank passes the validation. The controller then resigns at every change of \
+                  the topic's partitions.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java",
+        scenario: Some("simulations/museum/KAFKA-20532.scenario"),
+        apply: |rules| rules.safeguards.config_values_are_trimmed = Safeguard::Missing,
+    },
+    Quirk {
+        id: "KAFKA-21129",
+        affects: &Release::ALL,
+        field: "safeguards.last_append_has_records",
+        summary: "The controller resigns after a write of exactly 10,000 records, such as the fencing of a broker with 9,999 \
+                  partitions.",
+        source: "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java; \
+                 docs/findings/ten-thousand-records.md",
+        scenario: Some("simulations/museum/KAFKA-21129.scenario"),
+        apply: |rules| rules.safeguards.last_append_has_records = Safeguard::Missing,
+    },
 ];

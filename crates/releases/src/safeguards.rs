@@ -171,6 +171,18 @@ rules! {
         /// Does an observer that finds no leader wait between its fetches?
         observer_ignores_expired_timer: Safeguard = Present;
             "raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java";
+        /// Does a controller validate min.insync.replicas of a broker or of the cluster?
+        min_isr_of_brokers_is_validated: Safeguard = Present;
+            "core/src/main/scala/kafka/server/ControllerConfigurationValidator.scala";
+        /// Does the controller refuse a config value of more than 32,767 bytes?
+        config_bytes_are_limited: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ConfigurationControlManager.java";
+        /// Does the controller ignore blanks around a config value, as its validation does?
+        config_values_are_trimmed: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/ReplicationControlManager.java";
+        /// Does a write of exactly 10,000 records end without an empty append?
+        last_append_has_records: Safeguard = Present;
+            "metadata/src/main/java/org/apache/kafka/controller/QuorumController.java";
     }
 }
 

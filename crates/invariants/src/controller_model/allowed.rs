@@ -63,6 +63,7 @@ fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
         "compression.type" => Some(
             ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"].contains(&value.trim()),
         ),
+        "min.cleanable.dirty.ratio" if value.trim() == "NaN" => None,
         "min.cleanable.dirty.ratio" => Some(
             value
                 .trim()
@@ -116,6 +117,8 @@ impl Metadata {
         release: Release,
     ) -> Outcome<Configs> {
         let name = &request.topic.name;
+        // Only the request handler of a real node refuses this name.
+        require(name != "__cluster_metadata", Stop::NotModelled)?;
         require(
             !self.topics.contains_key(name),
             ErrorCode::TopicAlreadyExists,

@@ -76,6 +76,12 @@ impl Step<'_> {
                 SupportedConfigs::in_every_release(BROKER, &change.name) && !is_list_operation,
                 Stop::NotModelled,
             )?;
+            // Kafka stores an invalid value, and EXIT-2 reports what follows from that (KAFKA-13503).
+            let is_count = |value: &String| value.trim().parse().is_ok_and(|count: i32| count > 0);
+            require(
+                change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
+                Stop::NotModelled,
+            )?;
             // All brokers must agree on it, so that a replica in the ELR has all that was committed.
             let is_unsafe = change.name == MIN_ISR && (!name.is_empty() || change.value.is_none());
             require(!(is_unsafe && self.has_elr()), ErrorCode::InvalidConfig)?;

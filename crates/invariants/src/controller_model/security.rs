@@ -16,6 +16,7 @@ use super::step::Step;
 
 const ANY: i8 = 1;
 const MATCH: i8 = 2;
+const CLUSTER: i8 = 4;
 const PREFIXED: i8 = 4;
 /// Java's `Long.MAX_VALUE` as a double.
 const LONG_MAX: f64 = 9_223_372_036_854_775_808.0;
@@ -48,6 +49,11 @@ fn selects(filter: &AclFilter, (codes, texts): &Acl) -> bool {
 
 impl Step<'_> {
     pub(super) fn create_acl(&mut self, acl: &AclBinding) -> Outcome {
+        // Only the request handler of a real node refuses another name.
+        require(
+            acl.resource_type != CLUSTER || acl.resource_name == "kafka-cluster",
+            Stop::NotModelled,
+        )?;
         require(
             !acl.resource_name.is_empty() && acl.principal.contains(':'),
             ErrorCode::InvalidRequest,

@@ -333,7 +333,8 @@ impl Controller {
         // As in Kafka, if the number of records is a multiple of the limit, the last append is empty, and raft
         // refuses it (`appendRecords`, 3.9 to 4.4).
         let mut rest = records.as_slice();
-        while rest.len() >= limit {
+        let is_fixed = self.rules.safeguards.last_append_has_records.is_present();
+        while rest.len() > limit || (rest.len() == limit && !is_fixed) {
             self.append_batch(now, epoch, &rest[..limit], raft)?;
             rest = &rest[limit..];
         }
