@@ -20,7 +20,7 @@ use simulator::search::Failure;
 use crate::repository::root;
 
 /// The profiles that are searched.
-const PROFILES: [&str; 14] = [
+const PROFILES: [&str; 15] = [
     "setup",
     "admin",
     "storage",
@@ -35,6 +35,7 @@ const PROFILES: [&str; 14] = [
     "tiny",
     "metadata",
     "voters",
+    "limits",
 ];
 
 const WITH_BROKERS: &str = "brokers";
@@ -108,7 +109,9 @@ impl Bug {
         let releases = self.releases(profile);
         let others = QUIRKS
             .iter()
-            .filter(|bug| !bug.is_outside_the_contract())
+            .filter(|bug| {
+                !bug.is_outside_the_contract() && (profile == "limits" || !bug.is_pedantic())
+            })
             .filter(|bug| {
                 releases.iter().any(|one| bug.affects.contains(one)) && Some(bug.id) != with
             });

@@ -51,7 +51,7 @@ pub enum SeedKind {
         recipe: Recipe,
     },
     UpgradePath,
-    /// The seeds rotate through all fault profiles except `directories`. Stored seeds depend on this mix.
+    /// The seeds rotate through all fault profiles except `directories` and `limits`. Stored seeds depend on this mix.
     All,
     /// Like `All`, but including `directories`.
     Full,

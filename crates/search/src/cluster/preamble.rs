@@ -73,6 +73,7 @@ impl ClusterShape {
         declarations.push(Declaration::Quorum(self.quorum));
         declarations.push(Declaration::RandomDelays);
         declarations.extend(self.is_strict.then_some(Declaration::Strict));
+        declarations.extend(self.is_pedantic.then_some(Declaration::Pedantic));
         declarations.extend(self.small_appends.map(Declaration::SmallAppends));
         declarations.extend(
             self.quirks

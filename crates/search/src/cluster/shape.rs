@@ -11,6 +11,10 @@ use scenario::action::QuorumKind;
 
 /// The cluster of a seed: its quorum and the releases of its nodes.
 #[derive(Clone, Debug)]
+#[expect(
+    clippy::struct_excessive_bools,
+    reason = "they are independent declarations"
+)]
 pub struct ClusterShape {
     pub(super) quorum: QuorumKind,
     pub(super) nodes: Vec<(NodeId, Rules)>,
@@ -37,6 +41,7 @@ pub struct ClusterShape {
     pub(super) release_version: Option<String>,
     /// Whether the run declares `strict`.
     pub(super) is_strict: bool,
+    pub(super) is_pedantic: bool,
     /// An older release on which the cluster first starts. The caller declares the known bugs when it leaves this release.
     pub(super) first_release: Option<Release>,
     /// The seed of the world, which decides delays and faults. It differs from `seed` only in a control run.
@@ -188,6 +193,7 @@ impl ClusterShape {
             tool: None,
             release_version: None,
             is_strict: false,
+            is_pedantic: false,
             first_release: None,
             world_seed: seed,
             horizon: Time::MAX,
@@ -292,6 +298,11 @@ impl ClusterShape {
     pub fn audited(mut self) -> Self {
         self.is_strict = true;
         self.settings.insert(0, (SMALL_SNAPSHOTS[0].0, "4000"));
+        self
+    }
+
+    pub(crate) fn pedantic(mut self) -> Self {
+        self.is_pedantic = true;
         self
     }
 

@@ -10,7 +10,7 @@ use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
-use super::{admin, brokers, directories, membership, metadata, setup, storage, voters};
+use super::{admin, brokers, directories, limits, membership, metadata, setup, storage, voters};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
@@ -156,6 +156,9 @@ impl Exploration {
             }
             SeedKind::Profile(Profile::Metadata) => {
                 metadata::seed(seed, self.shape(seed, &[1, 1, 1, 3]), &self.rules)
+            }
+            SeedKind::Profile(Profile::Limits) => {
+                limits::seed(seed, self.shape(seed, &[1, 1, 3, 3, 5]), &self.rules)
             }
             SeedKind::Profile(Profile::Voters) => {
                 let shape = self.shape_of(seed, &[3, 3, 4], Some(QuorumKind::Dynamic));

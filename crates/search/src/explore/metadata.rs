@@ -29,7 +29,7 @@ const SETTINGS: [(&str, &[&str]); 6] = [
 /// Versions from before SCRAM and the unchanged leader epoch, before directory assignments, and before eligible leader replicas.
 const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
 /// Raft deletes old segments once a minute.
-const CLEANING_INTERVAL: Time = Time::from_secs(61);
+pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
 pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("metadata");
@@ -56,7 +56,8 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
-fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+/// Waits for the quorum, and then registers and unfences the scripted brokers.
+pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
     liveness::all_catch_up(cluster)?;
     for broker in SCRIPTED_BROKERS {
@@ -71,6 +72,11 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         )?;
         send_and_wait(cluster, ClientAction::BrokerHeartbeat(broker))?;
     }
+    Some(())
+}
+
+fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+    register_brokers(cluster, rng)?;
     // Each seed omits some kinds, so that the others interact more often. Heartbeats bring brokers back, and topics are needed.
     let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
         .filter(|_| rng.chance(1, 2))

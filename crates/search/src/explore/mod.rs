@@ -31,6 +31,8 @@ mod causes;
 mod directories;
 mod disk_damage;
 mod exploration;
+mod limit_requests;
+mod limits;
 mod liveness;
 mod membership;
 mod metadata;

@@ -27,6 +27,8 @@ pub enum Profile {
     /// Like `Bootstrap`, with directories in all states of KIP-1170, which can differ between nodes, and with different storage
     /// tool options.
     Directories,
+    /// Requests at the limits, entities that are deleted and recreated, restarts and handovers. Some seeds are pedantic.
+    Limits,
 }
 
 impl Profile {
@@ -46,7 +48,9 @@ impl Profile {
 
     /// [`Self::ALL`] and the later profiles. That list does not grow, because a seed of `all` must keep its profile.
     pub fn all() -> impl Iterator<Item = Profile> {
-        Self::ALL.into_iter().chain([Profile::Directories])
+        Self::ALL
+            .into_iter()
+            .chain([Profile::Directories, Profile::Limits])
     }
 
     /// The name on the command line.
@@ -63,6 +67,7 @@ impl Profile {
             Profile::Metadata => "metadata",
             Profile::Voters => "voters",
             Profile::Directories => "directories",
+            Profile::Limits => "limits",
         }
     }
 }
@@ -76,7 +81,7 @@ impl fmt::Display for Profile {
 /// The error for a name that is not a built-in profile.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error(
-    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters and directories"
+    "unknown profile `{0}`: there are bootstrap, quorum, membership, brokers, combined, setup, admin, storage, metadata, voters, directories and limits"
 )]
 pub struct UnknownProfile(String);
 

@@ -38,7 +38,9 @@ impl ExploreArgs {
         }
         let is_in_all = |bug: &Quirk| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.quirks.planted.iter().copied();
+        let has_delta_bugs = self.runs_paths() || self.profile == SeedKind::Faults(Profile::Limits);
         injected
+            .filter(|id| has_delta_bugs || !search::DELTA_BUGS.contains(id))
             .filter(|id| Quirk::named(id).is_ok_and(is_in_all))
             .collect()
     }
@@ -129,11 +131,17 @@ impl ExploreArgs {
             self.quirks.rules_of(*release)?;
         }
         let quirks = self.quirks.quirks()?;
-        Ok(if self.new_only {
-            quirks.without_known_bugs(releases)
-        } else {
-            quirks
-        })
+        Ok(
+            if self.new_only && self.profile == SeedKind::Faults(Profile::Limits) {
+                quirks
+                    .without_known_bugs(releases)
+                    .without_pedantic_bugs(releases)
+            } else if self.new_only {
+                quirks.without_known_bugs(releases)
+            } else {
+                quirks
+            },
+        )
     }
 }
 

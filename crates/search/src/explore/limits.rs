@@ -1,0 +1,132 @@
+//! Profile `limits`: requests at the limits, and entities that are deleted and recreated. Nodes then read the same records one at a
+//! time, all together, and from snapshots. Some seeds are pedantic.
+
+use determinism::{Rng, Time};
+use releases::Rules;
+use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
+use scenario::condition::Fact;
+
+use super::limit_requests::{EPISODES, LIFE_CYCLES, LIMITS, draw};
+use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND, send_and_wait};
+use super::metadata::{CLEANING_INTERVAL, register_brokers};
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
+
+/// Longer than the fetch timeout.
+const OUTAGE: Time = Time::from_secs(4);
+
+pub(super) fn seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+    let mut rng = Rng::from_seed(seed).fork("limits");
+    let has_short_logs = rng.chance(1, 4);
+    // A batch of 10,000 records does not fit into a small segment.
+    let episode = rng
+        .pick(EPISODES)
+        .copied()
+        .filter(|_| !has_short_logs && rng.chance(1, 6));
+    if has_short_logs {
+        shape = shape.with_short_logs(rules);
+    } else if rng.chance(1, 3) {
+        shape = shape.with_settings(&[("metadata.log.max.record.bytes.between.snapshots", "4000")]);
+    }
+    if rng.chance(1, 4) {
+        shape = shape.pedantic().with_observers(1, rules);
+    }
+    // A real controller would fence the scripted brokers between two requests.
+    let shape = shape.with_settings(&[("broker.session.timeout.ms", "600000")]);
+    let mut templates: Vec<&str> = LIFE_CYCLES
+        .iter()
+        .filter(|_| rng.chance(1, 2))
+        .flat_map(|group| group.repeat(2))
+        .collect();
+    templates.extend(LIMITS.iter().filter(|_| rng.chance(1, 3)));
+    templates.push(LIFE_CYCLES[0][0]);
+    let mut cluster = shape.forked_cluster(Supervision::OfAll);
+    cluster.start_all(|| Time::ZERO);
+    let mut workload = Workload {
+        cluster: &mut cluster,
+        rng,
+        templates,
+        has_short_logs,
+    };
+    let served = workload.run(episode);
+    let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
+    let recovered_in = served.and_then(|()| liveness::phase(&mut cluster));
+    liveness::outcome(cluster, seed, drawn, recovered_in)
+}
+
+/// Each step returns `None` if a wait has failed, which ends the run.
+struct Workload<'a> {
+    cluster: &'a mut Cluster,
+    rng: Rng,
+    templates: Vec<&'static str>,
+    has_short_logs: bool,
+}
+
+impl Workload<'_> {
+    fn run(&mut self, episode: Option<&[&str]>) -> Option<()> {
+        register_brokers(self.cluster, &mut self.rng)?;
+        if let Some(templates) = episode {
+            templates
+                .iter()
+                .try_for_each(|template| self.send(template))?;
+            self.send("delete-topic c")?;
+        }
+        for _ in 0..self.rng.range(2, 4) {
+            self.requests()?;
+            self.disturb()?;
+            self.wait_for_controller()?;
+            liveness::all_catch_up(self.cluster)?;
+            for broker in SCRIPTED_BROKERS {
+                send_and_wait(self.cluster, ClientAction::BrokerHeartbeat(broker))?;
+            }
+        }
+        self.cluster.audit();
+        Some(())
+    }
+
+    fn wait_for_controller(&mut self) -> Option<()> {
+        self.cluster
+            .wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+            .map(drop)
+    }
+
+    fn send(&mut self, template: &str) -> Option<()> {
+        send_and_wait(self.cluster, draw(template, &mut self.rng))?;
+        self.wait_for_controller()
+    }
+
+    fn requests(&mut self) -> Option<()> {
+        for _ in 0..self.rng.range(5, 30) {
+            let template = *self.rng.pick(&self.templates)?;
+            self.send(template)?;
+        }
+        Some(())
+    }
+
+    /// Makes a node replay or fetch many records at once, or changes the leader.
+    fn disturb(&mut self) -> Option<()> {
+        let leader = self.cluster.run.leader()?;
+        let others = self.cluster.others(leader);
+        let follower = self.rng.pick(&others).filter(|_| others.len() > 1).copied();
+        self.cluster.director.count_fault();
+        match (self.rng.below(5), follower.map(Nodes::one)) {
+            (0, Some(follower)) => {
+                self.cluster.act(NetworkAction::Isolate(follower));
+                self.requests()?;
+                if self.has_short_logs {
+                    self.cluster.run_for(CLEANING_INTERVAL);
+                }
+            }
+            (1, Some(follower)) => self.cluster.act(ProcessAction::Crash(follower)),
+            (2, Some(_)) => self.cluster.act(NetworkAction::Isolate(Nodes::one(leader))),
+            (3, _) => self.cluster.act(ProcessAction::Crash(Nodes::all())),
+            _ => self
+                .cluster
+                .act(ProcessAction::Stop(Nodes::one(leader), None)),
+        }
+        self.cluster.run_for(OUTAGE);
+        self.cluster.act(NetworkAction::Heal);
+        self.cluster.run_for(Time::from_secs(1));
+        Some(())
+    }
+}
