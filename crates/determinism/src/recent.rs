@@ -2,7 +2,7 @@ use std::cell::RefCell;
 
 use crate::Digest;
 
-const SLOTS: usize = 1024;
+const SLOTS: usize = 8192;
 /// Longer inputs are rarely repeated, and their results would stay in memory.
 const MAX_INPUT: usize = 4096;
 

@@ -234,7 +234,10 @@ fn value_start(text: &str, kind: Kind) -> Option<usize> {
         }
         let is_assigned = piece.ends_with('=');
         let is_dotted = word.trim_matches('.').contains('.');
-        let has_hint = || HINTS.iter().any(|it| word.to_lowercase().contains(it));
+        let has_hint = || {
+            let word = word.to_lowercase();
+            HINTS.iter().any(|hint| word.contains(hint))
+        };
         let is_key = match kind {
             Kind::Command => follows_setter || has_setter && is_dotted || has_hint(),
             Kind::Prose => follows_setter && is_dotted || is_assigned && has_hint(),

@@ -65,7 +65,13 @@ impl HashTable {
     /// Sorts items by the iteration order of the table. The input must be in the order of insertion.
     pub fn sort<T>(self, items: &mut [T], hash: impl Fn(&T) -> i32) {
         let table = self.filled(items, &hash);
-        items.sort_by_cached_key(|item| bucket(hash(item), table.buckets));
+        let key = |item: &T| bucket(hash(item), table.buckets);
+        // Most calls have a few items, for which the cache of keys would be the only allocation.
+        if items.len() <= MAX_BUCKET {
+            items.sort_by_key(key);
+        } else {
+            items.sort_by_cached_key(key);
+        }
     }
 
     /// The table after the items were inserted. It grows when it is three quarters full, and when a bucket becomes

@@ -58,6 +58,20 @@ impl ConfigsImage {
         })
     }
 
+    /// The resources whose configs differ from those in another image.
+    pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
+        crate::parts::differing(&self.resources, &other.resources).map(|(resource, _)| resource)
+    }
+
+    /// The resources of all types but `TOPIC`, which can be very many.
+    pub fn other_resources(&self) -> impl Iterator<Item = &Resource> {
+        let [topics, after]: [Resource; 2] = [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
+        self.resources
+            .range(..topics)
+            .chain(self.resources.range(after..))
+            .map(|(resource, _)| resource)
+    }
+
     /// Whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.resources.is_empty()
@@ -108,15 +122,16 @@ impl ConfigsImage {
     }
 
     pub(crate) fn write(&self, out: &mut Vec<VersionedRecord>) {
+        let mut entries = Vec::new();
         for ((resource_type, resource_name), configs) in &self.resources {
-            let mut entries: Vec<_> = configs.iter().collect();
+            entries.extend(configs);
             HashTable::with_capacity(1).sort(&mut entries, |(name, _)| hash_string(name));
-            for (name, value) in entries {
+            for (name, value) in entries.drain(..) {
                 let record = ConfigRecord {
                     resource_type: *resource_type,
-                    resource_name: resource_name.to_string(),
-                    name: name.to_string(),
-                    value: Some(value.to_string()),
+                    resource_name: String::from(&**resource_name),
+                    name: String::from(&**name),
+                    value: Some(String::from(&**value)),
                     ..Default::default()
                 };
                 out.push(VersionedRecord {

@@ -47,3 +47,16 @@ pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Debug>(
     *hash = hash.wrapping_sub(entry_hash::of_record(version, &*old));
     Some(old)
 }
+
+/// The entries of either map that the other one lacks, or has with another value.
+fn differing<'a, K: Ord, V: PartialEq>(
+    old: &'a imbl::OrdMap<K, V>,
+    new: &'a imbl::OrdMap<K, V>,
+) -> impl Iterator<Item = (&'a K, &'a V)> {
+    use imbl::ordmap::DiffItem;
+    let each = old.diff(new).flat_map(|item| match item {
+        DiffItem::Add(key, value) | DiffItem::Remove(key, value) => [Some((key, value)), None],
+        DiffItem::Update { old, new } => [Some(old), Some(new)],
+    });
+    each.flatten()
+}

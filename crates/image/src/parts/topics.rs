@@ -79,6 +79,11 @@ impl TopicsImage {
         self.by_id.values().map(AsRef::as_ref)
     }
 
+    /// The names of the topics that differ from those of another image. Entries that both share cost nothing.
+    pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
+        crate::parts::differing(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
+    }
+
     pub fn is_empty(&self) -> bool {
         self.by_id.is_empty()
     }
@@ -256,7 +261,8 @@ impl TopicsImage {
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {
         // Kafka stores topics in a persistent map that is sorted by hash (`org.pcollections.HashTreePMap`).
         let mut topics: Vec<_> = self.by_id.values().collect();
-        topics.sort_by_key(|topic| topic.id.hash_code());
+        topics.sort_by_cached_key(|topic| topic.id.hash_code());
+        let (mut partitions, version) = (Vec::new(), options.record_version(RecordKind::Partition));
         for topic in topics {
             let record = TopicRecord {
                 name: String::from(&*topic.name),
@@ -267,9 +273,9 @@ impl TopicsImage {
                 version: 0,
                 record: MetadataRecord::Topic(record),
             });
-            let mut partitions: Vec<_> = topic.partitions().collect();
+            partitions.extend(topic.partitions());
             HashTable::with_capacity(1).sort(&mut partitions, |p| p.partition_id);
-            for partition in partitions {
+            for partition in partitions.drain(..) {
                 let mut record = partition.clone();
                 if options.elr == EligibleLeaderReplicas::LeftOut {
                     record.eligible_leader_replicas = None;
@@ -278,7 +284,6 @@ impl TopicsImage {
                 if !options.can(Capability::DirectoryAssignment) {
                     record.directories.clear();
                 }
-                let version = options.record_version(RecordKind::Partition);
                 out.push(VersionedRecord {
                     version,
                     record: MetadataRecord::Partition(record),

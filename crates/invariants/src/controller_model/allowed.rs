@@ -312,8 +312,7 @@ impl State {
         let version = MetadataVersion(self.level(METADATA_VERSION));
         let hides_shutdowns = !server
             .release
-            .rules()
-            .features
+            .features()
             .supports(version, Capability::InControlledShutdown);
         let codes: Codes = match self.metadata.check_new_topic(request, server.release) {
             // Releases differ in whether they check the size before the configs.

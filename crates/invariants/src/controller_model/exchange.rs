@@ -1,8 +1,10 @@
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use determinism::Time;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
+use image::parts::topics::TopicImage;
 use protocol::controller::{ControllerRequest, ControllerResponse, RequestError, ResourceKind};
 
 use super::metadata::{Metadata, collide};
@@ -61,18 +63,25 @@ impl<'a> Exchange<'a> {
     pub(super) fn metadata(&self) -> [Metadata; 2] {
         let images = self.states.map(|state| &state.image);
         let Some(named) = self.only_topic() else {
-            return images.map(|image| Metadata::of(image, &|_| true));
+            return images.map(|image| Metadata::of(image, None));
         };
         let [before, after] = images;
-        let has_same_configs = before.configs() == after.configs();
-        let is_kept = |topic: &str| {
-            let configs = images.map(|image| image.configs().of(TOPIC, topic));
-            let [old, new] = configs;
-            collide(topic, named)
-                || before.topics().named(topic) != after.topics().named(topic)
-                || !(has_same_configs || old.eq(new))
-        };
-        images.map(|image| Metadata::of(image, &is_kept))
+        let mut topics: BTreeSet<&str> = before
+            .topics()
+            .changed(after.topics())
+            .chain([named])
+            .collect();
+        let configured = before.configs().changed(after.configs());
+        topics.extend(
+            configured
+                .filter(|(kind, _)| *kind == TOPIC)
+                .map(|(_, name)| &**name),
+        );
+        if named.contains(['.', '_']) {
+            let all = before.topics().iter().map(TopicImage::name);
+            topics.extend(all.filter(|topic| collide(topic, named)));
+        }
+        images.map(|image| Metadata::of(image, Some(&topics)))
     }
 
     fn only_topic(&self) -> Option<&str> {

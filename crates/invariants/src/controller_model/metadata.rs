@@ -177,8 +177,8 @@ fn differing<'a, K: Ord, V: PartialEq>(
 }
 
 impl Metadata {
-    /// The content of an image, restricted to the topics that `is_kept` accepts.
-    pub(super) fn of(image: &MetadataImage, is_kept: &dyn Fn(&str) -> bool) -> Self {
+    /// The content of an image, with all its topics or only with these.
+    pub(super) fn of(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
         let mut all = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
             ..Metadata::default()
@@ -189,7 +189,33 @@ impl Metadata {
                 .brokers()
                 .map(|it| (it.broker_id, Broker::of(it))),
         );
-        for topic in image.topics().iter().filter(|topic| is_kept(topic.name())) {
+        let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
+            None => (
+                image.topics().iter().collect(),
+                image.configs().iter().collect(),
+            ),
+            Some(names) => {
+                let others = image
+                    .configs()
+                    .other_resources()
+                    .map(|(kind, name)| (*kind, &**name));
+                let resources = others.chain(names.iter().map(|name| (TOPIC, *name)));
+                let configs = resources.flat_map(|(kind, name)| {
+                    image
+                        .configs()
+                        .of(kind, name)
+                        .map(move |(key, value)| (kind, name, key, value))
+                });
+                (
+                    names
+                        .iter()
+                        .filter_map(|name| image.topics().named(name))
+                        .collect(),
+                    configs.collect(),
+                )
+            }
+        };
+        for topic in topics {
             all.topics.insert(topic.name().to_owned(), topic.id());
             all.partitions.extend(topic.partitions().map(|it| {
                 (
@@ -198,8 +224,7 @@ impl Metadata {
                 )
             }));
         }
-        let configs = image.configs().iter();
-        for (kind, name, key, value) in configs.filter(|it| it.0 != TOPIC || is_kept(it.1)) {
+        for (kind, name, key, value) in configs {
             all.configs
                 .insert((kind, name.to_owned(), key.to_owned()), value.to_owned());
         }

@@ -260,7 +260,7 @@ impl State {
         } else if controllers != self.controllers {
             Some("the registered controllers differ from the model's".to_owned())
         } else {
-            self.metadata.difference(&Metadata::of(image, &|_| true))
+            self.metadata.difference(&Metadata::of(image, None))
         }
     }
 }

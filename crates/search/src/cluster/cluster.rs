@@ -188,8 +188,9 @@ impl Cluster {
 
     /// The run as commands, and the number of faults.
     pub fn into_script(self) -> (Vec<Command>, u64) {
-        let (script, faults) = self.director.into_script();
-        (self.preamble.into_iter().chain(script).collect(), faults)
+        let (mut script, faults) = self.director.into_script();
+        script.splice(..0, self.preamble);
+        (script, faults)
     }
 }
 

@@ -380,7 +380,7 @@ impl Director {
 
 impl Agent for Director {
     fn next_at(&self) -> Option<Time> {
-        self.tasks.keys().next().map(|(at, _)| *at)
+        self.tasks.first_key_value().map(|((at, _), _)| *at)
     }
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {

@@ -21,19 +21,29 @@ use campaign::{SeedKind, Seeds, WITHOUT_END};
 use rehearse::upgrade::published;
 
 const AFTER_HELP: &str = "\
-A seed generates a cluster, its faults and their times; the same seed is always the same run. The profiles: bootstrap, the first \
-start of one to five controllers with faults at every stage; quorum, one of ten situations after Kafka's simulation of raft, then \
-random faults; membership, voters that are added, removed and moved, and kraft.version upgraded, under faults; brokers, clusters \
-with brokers and topics that are upgraded under faults; combined, the same with combined nodes; setup, options of the storage tool \
-and configurations; admin, valid and invalid requests under faults; storage, snapshots, retention and damaged files; metadata, \
-requests about brokers, partitions, configs and security, one at a time; voters, voter changes, each with a fault; directories, a \
-first start with directories in all states of KIP-1170. After these faults comes a phase without any, in which a controller must \
-become active and every node must catch up.\n\n\
+A seed generates a cluster, its faults and their times; the same seed is always the same run. After the faults, a controller must \
+become active and every node must catch up.
+
+Profiles:
+  bootstrap    the first start of one to five controllers
+  directories  the same with directories in all states of KIP-1170
+  setup        options of the storage tool, and configurations
+  quorum       the situations of Kafka's own simulation of raft
+  membership   voter changes and feature upgrades
+  voters       voter changes, each with a fault at the same moment
+  brokers      brokers and topics during upgrades
+  combined     the same with combined nodes
+  admin        valid and invalid requests under faults
+  metadata     requests about partitions, configs and security
+  limits       values at the limits, recreated entities, and restarts
+  storage      snapshots, retention and damaged files
+  chaos3, swarm, disk, snapshot, tiny, calm
+               mixes of faults; --profile my.toml reads your own
+  all          all of these except directories and limits; the default with --for
+  full         the same with directories
+
 --from and --to test the upgrades between releases, with rollbacks, feature changes and faults: see docs/upgrade-properties.md. Profile \
 upgrade, an older generator, has fewer steps and faults; with --beyond, each of its paths has one unsupported step.\n\n\
-Six more profiles, chaos3, swarm, disk, snapshot, tiny, and calm, are files; --profile my.toml reads your own. Profile all, the \
-default with --for, rotates through those with faults except directories, and profile full, which is otherwise the same, through all \
-of them. docs/random-testing.md explains them.\n\n\
 --table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, static and \
 dynamic quorums, and the releases; those options leave out what is not named. Its column of times is the only thing printed that is \
 not the same at every run.\n\n\
@@ -142,7 +152,7 @@ pub struct ExploreArgs {
     /// Give every cluster of an upgrade path brokers or combined nodes, and roll the brokers before or after the controllers
     #[arg(long, conflicts_with_all = ["table", "beyond"])]
     pub brokers: bool,
-    /// Write each distinct failure (an invariant, violated at one place) to a new folder in DIR: the shortest scenario that
+    /// Write each failure, with its worst consequence, to a new folder in DIR: the shortest scenario that
     /// fails in this way, the run of a seed, the events before the violation, and a summary. Without --effort, shrinking a failure
     /// with a known cause ends after 200000 events
     #[arg(long, value_name = "DIR", default_value = "failures")]

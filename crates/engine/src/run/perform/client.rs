@@ -33,9 +33,19 @@ use world::{AdminRequest, Machine};
 const TIMEOUT_MS: i32 = 30_000;
 
 /// Masking parses the command again. Random runs send so many of these requests that this would cost a tenth of their time.
-fn is_plain_config(action: &ClientAction) -> bool {
-    matches!(action, ClientAction::SetTopicConfig { key, value, .. }
-        if value.value.chars().all(char::is_alphanumeric) && !releases::may_be_secret(&key.value))
+fn has_no_secret(action: &ClientAction) -> bool {
+    match action {
+        ClientAction::SetTopicConfig { key, value, .. } => {
+            value.value.chars().all(char::is_alphanumeric) && !releases::may_be_secret(&key.value)
+        }
+        ClientAction::CreateTopic { name, .. } | ClientAction::DeleteTopic(name) => {
+            name.value.chars().all(char::is_alphanumeric)
+        }
+        ClientAction::BrokerHeartbeat(_)
+        | ClientAction::AddVoter(_)
+        | ClientAction::DescribeQuorum => true,
+        _ => false,
+    }
 }
 
 impl Run {
@@ -131,7 +141,7 @@ impl Run {
             }
         };
         if let Some(admin_request) = admin_request {
-            let text = if is_plain_config(action) {
+            let text = if has_no_secret(action) {
                 action.to_string()
             } else {
                 self.setting().echo(action)
