@@ -4,6 +4,7 @@ mod compare;
 mod conditions;
 mod errors;
 mod page;
+mod tickets;
 
 use clap::Args;
 use invariants::Invariants;
@@ -48,6 +49,7 @@ enum Subject {
     Mutant(Mutant),
     /// The name and the description of a finding that has no fix.
     Finding(&'static str, &'static str),
+    Ticket(tickets::Ticket),
     Skip(Skip),
     Invariants(Vec<ExplainedInvariant>),
     Errors(errors::Explained),
@@ -145,7 +147,9 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     if let Some(errors) = errors::find(name) {
         return Ok(Subject::Errors(errors));
     }
-    Err(unknown_name(name))
+    tickets::find(name)
+        .map(Subject::Ticket)
+        .ok_or_else(|| unknown_name(name))
 }
 
 fn unknown_name(name: &str) -> Diagnosis {
@@ -166,6 +170,7 @@ fn unknown_name(name: &str) -> Diagnosis {
     );
     names.extend(["invariants", "conditions", "activation", "KIP-1170"].map(str::to_owned));
     names.extend(findings().map(|(name, _)| name.to_owned()));
+    names.extend(tickets::all().map(|ticket| ticket.id.to_owned()));
     names.extend(errors::names().map(str::to_owned));
     let nearest = releases::nearest(name, names.iter().map(String::as_str));
     Diagnosis::new("no release, rule, known bug, invariant or error has this name")
@@ -202,6 +207,7 @@ fn print(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
                 "{name}\n  {summary}\n  no release has it; --with adds it"
             )?)
         }
+        Subject::Ticket(ticket) => Ok(writeln!(console.out, "{ticket}")?),
         Subject::Skip(skip) => Ok(writeln!(
             console.out,
             "{}: a skipped check. {}",
@@ -419,6 +425,7 @@ fn document(subject: &Subject) -> Value {
         Subject::Rule(rows) | Subject::Activation(rows) => {
             json!({ "rules": rows.iter().map(rule_document).collect::<Vec<_>>() })
         }
+        Subject::Ticket(ticket) => json!(ticket),
         Subject::Skip(skip) => json!({ "skipped": skip.name(), "summary": skip.reason() }),
         Subject::Finding(name, description) => json!({ "finding": name, "summary": description }),
         Subject::Mutant(mutant) => json!({ "mutant": mutant.name(), "summary": mutant.summary() }),

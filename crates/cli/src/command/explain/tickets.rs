@@ -1,0 +1,45 @@
+//! The tickets that the project cites, apart from the known bugs.
+
+use std::fmt;
+
+use serde::Serialize;
+
+#[derive(Serialize)]
+pub(super) struct Ticket {
+    #[serde(rename = "ticket")]
+    pub(super) id: &'static str,
+    summary: &'static str,
+    /// A known bug, or a file of the repository.
+    see: &'static str,
+}
+
+pub(super) fn all() -> impl Iterator<Item = Ticket> {
+    include_str!("tickets.tsv")
+        .lines()
+        .skip(1)
+        .filter_map(|line| {
+            let mut cells = line.split('\t');
+            Some(Ticket {
+                id: cells.next()?,
+                summary: cells.next()?,
+                see: cells.next()?,
+            })
+        })
+}
+
+/// Accepts `KAFKA-21426` in any case, and `21426`.
+pub(super) fn find(name: &str) -> Option<Ticket> {
+    all().find(|ticket| {
+        ticket.id.eq_ignore_ascii_case(name) || ticket.id.strip_prefix("KAFKA-") == Some(name)
+    })
+}
+
+impl fmt::Display for Ticket {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Ticket { id, summary, see } = self;
+        write!(
+            f,
+            "{id}\n  {summary}\n  see {see}\n  --with and --without cannot switch it"
+        )
+    }
+}
