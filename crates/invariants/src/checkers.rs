@@ -12,7 +12,7 @@ use super::compared::{Compared, Comparison};
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::OwnInvariant;
-use super::known_failures::{Circumstance, only_pretends_an_upgrade};
+use super::known_failures::{Circumstance, disables_elr, only_pretends_an_upgrade};
 use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
@@ -309,6 +309,9 @@ impl Invariants {
                 .chain([seen.what])
                 .flat_map(crate::unknown_records::skips);
             self.reports.remarks.skipped.extend(skips);
+        }
+        if self.logs.committed()[known..].iter().any(disables_elr) {
+            self.circumstance_begins(now, Circumstance::DisabledElr);
         }
         if is_pretended {
             self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);

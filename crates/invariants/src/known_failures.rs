@@ -55,6 +55,12 @@ pub enum Circumstance {
     RetiredController,
     /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
     ClearedElr,
+    /// A wait has ended while the leader was not among its own voters.
+    RemovedLeader,
+    /// A wait has ended while a controller of 4.2.0 or earlier followed a leader without being registered.
+    UnregisteredController,
+    /// The committed log disables eligible leader replicas.
+    DisabledElr,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -307,6 +313,12 @@ pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[Commit
     let sets_version = |batch: &CommittedBatch| batch.metadata().iter().any(sets_metadata_version);
     batch.metadata().iter().any(sets_kraft_version)
         && (!sets_version(batch) || earlier.iter().any(sets_version))
+}
+
+pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
+    batch.metadata().iter().any(|record| {
+        matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.feature_level == 0 && level.name == "eligible.leader.replicas.version")
+    })
 }
 
 #[cfg(test)]

@@ -46,10 +46,31 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
     ),
     ("DUR-3/epochs-incomplete", &["MISSING-EPOCHS"]),
+    (
+        "EXIT-2/unexpected-error/NumberFormatException-in-ReplicationControlManager.getTopicEffectiveMinIsr",
+        &["KAFKA-13503", "KAFKA-20532"],
+    ),
+    (
+        "EXIT-2/unexpected-error/RuntimeException-in-ConfigRecord.addSize",
+        &["KAFKA-18907"],
+    ),
+    (
+        "EXIT-2/unexpected-error/IllegalArgumentException-in-KafkaRaftClient.append",
+        &["KAFKA-21129"],
+    ),
     ("LIVE-4/slow-handover", &["KAFKA-20895"]),
     ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
     ("LIN-3/other-replication-factor", &["KAFKA-21252"]),
     ("LIVE-5/raft-spins", &["KAFKA-21657"]),
+];
+
+/// The beginnings of signatures that point to a bug only in a circumstance. The first row that fits decides.
+#[rustfmt::skip]
+const CIRCUMSTANTIAL: &[(&str, Circumstance, &str)] = &[
+    ("LIVE-3/node-behind", Circumstance::RemovedLeader, "TIMED-OUT-REMOVAL"),
+    ("LIVE-3/node-behind", Circumstance::UnregisteredController, "KAFKA-20247"),
+    ("SNAP-3/snapshot-differs/Partition-Partition", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
+    ("SNAP-3/image-differs/PartitionRecord-missing-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
 ];
 
 /// Bugs that concern one kind of entity: the name, the end of the signature with which it shows, and a part of those that can follow.
@@ -115,6 +136,12 @@ pub fn likely_causes(
     }
     let exit = violation.breach.exit_reason();
     let held = remarks.circumstances_at(violation.at, exit);
+    if let Some((.., name)) = CIRCUMSTANTIAL
+        .iter()
+        .find(|(sign, needed, _)| own.starts_with(sign) && held.contains(needed))
+    {
+        return vec![name];
+    }
     let thrown = THROWN
         .iter()
         .find(|(place, _)| exit == Some(ExitReason::Thrown(place)));

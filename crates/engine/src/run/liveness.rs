@@ -88,6 +88,9 @@ impl Run {
                         unmet: unmet.clone(),
                     },
                 );
+                for circumstance in self.circumstances_of_processes() {
+                    self.observer.circumstance_holds(now, circumstance);
+                }
                 self.observer_mut().report_breach(now, id, breach);
                 Ok(Err(unmet))
             }
@@ -157,6 +160,22 @@ impl Run {
             self.observer_mut().report_breach(now, id, breach);
         }
         what
+    }
+
+    fn circumstances_of_processes(&self) -> Vec<Circumstance> {
+        let processes = self.world().machines().filter_map(Machine::process);
+        let each = processes
+            .filter(|node| node.has_controller())
+            .filter_map(|node| {
+                let id = node.id();
+                if node.leader()? == id && node.voters().voter_keys().all(|voter| voter.id != id) {
+                    return Some(Circumstance::RemovedLeader);
+                }
+                let is_unregistered = node.registration_state() == node::RegistrationState::Pending;
+                (is_unregistered && node.rules().release.base() <= releases::Release::V4_2_0)
+                    .then_some(Circumstance::UnregisteredController)
+            });
+        each.collect()
     }
 
     fn has_cleared_elr(&self) -> bool {

@@ -225,7 +225,6 @@ impl State {
     fn allowed_otherwise(&self, request: &Request, server: &Server) -> Codes {
         let (all, voters) = (&self.metadata, || self.voters.iter().flatten());
         let table = server.release.features();
-        let version = MetadataVersion(self.level(METADATA_VERSION));
         match request {
             // A release that has these requests validates them first.
             Request::AddVoter(key) | Request::RemoveVoter(key)
@@ -252,22 +251,7 @@ impl State {
             Request::UpdateFeatures {
                 levels, is_upgrade, ..
             } => self.feature_update(levels, *is_upgrade, server),
-            Request::UnregisterController(id) if *id == server.id => &[Errors::INVALID_REQUEST],
-            Request::UnregisterController(id)
-                if !table.supports(version, Capability::ControllerUnregistration) =>
-            {
-                if self.controllers.contains_key(id) {
-                    &[Errors::UNSUPPORTED_VERSION]
-                } else {
-                    &[
-                        Errors::UNSUPPORTED_VERSION,
-                        Errors::CONTROLLER_ID_NOT_REGISTERED,
-                    ]
-                }
-            }
-            Request::UnregisterController(id) if !self.controllers.contains_key(id) => {
-                &[Errors::CONTROLLER_ID_NOT_REGISTERED]
-            }
+            Request::UnregisterController(id) => self.unregistration(*id, server),
             Request::DeleteTopic(name) if !all.topics.contains_key(name) => {
                 &[Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::UNKNOWN_TOPIC_ID]
             }
@@ -299,6 +283,26 @@ impl State {
                 &[Errors::STALE_BROKER_EPOCH]
             }
             _ => GRANTED,
+        }
+    }
+
+    fn unregistration(&self, id: records::NodeId, server: &Server) -> Codes {
+        let table = server.release.features();
+        let is_in = |version| table.supports(version, Capability::ControllerUnregistration);
+        match (
+            is_in(MetadataVersion(self.level(METADATA_VERSION))),
+            self.controllers.contains_key(&id),
+        ) {
+            _ if id == server.id && is_in(table.latest_testing) => &[Errors::INVALID_REQUEST],
+            // An older server lacks the request, and its model checks the id first.
+            _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
+            (false, true) => &[Errors::UNSUPPORTED_VERSION],
+            (false, false) => &[
+                Errors::UNSUPPORTED_VERSION,
+                Errors::CONTROLLER_ID_NOT_REGISTERED,
+            ],
+            (true, false) => &[Errors::CONTROLLER_ID_NOT_REGISTERED],
+            (true, true) => GRANTED,
         }
     }
 
