@@ -9,6 +9,7 @@ mod causes;
 mod chance;
 mod command_line;
 mod control_oracle;
+mod copied_bugs;
 mod crash_points;
 mod debugging;
 mod edges;

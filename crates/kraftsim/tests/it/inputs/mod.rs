@@ -11,4 +11,5 @@ mod data;
 mod errors;
 mod formatting;
 mod mistakes;
+mod next_restart;
 mod step_effects;

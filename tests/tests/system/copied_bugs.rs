@@ -1,0 +1,108 @@
+//! The bugs that the model shares with Kafka are noticed, named, and reported once.
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use kraftsim_tests::cli::ask;
+use kraftsim_tests::repository::{files, root};
+use kraftsim_tests::tier::sample_or_whole;
+use regex::Regex;
+use serde_json::{Value, json};
+
+fn document(line: &str) -> Value {
+    ask(&format!("{line} --json").split(' ').collect::<Vec<_>>())
+        .out
+        .parse()
+        .unwrap()
+}
+
+#[test]
+fn explain_knows_every_cited_ticket() {
+    let (ticket, mut cited) = (Regex::new(r"KAFKA-[0-9]{4,5}").unwrap(), BTreeSet::new());
+    let folders = ["crates", "docs", "oracle", "reproducers", "simulations"];
+    let paths = folders.map(|folder| {
+        files(
+            &root().join(folder),
+            &[".rs", ".md", ".scenario", ".java", ".py", ".tsv"],
+        )
+    });
+    for path in paths
+        .concat()
+        .into_iter()
+        .chain(["README.md", "CHANGELOG.md"].map(|name| root().join(name)))
+    {
+        let text = fs::read_to_string(path).unwrap();
+        let lines = text.lines().filter(|line| line.contains("KAFKA-"));
+        cited.extend(
+            lines
+                .flat_map(|line| ticket.find_iter(line))
+                .map(|found| found.as_str().to_owned()),
+        );
+    }
+    assert!(cited.len() > 100);
+    // Tests of the error message misspell these.
+    cited.retain(|id| {
+        !["KAFKA-2083", "KAFKA-20838"].contains(&id.as_str()) && ask(&["explain", id]).code != 0
+    });
+    assert_eq!(cited, BTreeSet::new());
+}
+
+#[test]
+fn two_leaders_are_one_known_failure_with_one_folder() {
+    let folder = tempfile::tempdir().unwrap();
+    let report = document(&format!(
+        "explore --profile all --seeds 40141 --kafka 3.9.2 --accept KAFKA-19964 --effort 0 --failures {}",
+        folder.path().display()
+    ));
+    let distinct = report["distinct"].as_array().unwrap();
+    assert!(distinct.iter().any(|failure| failure["id"] == "LDR-1"));
+    for failure in distinct {
+        assert_eq!(
+            failure["known_bugs"],
+            json!(["VOTERS-AFTER-TRUNCATION"]),
+            "{failure}"
+        );
+    }
+    let [summary] = &files(folder.path(), &["failure.json"])[..] else {
+        panic!("{report}")
+    };
+    let summary: Value = fs::read_to_string(summary).unwrap().parse().unwrap();
+    assert_eq!(summary["violation"]["id"], "LOG-1");
+}
+
+#[test]
+fn the_profile_limits_fails_only_for_known_bugs() {
+    let line = format!(
+        "explore --profile limits --seeds 1..{} --no-failures",
+        sample_or_whole(31, 501)
+    );
+    for (options, is_excused) in [("--accept all", true), ("--new-only", false)] {
+        let report = document(&format!("{line} {options}"));
+        assert_eq!(report["passed"], true, "{}", report["distinct"]);
+        assert_eq!(report["excused"] != json!({}), is_excused);
+    }
+}
+
+#[test]
+fn a_busy_loop_without_pedantic_is_reported_as_skipped() {
+    let text = fs::read_to_string(root().join("simulations/museum/KAFKA-21657.scenario")).unwrap();
+    let lines = text.lines().filter(|line| {
+        ["|", "pedantic", "expect"]
+            .iter()
+            .all(|start| !line.starts_with(start))
+    });
+    let file = tempfile::NamedTempFile::with_suffix(".scenario").unwrap();
+    fs::write(&file, lines.collect::<Vec<_>>().join("\n")).unwrap();
+    let check = |options: &str| {
+        document(&format!("run {}{options}", file.path().display()))["checks"]["LIVE-5"].take()
+    };
+    assert_eq!(
+        check("")["reasons"],
+        json!([invariants::Skip::Spin.reason()])
+    );
+    assert_eq!(
+        check(" --without KAFKA-21657"),
+        json!({ "result": "passed" })
+    );
+}
