@@ -87,6 +87,11 @@ pub enum ApplyError {
         field: &'static str,
         value: i64,
     },
+    /// The record visits a topic that the same delta has created and deleted (KAFKA-19497).
+    #[error(
+        "a ClearElrRecord visits the topic `{name}`, which the same delta has created and deleted"
+    )]
+    DeletedTopic { name: String },
     /// The image received a transaction record. Only the metadata loader handles these.
     #[error("a {0} changes no image: the reader of the log handles transactions")]
     TransactionMarker(&'static str),

@@ -58,6 +58,7 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         "EXIT-2/unexpected-error/IllegalArgumentException-in-KafkaRaftClient.append",
         &["KAFKA-21129"],
     ),
+    ("EXIT-1/process-exits/TopicDelta.replay", &["KAFKA-19497"]),
     ("LIVE-4/slow-handover", &["KAFKA-20895"]),
     ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
     ("LIN-3/other-replication-factor", &["KAFKA-21252"]),

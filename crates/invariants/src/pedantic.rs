@@ -7,7 +7,7 @@ use image::MetadataImage;
 use node::NodeView;
 use raft::Role;
 use raft::message::{ApiKey, Errors};
-use records::{NodeId, OffsetAndEpoch, Uuid};
+use records::{NodeId, OffsetAndEpoch};
 
 use crate::checker_groups::Definition;
 use crate::inspection::Inspection;
@@ -27,8 +27,8 @@ struct Process {
     spun: Time,
     /// The last epoch whose leader has told this process of its resignation.
     resigned_epoch: Option<i32>,
-    /// While its controller is active: the hash of its image, and the number of partitions of each topic.
-    partitions: Option<(u64, BTreeMap<Uuid, usize>)>,
+    /// The image after the last event.
+    image: MetadataImage,
 }
 
 impl Pedantic {
@@ -58,7 +58,7 @@ impl Pedantic {
                         }),
                     );
                 }
-                if let Some(breach) = process.other_factor(node.active_image()) {
+                if let Some(breach) = process.other_factor(node.image()) {
                     report(StrictProperty::EffectsMatch.definition(), Err(breach));
                 }
             }
@@ -111,25 +111,24 @@ impl Process {
         (is_eligible && self.resigned_epoch == Some(epoch)).then_some(result)
     }
 
-    /// Finds a partition that the last event has added with another number of replicas than partition 0.
-    fn other_factor(&mut self, active: Option<&MetadataImage>) -> Option<Breach> {
-        if self.partitions.as_ref().map(|(hash, _)| *hash) == active.map(MetadataImage::hash) {
+    /// Finds a partition that the last event has added with another number of replicas than partition 0. Neither of them may have
+    /// changed meanwhile.
+    fn other_factor(&mut self, image: &MetadataImage) -> Option<Breach> {
+        if self.image.hash() == image.hash() {
             return None;
         }
-        let (before, image) = (self.partitions.take(), active?);
-        let counts = image
-            .topics()
-            .iter()
-            .map(|topic| (topic.id(), topic.partitions().count()));
-        self.partitions = Some((image.hash(), counts.collect()));
-        before?.1.into_iter().find_map(|(id, count)| {
-            let topic = image.topics().with_id(id)?;
-            let (found, expected) = (
-                topic.partition(count as i32)?.replicas.len(),
-                topic.partition(0)?.replicas.len(),
-            );
+        let before = std::mem::replace(&mut self.image, image.clone());
+        before.topics().changed(image.topics()).find_map(|name| {
+            let (old, new) = (before.topics().named(name)?, image.topics().named(name)?);
+            let first = new
+                .partition(0)
+                .filter(|first| old.partition(0) == Some(first))?;
+            let added = new
+                .partition(old.partitions().count() as i32)
+                .filter(|added| added.partition_epoch == 0)?;
+            let (found, expected) = (added.replicas.len(), first.replicas.len());
             (found != expected).then(|| Breach::OtherFactor {
-                topic: topic.name().to_owned(),
+                topic: name.to_owned(),
                 found,
                 expected,
             })

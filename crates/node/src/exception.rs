@@ -135,6 +135,7 @@ pub(crate) fn of_loader(fault: &LoadingFault) -> Exception {
             ApplyError::UnknownBroker { .. }
             | ApplyError::OtherBrokerEpoch { .. }
             | ApplyError::UnknownAcl { .. } => ILLEGAL_STATE,
+            ApplyError::DeletedTopic { .. } => Some("NullPointerException"),
             ApplyError::UnknownTopic { .. } | ApplyError::UnknownPartition { .. } => RUNTIME,
             _ => None,
         },

@@ -82,10 +82,7 @@ impl Grouping {
             MetadataRecord::ClearElr(all) if all.topic_name.is_empty() => {
                 if let Some(name) = self.deleted_topics.first() {
                     self.is_broken = true;
-                    return Err(ApplyError::UnknownTopic {
-                        name: name.clone(),
-                        record: record.record.name(),
-                    });
+                    return Err(ApplyError::DeletedTopic { name: name.clone() });
                 }
             }
             _ => {}

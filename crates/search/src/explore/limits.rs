@@ -2,6 +2,7 @@
 //! time, all together, and from snapshots. Some seeds are pedantic.
 
 use determinism::{Rng, Time};
+use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
 use scenario::condition::Fact;
@@ -54,7 +55,7 @@ pub(super) fn seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedO
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
-/// Each step returns `None` if a wait has failed, which ends the run.
+/// Each step returns `None` after a failure that ends the run.
 struct Workload<'a> {
     cluster: &'a mut Cluster,
     rng: Rng,
@@ -75,6 +76,15 @@ impl Workload<'_> {
             self.requests()?;
             self.disturb()?;
             self.wait_for_controller()?;
+            // With a wrong image, a node never counts as caught up, and LIN-3 has no true state to begin with.
+            if self
+                .cluster
+                .violations()
+                .iter()
+                .any(|violation| violation.breach.symptom() == Symptom::ImageDiffers)
+            {
+                return None;
+            }
             liveness::all_catch_up(self.cluster)?;
             for broker in SCRIPTED_BROKERS {
                 send_and_wait(self.cluster, ClientAction::BrokerHeartbeat(broker))?;
