@@ -77,7 +77,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         field: "controller.checkpoint_state",
         summary: "If a controller loads a snapshot and exactly one more record, becomes active, and loses the \
                   leadership before anything else is committed, this record is missing in its memory. When it is \
-                  active again, it decides with the old value.",
+                  active again, it decides with the old value, and can elect a replica outside the ISR.",
         source: "metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java (endLoadSnapshot, \
                  maybeAdvanceLastStableOffset); Kafka's own classes do so: \
                  oracle/schedules/record-after-a-checkpoint.jsonl",
@@ -103,7 +103,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         field: "raft.voters_after_truncation",
         summary: "After a replica truncates its log, it continues to look for voter sets from the old end of \
                   the log. It never sees a voter set that is appended before that offset. It then counts \
-                  majorities of the old voter set and, as a leader, changes the old voter set.",
+                  majorities of the old voter set, which can give two leaders and lose committed records.",
         source: "raft/src/main/java/org/apache/kafka/raft/internals/KRaftControlRecordStateMachine.java \
                  (truncateNewEntries leaves nextOffset); Kafka's own classes do so: \
                  oracle/schedules/reappended-voters.jsonl",
