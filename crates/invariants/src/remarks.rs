@@ -87,6 +87,7 @@ pub enum Skip {
     UnknownRecord,
     UnknownRecordVersion,
     Spin,
+    DeltaBugs,
 }
 
 impl Skip {
@@ -109,6 +110,7 @@ impl Skip {
         Skip::UnknownRecord,
         Skip::UnknownRecordVersion,
         Skip::Spin,
+        Skip::DeltaBugs,
     ];
 
     /// Why the check does not apply.
@@ -155,6 +157,9 @@ impl Skip {
             Skip::Spin => {
                 "A raft thread polls without waiting, as observers without a leader do (KAFKA-21657). Only `pedantic` fails for that."
             }
+            Skip::DeltaBugs => {
+                "This profile runs without the bugs of Kafka that a deletion and a restart trigger. The profile `limits` has them."
+            }
             Skip::Outage => {
                 "EXIT-1 accepts that a broker gives up its registration during an outage."
             }
@@ -180,7 +185,7 @@ impl Skip {
             Skip::UnknownRecord => &["SNAP-3", "BOOT-2", "BOOT-3", "FEAT-2", "LIN-3"],
             Skip::UnknownRecordVersion => &["SNAP-3", "BOOT-2", "LIN-3"],
             Skip::Spin => &["LIVE-5"],
-            Skip::Audit => &["SNAP-3"],
+            Skip::Audit | Skip::DeltaBugs => &["SNAP-3"],
             Skip::RealNode => &["CB-2", "CB-1", "CB-3"],
             Skip::RealFault | Skip::Outage => &["EXIT-1"],
         }
@@ -199,6 +204,7 @@ impl Skip {
             Skip::StableLeader => "LDR-3/no-pre-vote",
             Skip::Liveness => "LIVE-1/outside-fault-model",
             Skip::Spin => "LIVE-5/not-pedantic",
+            Skip::DeltaBugs => "SNAP-3/without-delta-bugs",
             Skip::Audit => "SNAP-3/no-audit",
             Skip::RealNode => "CB-2/real-node",
             Skip::RealFault => "EXIT-1/real-node-faults",

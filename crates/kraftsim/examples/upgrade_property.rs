@@ -30,7 +30,7 @@ impl Invariant for MaxEpoch {
 }
 
 pub fn main() -> Result<(), Error> {
-    let checker = Checker::strict().with_invariant(MaxEpoch(10));
+    let checker = Checker::accepting_known_hazards().with_invariant(MaxEpoch(10));
     for seed in 1..=10 {
         let path = UpgradePath::builder(Release::V3_9_2)
             .seed(seed)

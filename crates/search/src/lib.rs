@@ -26,6 +26,7 @@ mod attribution;
 mod cause;
 #[doc(hidden)]
 pub mod cluster;
+mod delta_bugs;
 #[cfg(test)]
 mod evidence_tests;
 pub mod exhaust;
@@ -49,6 +50,7 @@ pub use attribution::{
     Evidence, Subject, attribute, bugs_that_exit_first, causes, is_independent_of_mutants,
 };
 pub use cause::cause_of_violation;
+pub use delta_bugs::DELTA_BUGS;
 pub use engine::playback::Given;
 pub use expectation::{ShrunkExpectation, shrink_expectation};
 pub use failure::Failure;

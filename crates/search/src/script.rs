@@ -7,6 +7,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 
+use super::delta_bugs;
 use super::fewer_nodes::without_node;
 use scenario::Spanned;
 use scenario::action::{
@@ -255,6 +256,13 @@ impl Script {
         let is_delays =
             |one: &Command| matches!(one, Command::Declaration(Declaration::RandomDelays));
         self.without(0..self.len(), is_delays)
+    }
+
+    /// Removes the lines that switch the bugs of deltas off; `None` if a command could trigger one.
+    pub(super) fn with_delta_bugs(&self) -> Option<Self> {
+        let is_safe = !self.commands.iter().any(delta_bugs::is_deletion);
+        (is_safe && self.commands.iter().any(delta_bugs::is_removal))
+            .then(|| self.without(0..self.len(), delta_bugs::is_removal))
     }
 
     // ── Rounder values ──────────────────────────────────────────────────────────────────────────────────────────────

@@ -231,6 +231,9 @@ impl Search<'_> {
         }
         self.round();
         self.remove();
+        if let Some(script) = self.script.with_delta_bugs() {
+            self.take(1, &|_, _| Some(script.clone()));
+        }
         self.take(1, &|script, _| Some(script.abbreviated()));
     }
 

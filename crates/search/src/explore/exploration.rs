@@ -14,6 +14,7 @@ use super::{admin, brokers, directories, limits, membership, metadata, setup, st
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
 };
+use crate::delta_bugs;
 use engine::run::Quirks;
 use scenario::action::QuorumKind;
 use scenario::condition::Fact;
@@ -136,6 +137,25 @@ impl Exploration {
 
     /// Runs one seed. The same seed always gives the same outcome.
     pub fn seed(&self, seed: u64) -> SeedOutcome {
+        let mut outcome = self.run(seed);
+        if !outcome.script.iter().any(delta_bugs::is_deletion) {
+            outcome
+                .script
+                .retain(|command| !delta_bugs::is_removal(command));
+        } else if !self.removed_delta_bugs().is_empty() {
+            outcome.remarks.skipped.insert(invariants::Skip::DeltaBugs);
+        }
+        outcome
+    }
+
+    fn removed_delta_bugs(&self) -> Vec<String> {
+        match self.kind {
+            SeedKind::Profile(Profile::Limits) => Vec::new(),
+            _ => delta_bugs::to_remove(&self.rules, &self.quirks),
+        }
+    }
+
+    fn run(&self, seed: u64) -> SeedOutcome {
         match &self.kind {
             SeedKind::Profile(profile @ (Profile::Bootstrap | Profile::Directories)) => {
                 self.first_start(seed, *profile)
@@ -226,7 +246,9 @@ impl Exploration {
 
     fn shape_of(&self, seed: u64, sizes: &[u64], quorum: Option<QuorumKind>) -> ClusterShape {
         let chosen = (self.selection.quorum.or(quorum), self.selection.voters);
-        let mut shape = ClusterShape::drawn(seed, sizes, (&self.rules, &self.quirks), chosen);
+        let mut quirks = self.quirks.clone();
+        quirks.without.extend(self.removed_delta_bugs());
+        let mut shape = ClusterShape::drawn(seed, sizes, (&self.rules, &quirks), chosen);
         (shape.horizon, shape.world_seed) = (
             self.horizon,
             seed.wrapping_add(self.schedule.unwrap_or(0) << 32),

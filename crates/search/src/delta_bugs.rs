@@ -1,0 +1,53 @@
+//! The bugs that depend on which records share a delta. Most runs with clients would trigger one, so only the profile `limits` has them,
+//! and the seeds of the other profiles keep their runs.
+
+use engine::run::Quirks;
+use releases::Rules;
+use scenario::action::{ClientAction, Declaration, MetadataRequest};
+use scenario::{Action, Command};
+
+/// The known bugs that the fault profiles other than `limits` have only on request.
+pub const DELTA_BUGS: [&str; 3] = [
+    "CONFIG-OF-A-DELETED-TOPIC",
+    "LOST-SCRAM-USERS",
+    "KAFKA-19497",
+];
+
+/// Those that these rules have, and that the user has not asked for. Nothing can be removed from jars.
+pub(crate) fn to_remove(rules: &[Rules], quirks: &Quirks) -> Vec<String> {
+    let is_removed = |id: &&str| {
+        rules.iter().all(|rules| !rules.release.is_jars())
+            && rules
+                .iter()
+                .flat_map(Rules::quirks)
+                .any(|bug| bug.id == *id)
+            && quirks
+                .with
+                .iter()
+                .all(|added| Rules::known_bug(added) != Ok(id))
+    };
+    DELTA_BUGS
+        .into_iter()
+        .filter(is_removed)
+        .map(str::to_owned)
+        .collect()
+}
+
+/// Whether the command deletes a topic or a SCRAM user, which each of the bugs needs.
+pub(crate) fn is_deletion(command: &Command) -> bool {
+    matches!(
+        command.deferred().unwrap_or(command),
+        Command::Action(Action::Client(
+            ClientAction::DeleteTopic(_)
+                | ClientAction::Metadata(MetadataRequest::AlterCredential {
+                    iterations: None,
+                    ..
+                })
+        ))
+    )
+}
+
+/// Whether the command removes one of the bugs. Such a line keeps a scenario from running on jars.
+pub(crate) fn is_removal(command: &Command) -> bool {
+    matches!(command, Command::Declaration(Declaration::Without(id)) if DELTA_BUGS.contains(&id.value.as_str()))
+}
