@@ -39,6 +39,8 @@ pub(super) struct ImageReplays {
     /// 4.2 do with the zero checkpoint of a newer tool. Or the log has a config that some releases drop, so that an image depends on
     /// which release wrote the underlying snapshot.
     is_disabled: bool,
+    /// Whether a node has run on jars. No rerun can then name a cause, so modelled nodes need their differing record too.
+    has_jars: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
     pub(super) verified_snapshot: Option<i64>,
 }
@@ -133,7 +135,8 @@ impl ImageReplays {
                 self.is_disabled |= replay.has_unsupported_config;
                 self.plain.follow(committed, shared_end);
                 self.compare_with_plain_state(committed, known);
-                if known.rules.release.is_jars() {
+                self.has_jars |= known.rules.release.is_jars();
+                if self.has_jars {
                     self.find_differing_record(committed, ranges, known);
                 }
             }

@@ -4,6 +4,7 @@ use node::ExitReason;
 use raft::Assertion;
 use releases::{Quirk, Release};
 
+use crate::breach::Symptom;
 use crate::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
 use crate::remarks::Remarks;
 use crate::signature::signature;
@@ -59,6 +60,10 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         &["KAFKA-21129"],
     ),
     ("EXIT-1/process-exits/TopicDelta.replay", &["KAFKA-19497"]),
+    (
+        "SNAP-3/image-differs/UserScramCredentialRecord-missing-ConfigRecord",
+        &["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"],
+    ),
     ("LIVE-4/slow-handover", &["KAFKA-20895"]),
     ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
     ("LIN-3/other-replication-factor", &["KAFKA-21252"]),
@@ -108,7 +113,11 @@ pub fn can_follow(cause: &str, violation: &Violation) -> bool {
         violation.breach.exit_reason(),
     );
     match OF_ONE_ENTITY.iter().find(|(name, ..)| *name == cause) {
-        Some((.., later)) => own.contains(later),
+        Some((.., later)) => {
+            own.contains(later)
+                || KnownFailure::named(cause).is_some()
+                    && violation.breach.symptom() == Symptom::BrokerImageDiffers
+        }
         None => KnownFailure::named(cause)
             .is_some_and(|row| row.matches(violation.breach.symptom(), exit)),
     }
