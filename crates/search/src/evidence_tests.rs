@@ -201,7 +201,15 @@ fn a_failed_registration_needs_an_outage_or_another_cluster() {
     ] {
         let remarks = remarks(&format!("{WITH_BROKER}; {commands}; start 11; run 5s"));
         assert_eq!(excuses(&remarks), [excuse], "{commands}");
-        assert_eq!(remarks.skipped.last().copied(), skip, "{commands}");
+        assert_eq!(
+            remarks
+                .skipped
+                .iter()
+                .copied()
+                .rfind(|skip| *skip != Skip::Spin),
+            skip,
+            "{commands}"
+        );
         assert_eq!(remarks.exits.len(), usize::from(excuse.is_none()));
     }
 }

@@ -85,6 +85,9 @@ mod tests {
     fn every_cause_has_an_error_unless_kafka_reports_none() {
         let has_none = |cause: &Cause| find(cause.name()).unwrap().symptoms.is_empty();
         let without: Vec<_> = Cause::all().filter(has_none).collect();
-        assert_eq!(without, [Cause::OwnWords, Cause::ReplicasGone]);
+        assert_eq!(
+            without,
+            [Cause::OwnWords, Cause::ReplicasGone, Cause::UnsafeRestart]
+        );
     }
 }

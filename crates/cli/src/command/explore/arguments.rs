@@ -28,7 +28,7 @@ Profiles:
   bootstrap    the first start of one to five controllers
   directories  the same with directories in all states of KIP-1170
   setup        options of the storage tool, and configurations
-  quorum       the situations of Kafka's own simulation of raft
+  quorum       ten situations of Kafka's own simulation of raft
   membership   voter changes and feature upgrades
   voters       voter changes, each with a fault at the same moment
   brokers      brokers and topics during upgrades
@@ -389,7 +389,12 @@ mod tests {
     #[test]
     fn the_help_explains_every_profile() {
         for profile in SeedKind::names() {
-            assert!(AFTER_HELP.contains(&format!("{profile}, ")), "{profile}");
+            assert!(
+                AFTER_HELP
+                    .split([' ', ',', '\n'])
+                    .any(|word| word == profile),
+                "{profile}"
+            );
         }
         let count = Situation::ALL.len();
         assert_eq!(count, 10, "the help says ten situations");

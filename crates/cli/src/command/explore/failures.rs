@@ -31,6 +31,8 @@ const MAX_NAME: usize = 60;
 /// The folder of a group of failures.
 pub(super) struct KeptFailure {
     failures: Vec<DistinctFailure>,
+    /// For each of them, the folder that an earlier run wrote for it.
+    earlier_folders: Vec<Option<PathBuf>>,
     /// `None` if no failures are written.
     folder: Option<PathBuf>,
     /// `None` if the folder exists already: it is not changed.
@@ -80,7 +82,13 @@ pub(super) fn keep(
             }
             folder = Some(args.failures.join(name));
         }
+        let earlier_folders = group.failures.iter().map(|failure| {
+            let (name, exists) = folder_for(args, failure, &kept).ok()?;
+            (exists && folder.is_some() && *failure != seeds).then(|| args.failures.join(name))
+        });
+        let earlier_folders = earlier_folders.collect();
         kept.push(KeptFailure {
+            earlier_folders,
             failures: group.failures.into_iter().cloned().collect(),
             folder,
             written,
@@ -360,15 +368,17 @@ impl KeptFailure {
     /// The entry of a distinct failure in JSON; `None` if it is not in this group.
     pub(super) fn document(&self, failure: &DistinctFailure) -> Option<Value> {
         let position = self.failures.iter().position(|own| own == failure)?;
+        let earlier = self.earlier_folders[position].as_ref();
+        let written = self.written.as_ref().filter(|_| earlier.is_none());
         Some(json!({
             "id": failure.violation.id,
             "place": failure.violation.place,
             "seeds": failure.count,
             "symptom": failure.violation.symptom,
             "first_seeds": failure.seeds,
-            "folder": self.folder.as_ref().map(|folder| folder.display().to_string()),
-            "existed": self.folder.is_some() && self.written.is_none(),
-            "commands": self.written.as_ref().map(|written| written.commands),
+            "folder": earlier.or(self.folder.as_ref()).map(|folder| folder.display().to_string()),
+            "existed": self.folder.is_some() && written.is_none(),
+            "commands": written.map(|written| written.commands),
             "known_bugs": failure.violation.known_bugs,
             "grouped_with": (position > 0).then(|| &self.failures[0].violation.id),
         }))

@@ -144,6 +144,7 @@ fn a_coverage_file_is_added_to() {
 #[test]
 fn a_failure_folder_reproduces_and_keeps_its_layout() {
     for (_, files) in assert_compatible("failures") {
+        files.run(release::ONE_FOLDER.0);
         for file in fs::read_dir(files.path("failures").join(FAILURE)).unwrap() {
             let new = files
                 .path("new-failures")

@@ -74,7 +74,7 @@ pub(crate) static RELEASES: [Release; 3] = [
             "feca206d092dec7bb9acb7eca2c8fbaa36ee4d9c39f7dbfcea44dade67df2481",
         ],
         corrected_scenarios: &CORRECTED_SCENARIOS_OF_0_1_1,
-        corrected_commands: &[EXPECTATION_OF_A_DEAD_PROCESS],
+        corrected_commands: &[EXPECTATION_OF_A_DEAD_PROCESS, ONE_FOLDER],
         programs: frozen_code!("0.1.1"),
         superseded_programs: &[],
         tar: OnceLock::new(),
@@ -88,10 +88,13 @@ pub(crate) static RELEASES: [Release; 3] = [
         ],
         corrected_scenarios: &[],
         // The release listed only the first exit of these runs, although their transcripts show more. The runs are the same.
-        corrected_commands: &[(
-            "run failures --json",
-            &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
-        )],
+        corrected_commands: &[
+            (
+                "run failures --json",
+                &["1ec6f7ec0377d025", "0dbc799824344b99", "15625362"],
+            ),
+            ONE_FOLDER,
+        ],
         programs: frozen_code!("0.1.2"),
         superseded_programs: &[],
         tar: OnceLock::new(),
@@ -103,6 +106,12 @@ pub(crate) static RELEASES: [Release; 3] = [
 const EXPECTATION_OF_A_DEAD_PROCESS: (&str, &[&str]) = (
     "run simulations/museum/KAFKA-20839.scenario --kafka 4.4.0 --with KAFKA-20839",
     &["expected no metadata-version on 3", "effea1821ff8d0eb"],
+);
+
+/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its consequences now share the first; the stored ones are still recognised.
+pub(crate) const ONE_FOLDER: (&str, &[&str]) = (
+    "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
+    &["new-failures/BOOT-1-", r#""grouped_with": "BOOT-1""#],
 );
 
 const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
