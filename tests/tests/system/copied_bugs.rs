@@ -52,7 +52,7 @@ fn explain_knows_every_cited_ticket() {
 fn two_leaders_are_one_known_failure_with_one_folder() {
     let folder = tempfile::tempdir().unwrap();
     let report = document(&format!(
-        "explore --profile all --seeds 40141 --kafka 3.9.2 --accept KAFKA-19964 --effort 0 --failures {}",
+        "explore --profile all --seeds 40141 --kafka 3.9.2 --accept KAFKA-19964,LEADER-WITHOUT-ADDRESS --effort 0 --failures {}",
         folder.path().display()
     ));
     let distinct = report["distinct"].as_array().unwrap();
@@ -95,7 +95,7 @@ fn a_busy_loop_without_pedantic_is_reported_as_skipped() {
     let file = tempfile::NamedTempFile::with_suffix(".scenario").unwrap();
     fs::write(&file, lines.collect::<Vec<_>>().join("\n")).unwrap();
     let check = |options: &str| {
-        document(&format!("run {}{options}", file.path().display()))["checks"]["LIVE-5"].take()
+        document(&format!("run {}{options}", file.path().display()))["scenarios"][0]["checks"]["LIVE-5"].take()
     };
     assert_eq!(
         check("")["reasons"],

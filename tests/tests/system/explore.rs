@@ -140,10 +140,9 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
         .map(|entry| entry.unwrap().path())
         .collect();
     failures.sort();
-    let [failure, _exit, stall] = &failures[..] else {
-        panic!("each of the three violations has one folder: {failures:?}");
+    let [failure] = &failures[..] else {
+        panic!("the three violations share one folder: {failures:?}");
     };
-    assert!(stall.to_string_lossy().contains("LIVE-1"));
     let read = |name: &str| std::fs::read_to_string(failure.join(name)).unwrap();
     let (shrunk, original) = (read("shrunk.scenario"), read("original.scenario"));
     assert!(

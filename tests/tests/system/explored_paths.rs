@@ -93,7 +93,14 @@ fn differences(scenario: &str, recording: &Recording) -> Vec<String> {
     let work = tempfile::tempdir().unwrap();
     let file = work.path().join("path.scenario");
     fs::write(&file, with_expectations(scenario, &recording.steps)).unwrap();
-    let answer = ask(&["run", file.to_str().unwrap(), "--json"]);
+    // Both bugs depend on where a snapshot falls, and the recordings do not show the configs of deleted topics.
+    let answer = ask(&[
+        "run",
+        file.to_str().unwrap(),
+        "--json",
+        "--without=CONFIG-OF-A-DELETED-TOPIC",
+        "--without=LOST-SCRAM-USERS",
+    ]);
     assert!(answer.code < 2, "{answer:?}");
     let document: Value = serde_json::from_str(&answer.out).unwrap();
     let run = &document["scenarios"][0];

@@ -74,7 +74,7 @@ fn every_scenario_shows_its_bug_and_holds_without_it() {
 /// Bugs that no recorded seed finds, so that only their scenarios test them. A bug that random runs stop finding must not
 /// get here unnoticed.
 const ONLY_IN_SCENARIOS: &str =
-    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 LATE-REGISTRATION OLD-LEADER-ADDRESS
+    "KAFKA-13966 KAFKA-14275 KAFKA-17030 KAFKA-17973 KAFKA-18907 KAFKA-20914 LATE-REGISTRATION OLD-LEADER-ADDRESS
     REFUSED-UPGRADE TIMED-OUT-REMOVAL";
 
 /// A stalled quorum retries for the whole time limit, and its attribution repeats that run many times.

@@ -81,6 +81,7 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
         let others = hazards
             .iter()
             .map(|hazard| hazard.name)
+            .chain(["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"])
             .filter(|other| other != name);
         let verdict = shrunk(&others.fold(Checker::strict(), Checker::accept), &path);
         assert!(
