@@ -122,7 +122,8 @@ impl Invariants {
                 Ok(()) => _ = self.reports.remarks.checked.insert(invariant.0),
                 Err(what) => _ = self.reports.add(now, Some(node), invariant, what),
             });
-        } else if matches!(seen, Inspection::Event { node, .. } if node.is_spinning()) {
+        } else if matches!(seen, Inspection::Event { node, .. } if node.is_spinning() && node.role() != raft::Role::Leader)
+        {
             self.skip(Skip::Spin);
         }
         self.violations().len() - before

@@ -64,6 +64,10 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
         "SNAP-3/image-differs/UserScramCredentialRecord-missing-ConfigRecord",
         &["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"],
     ),
+    (
+        "EXIT-2/unexpected-error/RuntimeException-in-ReplicationControlManager.generateLeaderAndIsrUpdates",
+        &["STALE-ELR-INDEX", "STALE-DIRECTORY-INDEX"],
+    ),
     ("LIVE-4/slow-handover", &["KAFKA-20895"]),
     ("LIVE-4/fetch-waits", &["KAFKA-20914"]),
     ("LIN-3/other-replication-factor", &["KAFKA-21252"]),

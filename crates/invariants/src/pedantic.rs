@@ -14,7 +14,7 @@ use crate::inspection::Inspection;
 use crate::liveness_property::PROMPTNESS;
 use crate::{Breach, StrictProperty};
 
-/// The time for which the raft thread of a node may poll without waiting, in total.
+/// How much longer a raft thread may have polled without waiting than it has waited, in any period.
 const MAX_SPIN: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]
@@ -22,8 +22,8 @@ pub(crate) struct Pedantic(BTreeMap<NodeId, Process>);
 
 #[derive(Clone, Debug, Default)]
 struct Process {
-    /// The time of the last event, if raft was spinning after it.
-    spins_since: Option<Time>,
+    /// The time of the last event, and whether raft was spinning after it.
+    last_event: (Time, bool),
     spun: Time,
     /// The last epoch whose leader has told this process of its resignation.
     resigned_epoch: Option<i32>,
@@ -74,12 +74,14 @@ impl Pedantic {
 
 impl Process {
     fn check_spin(&mut self, now: Time, node: NodeView<'_>) -> Result<(), Breach> {
-        let Some(since) =
-            std::mem::replace(&mut self.spins_since, node.is_spinning().then_some(now))
-        else {
-            return Ok(());
+        let (then, was_spinning) =
+            std::mem::replace(&mut self.last_event, (now, node.is_spinning()));
+        let elapsed = now.since(then);
+        self.spun = if was_spinning {
+            self.spun + elapsed
+        } else {
+            self.spun.since(elapsed.min(self.spun))
         };
-        self.spun += now.since(since);
         if self.spun > MAX_SPIN {
             Err(Breach::RaftSpins {
                 millis: MAX_SPIN.as_millis(),
