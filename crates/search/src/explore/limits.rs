@@ -76,7 +76,7 @@ impl Workload<'_> {
             self.requests()?;
             self.disturb()?;
             self.wait_for_controller()?;
-            // With a wrong image, a node never counts as caught up, and LIN-3 has no true state to begin with.
+            // With a wrong image, LIN-3 has no true state to begin with.
             if self
                 .cluster
                 .violations()

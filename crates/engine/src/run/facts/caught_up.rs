@@ -28,6 +28,21 @@ impl Run {
         records.any(|it| matches!(&it.record, MetadataRecord::UnregisterController(it) if it.controller_id == id.0))
     }
 
+    /// Whether the loader differs from the controller as it does after a bug of deltas. SNAP-3 has reported that, and no wait helps.
+    fn has_wrong_delta(&self, node: NodeView<'_>) -> bool {
+        let (rules, own, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
+        let differs = !rules.deletion_clears_new_configs.is_present()
+            && own.configs() != loaded.configs()
+            || !rules.deletion_keeps_other_users.is_present() && own.scram() != loaded.scram();
+        differs
+            && self
+                .observer()
+                .invariants()
+                .violations()
+                .iter()
+                .any(|violation| violation.id == "SNAP-3")
+    }
+
     fn lack_of(&self, node: NodeView<'_>) -> Option<&'static str> {
         let Some(current) = self.leading_process().map(NodeView::leader_and_epoch) else {
             return Some("nobody leads");
@@ -49,7 +64,9 @@ impl Run {
             return None;
         }
         if node.next_at(Thread::Controller) <= self.now()
-            || (!node.is_active() && node.newest_image().hash() != loader.image.hash())
+            || (!node.is_active()
+                && node.newest_image().hash() != loader.image.hash()
+                && !self.has_wrong_delta(node))
         {
             return Some("its controller has not replayed the committed records");
         }
