@@ -6,14 +6,14 @@ use records::NodeId;
 use releases::Release;
 
 use super::{Cause, Finding};
-use crate::inventory::Inventory;
 use crate::inventory::replay_hazards::{
     FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards,
 };
+use crate::inventory::{Inventory, Source};
 use crate::plan::Plan;
 use crate::text::first_of;
 
-const SNAPSHOT: &str = "let the node write a snapshot first, which takes up to an hour";
+const SNAPSHOT: &str = "let the node write a snapshot before it stops, which takes up to an hour";
 
 /// The findings about the given logs, on any release on which their nodes start.
 #[derive(Clone, Debug, Default)]
@@ -31,11 +31,35 @@ fn listed(configs: &BTreeSet<(String, String)>) -> String {
     first_of(&each.collect::<Vec<_>>())
 }
 
+/// Each node writes its own snapshots, so the given ones say nothing about the others.
+fn of_absent_nodes(plan: &Plan, inventory: &Inventory, longest: &Source) -> Option<Finding> {
+    let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
+    let rules = plan.quirks.rules(plan.nodes.first()?.release.base()).ok()?;
+    let hazards = Replay::of_absent_node(longest)?.hazards(&rules)?;
+    let bugs = [
+        (!hazards.inherited.is_empty(), RETURNING_CONFIG),
+        (!hazards.lost_users.is_empty(), LOST_USERS),
+        (hazards.fails, FAILED_REPLAY),
+    ];
+    let (_, bug) = bugs.into_iter().find(|(applies, _)| *applies)?;
+    let nodes = engine::describe::nodes(&absent);
+    let description = format!(
+        "a recent deletion can trigger {bug} at a restart of {nodes}: give those files too"
+    );
+    Some(
+        Finding::new(Cause::UnsafeRestart, description)
+            .with_headline("a restart may be unsafe for a node that is not given".to_owned()),
+    )
+}
+
 impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
         let mut found = NextRestart::default();
+        let Some(longest) = inventory.configured().max_by_key(|log| log.position()) else {
+            return found;
+        };
         for log in inventory.configured() {
-            let Some(replay) = Replay::of(log) else {
+            let Some(replay) = Replay::of(log, longest) else {
                 continue;
             };
             let starts = plans.iter().flat_map(|plan| {
@@ -55,6 +79,11 @@ impl NextRestart {
                 }
             }
         }
+        if found.faults.is_empty() {
+            found
+                .warnings
+                .extend(of_absent_nodes(&plans[0], inventory, longest));
+        }
         found
     }
 
@@ -68,7 +97,8 @@ impl NextRestart {
             let configs = listed(&hazards.inherited);
             self.reported_bugs.insert(RETURNING_CONFIG);
             self.faults.push(finding(
-                "a restart gives a recreated topic the config of the deleted one, which can delete its messages",
+                if hazards.inherited.iter().any(|(_, key)| key.contains("retention") || key == "cleanup.policy") {
+"a restart gives a recreated topic the config of the deleted one, which can delete its messages" } else { "a restart gives a recreated topic the config of the deleted one" },
                 format!(
                     "can get {configs} back from a deleted topic at a restart ({RETURNING_CONFIG}): \
                      first set each such key to its intended value with kafka-configs.sh --add-config"
@@ -80,7 +110,8 @@ impl NextRestart {
             self.reported_bugs.insert(RETURNING_CONFIG);
             self.warnings.push(finding(
                 "a restart brings back the config of a deleted topic",
-                format!("can get {configs} back at a restart, for the next topic of that name ({RETURNING_CONFIG}): {SNAPSHOT}"),
+                format!("can get {configs} back at a restart, for the next topic of that name ({RETURNING_CONFIG}): \
+                     set each such key when you create that topic"),
             ));
         }
         if !hazards.lost_users.is_empty() {
@@ -89,7 +120,7 @@ impl NextRestart {
             self.faults.push(finding(
                 "a restart loses SCRAM users",
                 format!(
-                    "can lose the credentials of {users} at a restart ({LOST_USERS}): {SNAPSHOT}"
+                    "can lose the credentials of {users} at a restart ({LOST_USERS}): set them again, and then {SNAPSHOT}"
                 ),
             ));
         }

@@ -250,6 +250,15 @@ impl Inventory {
         self.configured().flat_map(|log| &log.cluster_id).collect()
     }
 
+    /// The voters and the registered brokers that are not given.
+    pub(crate) fn absent_nodes(&self) -> Vec<NodeId> {
+        let absent = self
+            .obligations
+            .iter()
+            .filter(|obligation| matches!(obligation.subject, Subject::Absent(_)));
+        absent.filter_map(Obligation::node).collect()
+    }
+
     pub(crate) fn has_fork(&self) -> bool {
         self.histories.len() > 1
     }

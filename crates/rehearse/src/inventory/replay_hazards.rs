@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 
 use image::loader::BatchLoader;
 use image::parts::configs::TOPIC;
-use image::{Delta, Dialect, MetadataImage, Provenance, metadata_records};
+use image::{Delta, Dialect, MetadataImage, Provenance};
 use raft_log::batch::Batch;
-use records::metadata::{MetadataRecord, VersionedRecord};
+use records::metadata::{MetadataRecord, RecordKind, VersionedRecord};
 use releases::Rules;
 
-use super::source::Source;
+use super::source::{Snapshot, Source};
 
 pub(crate) const RETURNING_CONFIG: &str = "CONFIG-OF-A-DELETED-TOPIC";
 pub(crate) const LOST_USERS: &str = "LOST-SCRAM-USERS";
@@ -26,29 +26,43 @@ pub(crate) struct ReplayHazards {
     pub(crate) fails: bool,
 }
 
-/// Leaves out the partitions, which are most of a large cluster, and whatever else cannot matter.
+/// Decodes only the kinds that matter. Most records of a large cluster are partitions.
 fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
-    use MetadataRecord::{
-        AbortTransaction, BeginTransaction, ClearElr, Config, EndTransaction, RemoveTopic,
-        RemoveUserScramCredential, Topic, UserScramCredential,
-    };
-    let mut records = metadata_records(batch).unwrap_or_default();
-    records.retain(|record| {
+    use RecordKind as Kind;
+    let is_relevant = |kind| {
         matches!(
-            record.record,
-            Topic(_)
-                | RemoveTopic(_)
-                | Config(_)
-                | ClearElr(_)
-                | UserScramCredential(_)
-                | RemoveUserScramCredential(_)
+            kind,
+            Kind::Topic | Kind::RemoveTopic | Kind::Config | Kind::ClearElr
         ) || matches!(
-            record.record,
-            BeginTransaction(_) | EndTransaction(_) | AbortTransaction(_)
+            kind,
+            Kind::UserScramCredential | Kind::RemoveUserScramCredential
+        ) || matches!(
+            kind,
+            Kind::BeginTransaction | Kind::EndTransaction | Kind::AbortTransaction
         )
+    };
+    let records = batch
+        .records()
+        .map_while(Result::ok)
+        .filter(|_| !batch.is_control());
+    let decoded = records.filter_map(|record| {
+        let value = record.value?;
+        // The type follows the version of the frame, and both take one byte.
+        Kind::from_api_key((*value.get(1)?).into()).filter(|kind| is_relevant(*kind))?;
+        VersionedRecord::decode(&value).ok()
     });
-    records.shrink_to_fit();
-    records
+    decoded.collect()
+}
+
+/// Takes the configs without a topic out of a snapshot's records. An earlier restart has left them there.
+fn take_orphans(records: &mut Vec<VersionedRecord>) -> Vec<VersionedRecord> {
+    let topics = records.iter().filter_map(|record| match &record.record {
+        MetadataRecord::Topic(topic) => Some(topic.name.clone()),
+        _ => None,
+    });
+    let topics: BTreeSet<String> = topics.collect();
+    let is_orphan = |record: &mut VersionedRecord| matches!(&record.record, MetadataRecord::Config(config) if config.resource_type == TOPIC && !topics.contains(&config.resource_name));
+    records.extract_if(.., is_orphan).collect()
 }
 
 fn is_deletion(record: &VersionedRecord) -> bool {
@@ -58,34 +72,85 @@ fn is_deletion(record: &VersionedRecord) -> bool {
     )
 }
 
-/// The latest snapshot of a log, and the batches after it.
+/// The default of `metadata.log.max.snapshot.interval.ms`.
+const SNAPSHOT_INTERVAL_MS: i64 = 3_600_000;
+
+/// A snapshot, and the batches after it.
 pub(crate) struct Replay<'a> {
     snapshot: Vec<VersionedRecord>,
+    orphans: Vec<VersionedRecord>,
     batches: Vec<(&'a Batch, Vec<VersionedRecord>)>,
 }
 
 impl<'a> Replay<'a> {
-    /// `None` if nothing was deleted after the snapshot, so that there is no hazard.
-    pub(crate) fn of(log: &'a Source) -> Option<Self> {
-        let batches = log.content.range(log.snapshot_end()..);
+    /// What the node of `log` reads at its start, including what it then fetches from `longest`.
+    pub(crate) fn of(log: &'a Source, longest: &'a Source) -> Option<Self> {
+        let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
+        let is_prefix = log.end >= longest.start()
+            && (log.end == 0 || log.epoch_at(log.end - 1) == longest.epoch_at(log.end - 1));
+        // An empty log begins with the leader's snapshot.
+        if log.end == 0 && longest.end > 0 {
+            return Self::of(longest, longest);
+        }
+        let fetched = longest.content.range(log.end..).filter(|_| is_prefix);
+        Self::new(
+            latest.map(|(_, snapshot)| snapshot),
+            log.content.range(log.snapshot_end()..).chain(fetched),
+        )
+    }
+
+    /// What a node that is not given reads if its snapshot is as old as it can be, as far as `longest` shows that.
+    pub(crate) fn of_absent_node(longest: &'a Source) -> Option<Self> {
+        let is_old = |batch: &Batch| {
+            batch.max_timestamp() < longest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
+        };
+        let usable = || {
+            longest
+                .whole_snapshots()
+                .filter(|(id, _)| id.offset >= longest.start())
+        };
+        let old = usable()
+            .filter(|(_, snapshot)| snapshot.batches.first().is_some_and(is_old))
+            .max_by_key(|(id, _)| id.offset);
+        let base = old.or_else(|| {
+            usable()
+                .min_by_key(|(id, _)| id.offset)
+                .filter(|_| longest.start() > 0)
+        });
+        Self::new(
+            base.map(|(_, snapshot)| snapshot),
+            longest.content.range(base.map_or(0, |(id, _)| id.offset)..),
+        )
+    }
+
+    /// `None` if there is no hazard, because nothing was deleted and no config lacks its topic.
+    fn new(
+        snapshot: Option<&Snapshot>,
+        batches: impl Iterator<Item = (&'a i64, &'a Batch)>,
+    ) -> Option<Self> {
         let batches: Vec<_> = batches
             .map(|(_, batch)| (batch, relevant_records(batch)))
             .collect();
-        batches
+        let mut snapshot = snapshot
             .iter()
-            .find(|(_, records)| records.iter().any(is_deletion))?;
-        let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
-        let snapshot = latest.iter().flat_map(|(_, snapshot)| &snapshot.batches);
-        Some(Replay {
-            snapshot: snapshot.flat_map(relevant_records).collect(),
+            .flat_map(|snapshot| &snapshot.batches)
+            .flat_map(relevant_records)
+            .collect();
+        let orphans = take_orphans(&mut snapshot);
+        let has_deletion = batches
+            .iter()
+            .any(|(_, records)| records.iter().any(is_deletion));
+        (has_deletion || !orphans.is_empty()).then_some(Replay {
+            snapshot,
+            orphans,
             batches,
         })
     }
 
     /// The image if all batches share a delta; `None` if a record fails.
-    fn image(&self, rules: &Rules) -> Option<MetadataImage> {
+    fn image(&self, rules: &Rules, orphans: &[VersionedRecord]) -> Option<MetadataImage> {
         let (dialect, mut image) = (Dialect::of(rules), MetadataImage::empty());
-        for record in &self.snapshot {
+        for record in self.snapshot.iter().chain(orphans) {
             image.apply(record, &dialect, &mut Delta::default()).ok()?;
         }
         let mut loader = BatchLoader::new(rules);
@@ -107,7 +172,10 @@ impl<'a> Replay<'a> {
             .ok()?
             .without(LOST_USERS)
             .ok()?;
-        let (expected, found) = (self.image(&fixed)?, self.image(&surviving)?);
+        let (expected, found) = (
+            self.image(&fixed, &[])?,
+            self.image(&surviving, &self.orphans)?,
+        );
         let (inherited, orphaned) = found
             .configs()
             .iter()
@@ -124,7 +192,7 @@ impl<'a> Replay<'a> {
             inherited,
             orphaned,
             lost_users: lost.map(|user| user.name.clone()).collect(),
-            fails: self.image(rules).is_none(),
+            fails: self.image(rules, &[]).is_none(),
         })
     }
 }

@@ -37,6 +37,12 @@ impl Claim {
         let (mut obligations, mut messages) = (obligations.to_vec(), messages.state());
         for problem in problems {
             let doubt = match &problem.kind {
+                // The comparison reads only the leader's image.
+                ProblemKind::Violation(violation)
+                    if ["SNAP-3", "BRK-1"].contains(&violation.id) =>
+                {
+                    Doubt::UnsafeRestart
+                }
                 ProblemKind::AllLogsTorn(_) => Doubt::AllLogsTorn,
                 ProblemKind::MajorityBehind(_) => Doubt::OtherElection,
                 ProblemKind::Fault(fault) if fault.cause == Cause::OtherVoters => {

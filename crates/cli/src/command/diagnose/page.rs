@@ -134,6 +134,17 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
 /// `room` is the number of lines that are left on the first screen.
 fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine> {
     let (procedures, mut lines) = (&diagnosis.procedures, vec![line(Tone::Faint, "")]);
+    if diagnosis.verdict.has(
+        |kind| matches!(kind, ProblemKind::Fault(finding) if finding.cause == Cause::UnsafeRestart),
+    ) {
+        lines.push(line(
+            Tone::Strong,
+            "do not stop a running node before you have done what is described above",
+        ));
+        if procedures.is_empty() {
+            return lines;
+        }
+    }
     if procedures.is_empty() {
         lines.push(line(Tone::Strong, without_procedure(diagnosis)));
         let backup = script(&diagnosis.backup);

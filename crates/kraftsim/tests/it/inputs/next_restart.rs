@@ -16,7 +16,7 @@ fn cluster(release: &str, snapshot_bytes: u32, requests: &[&str]) -> Case {
     let (case, requests) = (Case::empty(), requests.join("\nrun 200ms\ntry "));
     let scenario = format!(
         "version 3\nrelease {release}\ncontrollers 1\nbrokers 11\nset metadata.log.max.record.bytes.between.snapshots {snapshot_bytes}\n\
-         format all\nstart all\nrun until unfenced brokers within 30s\ntry {requests}\nrun 1s\nstop 11\nstop 1\n"
+         format all\nstart all\nrun until unfenced brokers within 30s\ntry {requests}\nrun 1s\ntry stop 11\nstop 1\n"
     );
     case.write("before.scenario", &scenario);
     case.write("after.scenario", scenario + "start all\nrun 5s\n");
@@ -80,7 +80,10 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
     ];
     let warned = (1..=16).filter(|seed| {
         let mut rng = Rng::from_seed(*seed);
-        let history: Vec<&str> = (0..9).map(|_| *rng.pick(&requests).unwrap()).collect();
+        let mut history: Vec<&str> = (0..9).map(|_| *rng.pick(&requests).unwrap()).collect();
+        if seed % 2 == 0 {
+            history.insert(6, "stop 11");
+        }
         let release = *rng.pick(&["4.1.2", "4.4.0"]).unwrap();
         let case = cluster(release, *rng.pick(&[1_500, 1_000_000]).unwrap(), &history);
         let warns = is_warned(&case, release);
@@ -88,4 +91,24 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
         warns
     });
     assert!((2..=14).contains(&warned.count()));
+}
+
+#[test]
+fn a_config_in_the_snapshots_and_a_broker_that_is_not_given_are_named() {
+    const RESTART: &str =
+        "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
+    const CONTROLLER: &str =
+        "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties --json";
+    let kept = cluster(
+        "4.4.0",
+        1_000_000,
+        &[
+            CONFIGURED,
+            DELETE,
+            &format!("{RESTART}\nexpect violation SNAP-3"),
+        ],
+    );
+    kept.expect(CONTROLLER, 1, &["\"unsafe-restart\""]);
+    let unseen = cluster("4.4.0", 1_000_000, &[RESTART, CONFIGURED, DELETE, PLAIN]);
+    unseen.expect(CONTROLLER, 0, &["\"unsafe-restart\""]);
 }
