@@ -12,8 +12,9 @@ use super::path::Brokers;
 use crate::cluster::{MetadataRequests, SCRIPTED_BROKERS};
 
 const ENTITIES: [&str; 8] = [
-    "create-topic orders partitions 2 config retention.ms 86400000",
-    "create-topic obsolete config cleanup.policy compact",
+    "create-topic orders partitions 2 config retention.ms 86400000 config cleanup.policy compact",
+    // With a config, this topic would give most paths CONFIG-OF-A-DELETED-TOPIC. The random requests still trigger that.
+    "create-topic obsolete",
     "alter-config cluster set log.retention.ms 3600000",
     "create-acl allow User:alice read topic orders",
     "create-acl allow User:bob write topic obsolete",
@@ -47,14 +48,6 @@ pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
     let lines = ENTITIES
         .into_iter()
         .chain(USERS.into_iter().filter(|_| state.has(Capability::Scram)));
-    // Deleting a topic with a config would give most real nodes config-of-a-deleted-topic, which hides other differences.
-    let lines = lines.map(|line| {
-        if has_jars {
-            line.trim_end_matches(" config cleanup.policy compact")
-        } else {
-            line
-        }
-    });
     // Real nodes run too few paths for random requests to reach these records.
     let rare = [
         Some("reassign orders 0 to 101 102 103"),

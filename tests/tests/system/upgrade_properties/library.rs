@@ -61,10 +61,7 @@ fn a_built_path_shrinks_for_an_invariant_of_the_caller() {
         .finalize()
         .build()
         .unwrap();
-    Checker::strict()
-        .accept("CONFIG-OF-A-DELETED-TOPIC")
-        .check(&path)
-        .unwrap();
+    Checker::strict().check(&path).unwrap();
     let Err(Error::Failed(verdict)) = Checker::accepting_known_hazards()
         .with_invariant(OneLeader(0))
         .check_and_shrink(&path)
