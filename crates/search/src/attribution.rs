@@ -12,6 +12,7 @@
 //!
 //! A finding has no fix. It is the cause if its row matches, its circumstances held at the failure, and the failure needs no injected bug.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
@@ -215,13 +216,18 @@ impl<'a> Attribution<'a> {
             .failures
             .iter()
             .filter(|(other, then)| *then <= at && other != failure);
-        let shown: Vec<_> = earlier
+        let damage: Vec<_> = earlier
             .flat_map(|(other, then)| self.bugs(other, *then))
             .map(|bug| bug.id)
             .collect();
-        let (shown, silent): (Bugs, Bugs) =
-            suspects.iter().partition(|bug| shown.contains(&bug.id));
-        let mut found = self.each_needed(&shown, failure, at);
+        let (mut shown, silent): (Bugs, Bugs) =
+            suspects.iter().partition(|bug| damage.contains(&bug.id));
+        // If several fixes help, the others have most likely only changed the schedule.
+        shown.sort_by_key(|bug| Reverse(damage.iter().filter(|id| **id == bug.id).count()));
+        let mut found = shown
+            .iter()
+            .find_map(|bug| self.cure(vec![bug], failure, at))
+            .unwrap_or_default();
         if found.is_empty() && shown.len() > 1 {
             found = self.least(shown, failure, at);
         }
