@@ -47,15 +47,16 @@ fn jars_run_for_as_long_as_their_owner_lives() {
         .bind(other.numbered(NonZeroU8::new(2).unwrap()).release())
         .unwrap();
 
-    let path = UpgradePath::builder(Release::V4_3_1)
-        .roll(jars.release())
-        .finalize()
-        .build()
-        .unwrap();
-    // The published jars keep the config of a deleted topic.
-    let Err(property::Error::Failed(verdict)) = Checker::strict().check(&path) else {
-        panic!("the path must show the bug of 4.4.0");
-    };
+    // The published jars keep the config of a deleted topic, and the random requests of some seeds delete one.
+    let failing = (1..100).find_map(|seed| {
+        let builder = UpgradePath::builder(Release::V4_3_1).seed(seed);
+        let path = builder.roll(jars.release()).finalize().build().unwrap();
+        match Checker::strict().check(&path) {
+            Err(property::Error::Failed(verdict)) => Some((path, verdict)),
+            _ => None,
+        }
+    });
+    let (path, verdict) = failing.expect("some path shows the bug of 4.4.0");
     let mut checker = Checker::strict().accept_signature("LOG-1/other");
     assert!(checker.check(&path).is_err());
     for failure in verdict.judgement.failures() {
