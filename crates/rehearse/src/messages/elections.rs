@@ -113,13 +113,22 @@ impl Partitions {
         names
     }
 
-    /// The partitions whose replicas all start on new disks. Kafka elects no leader if such a broker is unfenced before it has assigned
-    /// the replica to its new directory, as in `tests/incidents`.
+    /// The partitions without records whose electable replicas all start on new disks. Kafka elects no leader if such a broker is
+    /// unfenced before it has assigned the replica to its new directory, as in `tests/incidents`.
     pub(crate) fn on_new_disks(&self, placement: &Placement) -> Vec<(String, i32)> {
         let empty = self.empty_brokers(placement);
         let is_new = |partition: &&Partition| {
             let is_started = |id| placement.brokers.contains_key(&id);
-            partition.replicas().all(|id| empty.contains(&id))
+            let is_empty_follower = |id| {
+                !partition.is_electable(id)
+                    && partition
+                        .log(self.origin(partition, id, placement))
+                        .is_empty()
+            };
+            partition.replicas().any(|id| empty.contains(&id))
+                && partition
+                    .replicas()
+                    .all(|id| empty.contains(&id) || is_empty_follower(id))
                 && partition.replicas().any(is_started)
         };
         let all = self.all.iter().filter(is_new);
