@@ -69,7 +69,8 @@ pub struct MessageLoss {
     /// `None` if the given files do not show the offsets.
     pub first_offset: Option<i64>,
     pub last_offset: Option<i64>,
-    /// Whether they are below a checkpointed high watermark, and so were committed. Others may have been committed since.
+    /// True if a run has lost them although they are below a checkpointed high watermark, and so were committed. False if they may
+    /// have been committed since, or if only another election loses them.
     pub certain: bool,
 }
 
@@ -88,6 +89,7 @@ impl Messages {
     /// Adds the result of another run or phase.
     pub(crate) fn add(&mut self, other: &Messages) {
         self.losses.extend(other.losses.iter().cloned());
+        MessageLoss::dedup(&mut self.losses);
         self.unchecked = self.unchecked.max(other.unchecked);
         self.unknown.extend(other.unknown.iter().cloned());
         self.is_compared |= other.is_compared;
@@ -99,6 +101,19 @@ impl Messages {
         let held = self.losses.iter().filter(|loss| !loss.held_by.is_empty());
         let names: BTreeSet<&str> = held.map(|loss| loss.partition.as_str()).collect();
         names.len()
+    }
+}
+
+impl MessageLoss {
+    /// Removes the possible losses that are also listed as certain.
+    pub(crate) fn dedup(losses: &mut BTreeSet<MessageLoss>) {
+        let certain: Vec<_> = losses.iter().filter(|loss| loss.certain).cloned().collect();
+        for loss in certain {
+            losses.remove(&MessageLoss {
+                certain: false,
+                ..loss
+            });
+        }
     }
 }
 

@@ -14,7 +14,7 @@ use super::partition::{Folder, Origin, Partition, Trace};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::shutdown::Shutdown;
-use super::{MessageLoss, Messages, UnknownReason, UnknownReplica};
+use super::{Candidacy, MessageLoss, Messages, UnknownReason, UnknownReplica};
 
 /// A partition at the end of a phase.
 pub(super) struct Comparison<'a> {
@@ -28,7 +28,7 @@ pub(super) struct Comparison<'a> {
     /// Whether a replica in its ISR was renamed as stray.
     pub(super) is_at_risk: bool,
     /// The replicas that another timing could have elected, although they lack committed records.
-    pub(super) behind: &'a [NodeId],
+    pub(super) behind: &'a [(NodeId, Candidacy)],
     /// Whether eligible leader replicas are enabled.
     pub(super) has_elr: bool,
 }
@@ -67,6 +67,7 @@ impl Messages {
         for comparison in partitions {
             comparison.add_to(&mut messages);
         }
+        MessageLoss::dedup(&mut messages.losses);
         messages
     }
 }
@@ -116,8 +117,11 @@ impl Comparison<'_> {
             unknown.extend(
                 self.behind
                     .iter()
-                    .map(|id| (*id, UnknownReason::ReplicaBehind)),
+                    .map(|(id, _)| (*id, UnknownReason::ReplicaBehind)),
             );
+        }
+        if undecided.is_empty() {
+            losses.extend(self.losses_after_another_election());
         }
         messages.losses.extend(losses);
         messages.unchecked += usize::from(!unknown.is_empty());
@@ -216,6 +220,25 @@ impl Comparison<'_> {
                     .any(|(other, log)| partition.is_electable(other) && !is_behind(log))
         });
         undecided.map(|(id, _)| id).collect()
+    }
+
+    /// The records that would be truncated if a replica that is behind had won. A real cluster can have a timing that no seed has.
+    fn losses_after_another_election(&self) -> Vec<MessageLoss> {
+        let partition = self.partition;
+        let candidates = self
+            .behind
+            .iter()
+            .filter(|(_, candidacy)| *candidacy != Candidacy::EligibleIfClean);
+        candidates
+            .map(|(id, _)| self.given.origin(partition, *id, self.placement))
+            .filter(|origin| self.leader.is_some_and(|leader| leader != *origin))
+            .flat_map(|origin| losses(partition, partition.log(origin)))
+            .filter(|loss| !loss.held_by.is_empty())
+            .map(|loss| MessageLoss {
+                certain: false,
+                ..loss
+            })
+            .collect()
     }
 
     /// Whether no replica starts with a folder.

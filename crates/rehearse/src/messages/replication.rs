@@ -17,7 +17,7 @@ use super::obligations::Comparison;
 use super::partition::{Origin, Partition};
 use super::partitions::Partitions;
 use super::placement::Placement;
-use super::{MessageLoss, Messages};
+use super::{Candidacy, MessageLoss, Messages};
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replication {
@@ -34,16 +34,16 @@ pub(crate) struct Replication {
     /// The partitions of which a replica in the ISR was renamed. Whether it then leads depends on the order in which sessions expire.
     at_risk: BTreeSet<usize>,
     /// By the name of the partition, the replicas that lack committed records, and that nothing keeps from being elected.
-    behind: BTreeMap<String, Vec<NodeId>>,
+    behind: BTreeMap<String, Vec<(NodeId, Candidacy)>>,
 }
 
 impl Replication {
     pub(crate) fn new(given: Arc<Partitions>, placement: Placement) -> Self {
         let mut behind = BTreeMap::<_, Vec<_>>::new();
         if !placement.has_start_order {
-            for ((id, _), names) in given.wrongly_electable(&placement) {
+            for (candidate, names) in given.wrongly_electable(&placement) {
                 for name in names {
-                    behind.entry(name).or_default().push(id);
+                    behind.entry(name).or_default().push(candidate);
                 }
             }
         }

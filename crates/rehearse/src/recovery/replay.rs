@@ -3,7 +3,7 @@
 use records::NodeId;
 
 use super::execution::execute;
-use super::step::ProcedureStep;
+use super::step::{Condition, ProcedureStep};
 use crate::diagnose::{RecoveryProcedure, Trial};
 use crate::messages::Placement;
 use crate::run::rehearse_by;
@@ -31,6 +31,9 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     let plan = procedure.tried_on(&inputs.plans[0]);
     let mut placement = Placement::of(&plan);
     placement.emptied.extend(given_up);
+    placement.has_start_order = steps
+        .iter()
+        .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
     Trial::of(&Timings::of((0..seeds).map(|at| {
         let plan = Plan {
             seed: plan.seed.wrapping_add(at),

@@ -186,9 +186,10 @@ fn message_loss(results: &Timings, at: usize) -> Option<Problem> {
         .endings
         .iter()
         .map(|group| &group.example.phases[at]);
-    let losses: BTreeSet<_> = phases
+    let mut losses: BTreeSet<_> = phases
         .flat_map(|phase| phase.audit.messages.losses.clone())
         .collect();
+    crate::MessageLoss::dedup(&mut losses);
     let worst = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {
         run.phases[at]

@@ -132,7 +132,7 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
     let lists = [
         ("lost messages", certain),
         (
-            "possibly lost (above the checkpointed high watermark, or renamed as stray)",
+            "possibly lost (above the checkpointed high watermark, or depending on which replica is elected)",
             possible,
         ),
     ];

@@ -154,14 +154,21 @@ fn check(name: &str) -> Option<bool> {
 fn no_incident_is_falsely_green_or_loses_more_than_was_said() {
     let folders = fs::read_dir(root().join("tests/incidents")).unwrap();
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
-    // Most of the consecutive seeds are left to the long tests. These three found a fault.
+    // Most of the consecutive seeds are left to the long tests. Each of these found a fault.
     let is_long = std::env::var_os("KRAFTSIM_LONG").is_some();
     let explained: Vec<bool> = names
         .filter(|name| name.starts_with("seed-"))
         .filter(|name| {
             is_long
                 || name.len() < 9
-                || ["seed-1023", "seed-1045", "seed-1117"].contains(&name.as_str())
+                || [
+                    "seed-1023",
+                    "seed-1045",
+                    "seed-1117",
+                    "seed-4013",
+                    "seed-4018",
+                ]
+                .contains(&name.as_str())
         })
         .filter_map(|name| check(&name))
         .collect();
