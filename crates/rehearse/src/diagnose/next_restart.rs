@@ -10,7 +10,7 @@ use crate::inventory::replay_hazards::{
     FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards,
 };
 use crate::inventory::{Inventory, Source};
-use crate::plan::Plan;
+use crate::plan::{Plan, Step};
 use crate::text::first_of;
 
 const SNAPSHOT: &str = "let the node write a snapshot before it stops, which takes up to an hour";
@@ -22,6 +22,8 @@ pub(crate) struct NextRestart {
     pub(crate) warnings: Vec<Finding>,
     /// The bugs that they report in full, so that the runs need not fail for them.
     pub(crate) reported_bugs: BTreeSet<&'static str>,
+    /// The nodes whose logs cannot be replayed even without these bugs.
+    pub(crate) unchecked: BTreeSet<NodeId>,
 }
 
 fn listed(configs: &BTreeSet<(String, String)>) -> String {
@@ -31,17 +33,51 @@ fn listed(configs: &BTreeSet<(String, String)>) -> String {
     first_of(&each.collect::<Vec<_>>())
 }
 
+fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
+    plans.iter().flat_map(|plan| &plan.steps)
+}
+
+/// The releases on which the selected nodes start.
+fn releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTreeSet<Release> {
+    let starts = plans.iter().flat_map(|plan| {
+        let nodes = plan
+            .nodes
+            .iter()
+            .filter(|node| is_selected(node.config.node_id()));
+        nodes.flat_map(|node| plan.starts(node))
+    });
+    starts.map(|(_, release)| release.base()).collect()
+}
+
+/// The hazards on one release, where a topic that a step creates counts as existing. `None` if the log cannot be replayed.
+fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<ReplayHazards> {
+    let mut hazards = replay.hazards(&plans[0].quirks.rules(release).ok()?)?;
+    let recreated = hazards.orphaned.extract_if(.., |(topic, _)| {
+        steps(plans).any(|step| matches!(step, Step::CreateTopic(name, _) if name == topic))
+    });
+    hazards.inherited.extend(recreated);
+    Some(hazards)
+}
+
 /// Each node writes its own snapshots, so the given ones say nothing about the others.
-fn of_absent_nodes(plan: &Plan, inventory: &Inventory, longest: &Source) -> Option<Finding> {
+fn of_absent_nodes(plans: &[Plan], inventory: &Inventory, longest: &Source) -> Option<Finding> {
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
-    let rules = plan.quirks.rules(plan.nodes.first()?.release.base()).ok()?;
-    let hazards = Replay::of_absent_node(longest)?.hazards(&rules)?;
-    let bugs = [
-        (!hazards.inherited.is_empty(), RETURNING_CONFIG),
-        (!hazards.lost_users.is_empty(), LOST_USERS),
-        (hazards.fails, FAILED_REPLAY),
-    ];
-    let (_, bug) = bugs.into_iter().find(|(applies, _)| *applies)?;
+    let replay = Replay::of_absent_node(longest)?;
+    let mut releases = releases(plans, |_| true);
+    releases.extend(steps(plans).filter_map(|step| match step {
+        Step::RollBrokers(release) => Some(release.base()),
+        _ => None,
+    }));
+    let bug = releases.into_iter().find_map(|release| {
+        let hazards = hazards(plans, &replay, release)?;
+        let bugs = [
+            (!hazards.inherited.is_empty(), RETURNING_CONFIG),
+            (!hazards.lost_users.is_empty(), LOST_USERS),
+            (hazards.fails, FAILED_REPLAY),
+        ];
+        bugs.into_iter()
+            .find_map(|(applies, bug)| applies.then_some(bug))
+    })?;
     let nodes = engine::describe::nodes(&absent);
     let description = format!(
         "a recent deletion can trigger {bug} at a restart of {nodes}: give those files too"
@@ -62,27 +98,17 @@ impl NextRestart {
             let Some(replay) = Replay::of(log, longest) else {
                 continue;
             };
-            let starts = plans.iter().flat_map(|plan| {
-                let node = plan
-                    .nodes
-                    .iter()
-                    .filter(|node| node.config.node_id() == log.node);
-                node.flat_map(|node| plan.starts(node))
-            });
-            for release in starts
-                .map(|(_, release)| release.base())
-                .collect::<BTreeSet<_>>()
-            {
-                let rules = plans[0].quirks.rules(release).ok();
-                if let Some(hazards) = rules.and_then(|rules| replay.hazards(&rules)) {
-                    found.add(log.node, release, hazards);
+            for release in releases(plans, |id| id == log.node) {
+                match hazards(plans, &replay, release) {
+                    Some(hazards) => found.add(log.node, release, hazards),
+                    None => _ = found.unchecked.insert(log.node),
                 }
             }
         }
         if found.faults.is_empty() {
             found
                 .warnings
-                .extend(of_absent_nodes(&plans[0], inventory, longest));
+                .extend(of_absent_nodes(plans, inventory, longest));
         }
         found
     }
@@ -96,9 +122,14 @@ impl NextRestart {
         if !hazards.inherited.is_empty() {
             let configs = listed(&hazards.inherited);
             self.reported_bugs.insert(RETURNING_CONFIG);
+            let mut keys = hazards.inherited.iter().map(|(_, key)| key);
+            let headline = if keys.any(|key| key.contains("retention") || key == "cleanup.policy") {
+                "a restart gives a recreated topic the config of the deleted one, which can delete its messages"
+            } else {
+                "a restart gives a recreated topic the config of the deleted one"
+            };
             self.faults.push(finding(
-                if hazards.inherited.iter().any(|(_, key)| key.contains("retention") || key == "cleanup.policy") {
-"a restart gives a recreated topic the config of the deleted one, which can delete its messages" } else { "a restart gives a recreated topic the config of the deleted one" },
+                headline,
                 format!(
                     "can get {configs} back from a deleted topic at a restart ({RETURNING_CONFIG}): \
                      first set each such key to its intended value with kafka-configs.sh --add-config"

@@ -192,7 +192,7 @@ impl<'a> Replay<'a> {
             inherited,
             orphaned,
             lost_users: lost.map(|user| user.name.clone()).collect(),
-            fails: self.image(rules, &[]).is_none(),
+            fails: rules.safeguards != surviving.safeguards && self.image(rules, &[]).is_none(),
         })
     }
 }

@@ -98,6 +98,10 @@ pub(super) fn all(
         };
         add(name, what, obligation.node());
     }
+    for id in &given.next_restart.unchecked {
+        let what = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
+        add("restart", what.to_owned(), Some(*id));
+    }
     add_brokers(given, &mut add);
     add_messages(given, messages, &mut add);
     if given.inventory.is_new_cluster() {

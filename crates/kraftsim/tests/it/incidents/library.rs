@@ -4,15 +4,17 @@ use std::collections::BTreeMap;
 
 use kraftsim::simulator::rehearse::recovery::{Diagnosis, ProcedureStep, Runner as _, Sequential};
 use kraftsim::simulator::rehearse::verdict::{Inputs, Status};
-use kraftsim::simulator::rehearse::{Edit, Plan, PlannedNode, rehearse_against};
+use kraftsim::simulator::rehearse::{Edit, Plan, PlannedNode, Step, rehearse_against};
 use kraftsim::simulator::{SimDisk, rehearse::diagnose::Cause};
 use kraftsim::{NodeId, Release};
 
 use super::{Incident, each};
 
-fn node(incident: &Incident, release: Release) -> PlannedNode {
-    let folder = incident.0.path();
+fn node(folder: &std::path::Path, release: Release) -> PlannedNode {
     let text = std::fs::read_to_string(folder.join("server.properties")).unwrap();
+    let text = text
+        .replace(&format!("{}/", folder.display()), "")
+        .replace('\\', "");
     let lines = text.lines().filter_map(|line| line.split_once('='));
     let server = config::ServerConfig::parse(&release.rules(), lines);
     let (mut disk, mut paths) = (SimDisk::new(), vec![folder.join("data")]);
@@ -36,7 +38,7 @@ fn node(incident: &Incident, release: Release) -> PlannedNode {
 #[test]
 fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
     let incident = Incident::new("lost-found-no-procedure");
-    let mut plan = Plan::new(vec![node(&incident, Release::V4_2_0)]);
+    let mut plan = Plan::new(vec![node(incident.0.path(), Release::V4_2_0)]);
     plan.clock_ms = 1_798_243_200_000;
     let inputs = Inputs::of_stopped(vec![plan.clone()], BTreeMap::new());
     let timings = Sequential::default()
@@ -75,4 +77,31 @@ fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
         each(&own["ways_out"][0]["commands"], "action"),
         each(&printed["ways_out"][0]["commands"], "action")
     );
+}
+
+#[test]
+fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
+    let incident = Incident(tempfile::tempdir().unwrap());
+    let scenario = "version 3\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+                    create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 11\nstop 1\n";
+    std::fs::write(incident.0.path().join("a.scenario"), scenario).unwrap();
+    let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kraftsim"));
+    command
+        .args(["run", "a.scenario", "--keep", "kept"])
+        .current_dir(&incident.0);
+    assert!(command.output().unwrap().status.success());
+    let controller = node(&incident.0.path().join("kept/a/node-1"), Release::V4_4_0);
+    for (topic, status) in [("orders", Status::Unhealthy), ("payments", Status::Warning)] {
+        let mut plan = Plan::new(vec![controller.clone()]);
+        plan.clock_ms += 60_000;
+        plan.steps.push(Step::CreateTopic(topic.to_owned(), 1));
+        let inputs = Inputs::of_stopped(vec![plan], BTreeMap::new());
+        let timings = Sequential::default()
+            .run(1, &|_| {
+                rehearse_against(&inputs.plans()[0], inputs.inventory())
+            })
+            .unwrap();
+        let diagnosis = Diagnosis::of(&inputs, &timings, &BTreeMap::new(), &Sequential::default());
+        assert_eq!(diagnosis.verdict.status(), status, "{topic}");
+    }
 }

@@ -9,6 +9,7 @@ const NODES: &str =
     "--seeds 1 -c kept/before/node-1/server.properties -c kept/before/node-11/server.properties";
 const CONFIGURED: &str = "create-topic orders config retention.ms 1000";
 const PLAIN: &str = "create-topic orders";
+const RESTART: &str = "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
 const DELETE: &str = "delete-topic orders";
 
 /// Keeps the directories after these requests. `after.scenario` continues with a restart.
@@ -67,6 +68,18 @@ fn an_upgrade_can_bring_the_bug() {
 }
 
 #[test]
+fn an_upgrade_can_bring_the_bug_to_a_broker_that_is_not_given() {
+    let case = cluster("3.7.2", 1_000_000, &[RESTART, CONFIGURED, DELETE, PLAIN]);
+    let status = |steps: &str| {
+        let command = format!(
+            "kraftsim rehearse --on 3.7.2 {steps} --seeds 1 -c kept/before/node-1/server.properties --json 2>/dev/null"
+        );
+        case.sh(&command).parse::<Value>().unwrap()["verdict"]["status"].clone()
+    };
+    assert_eq!([status(""), status("--roll 3.9.2")], ["passed", "warning"]);
+}
+
+#[test]
 fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
     let requests = [
         CONFIGURED,
@@ -95,8 +108,6 @@ fn generated_histories_get_a_warning_exactly_if_a_restart_fails() {
 
 #[test]
 fn a_config_in_the_snapshots_and_a_broker_that_is_not_given_are_named() {
-    const RESTART: &str =
-        "set 1 metadata.log.max.record.bytes.between.snapshots 1\nrestart 1\nrun 5s";
     const CONTROLLER: &str =
         "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties --json";
     let kept = cluster(
