@@ -12,7 +12,9 @@ use super::compared::{Compared, Comparison};
 use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::OwnInvariant;
-use super::known_failures::{Circumstance, disables_elr, only_pretends_an_upgrade};
+use super::known_failures::{
+    Circumstance, clears_elr_after_deletion, disables_elr, only_pretends_an_upgrade,
+};
 use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
 use super::observation::{Observation, Observed};
@@ -313,6 +315,9 @@ impl Invariants {
         }
         if self.logs.committed()[known..].iter().any(disables_elr) {
             self.circumstance_begins(now, Circumstance::DisabledElr);
+        }
+        if clears_elr_after_deletion(self.logs.committed(), known) {
+            self.circumstance_begins(now, Circumstance::ClearedElrAfterDeletion);
         }
         if is_pretended {
             self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);

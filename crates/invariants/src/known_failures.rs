@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use node::{ExitReason, ExitReason as Exit};
 use raft::Assertion;
-use records::feature::KRAFT_VERSION;
+use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use crate::breach::Symptom;
@@ -61,6 +61,8 @@ pub enum Circumstance {
     UnregisteredController,
     /// The committed log disables eligible leader replicas.
     DisabledElr,
+    /// The committed log deletes a topic, and later clears the eligible leader replicas of all topics.
+    ClearedElrAfterDeletion,
 }
 
 /// A row of [`KNOWN_FAILURES`].
@@ -317,8 +319,21 @@ pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[Commit
 
 pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(|record| {
-        matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.feature_level == 0 && level.name == "eligible.leader.replicas.version")
+        matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
     })
+}
+
+/// Whether the batches from index `first` on begin [`Circumstance::ClearedElrAfterDeletion`].
+pub(crate) fn clears_elr_after_deletion(log: &[CommittedBatch], first: usize) -> bool {
+    let records = |from: usize| {
+        log[from..]
+            .iter()
+            .flat_map(CommittedBatch::metadata)
+            .map(|record| &record.record)
+    };
+    records(first).any(
+        |record| matches!(record, MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty()),
+    ) && records(0).any(|record| matches!(record, MetadataRecord::RemoveTopic(_)))
 }
 
 #[cfg(test)]

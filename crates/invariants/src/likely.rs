@@ -61,7 +61,7 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
     ),
     ("EXIT-1/process-exits/TopicDelta.replay", &["KAFKA-19497"]),
     (
-        "SNAP-3/image-differs/UserScramCredentialRecord-missing-ConfigRecord",
+        "SNAP-3/image-differs/UserScramCredentialRecord-ConfigRecord",
         &["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"],
     ),
     (
@@ -79,8 +79,9 @@ const FIRST_SIGNS: &[(&str, &[&str])] = &[
 const CIRCUMSTANTIAL: &[(&str, Circumstance, &str)] = &[
     ("LIVE-3/node-behind", Circumstance::RemovedLeader, "TIMED-OUT-REMOVAL"),
     ("LIVE-3/node-behind", Circumstance::UnregisteredController, "KAFKA-20247"),
+    ("EXIT-1/process-exits/replay", Circumstance::ClearedElrAfterDeletion, "KAFKA-19497"),
     ("SNAP-3/snapshot-differs/Partition-Partition", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
-    ("SNAP-3/image-differs/PartitionRecord-missing-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
+    ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
 ];
 
 /// Bugs that concern one kind of entity: the name, the end of the signature with which it shows, and a part of those that can follow.
@@ -150,10 +151,12 @@ pub fn likely_causes(
     }
     let exit = violation.breach.exit_reason();
     let held = remarks.circumstances_at(violation.at, exit);
-    if let Some((.., name)) = CIRCUMSTANTIAL
-        .iter()
-        .find(|(sign, needed, _)| own.starts_with(sign) && held.contains(needed))
-    {
+    // No model has KAFKA-20247, so its circumstance includes the release.
+    if let Some((.., name)) = CIRCUMSTANTIAL.iter().find(|(sign, needed, name)| {
+        own.starts_with(sign)
+            && held.contains(needed)
+            && (*needed == Circumstance::UnregisteredController || is_present(name))
+    }) {
         return vec![name];
     }
     let thrown = THROWN
@@ -183,4 +186,37 @@ pub fn likely_causes(
             .chain(finding.map(|(name, _)| name))
     });
     names.filter(is_present).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use determinism::Time;
+
+    use super::*;
+    use crate::breach::Breach;
+
+    #[test]
+    fn a_difference_in_two_records_points_to_both_bugs() {
+        let causes = |extra: &str| {
+            let difference = format!(
+                "UserScramCredentialRecord {{name: a}} is missing, and the node has {extra} {{name: b}}"
+            );
+            let violation = Violation {
+                id: "SNAP-3",
+                at: Time::ZERO,
+                node: None,
+                breach: Breach::RecordDiffers {
+                    offset: 1,
+                    difference,
+                },
+                what: String::new(),
+            };
+            likely_causes(&violation, &Remarks::default(), &[Release::V4_4_0])
+        };
+        assert_eq!(
+            causes("ConfigRecord"),
+            ["CONFIG-OF-A-DELETED-TOPIC", "LOST-SCRAM-USERS"]
+        );
+        assert!(causes("TopicRecord").is_empty());
+    }
 }
