@@ -237,15 +237,16 @@ impl<'a> Attribution<'a> {
                 return Vec::new();
             }
         }
+        if found.is_empty() {
+            return found;
+        }
         let mut others = self.subject.additions();
         others.retain(|id| found.iter().all(|bug| bug.id != *id));
-        let needs_others = || {
-            !self
-                .subject
-                .rerun(&others, None)
+        if !others.is_empty()
+            && !self
+                .rerun_without(others)
                 .is_some_and(|run| run.has(failure))
-        };
-        if !found.is_empty() && !others.is_empty() && needs_others() {
+        {
             return Vec::new();
         }
         QUIRKS
@@ -393,7 +394,10 @@ impl<'a> Attribution<'a> {
     }
 
     fn rerun(&mut self, bugs: &[&'static Quirk]) -> Option<&Evidence> {
-        let mut ids: Vec<&'static str> = bugs.iter().map(|bug| bug.id).collect();
+        self.rerun_without(bugs.iter().map(|bug| bug.id).collect())
+    }
+
+    fn rerun_without(&mut self, mut ids: Vec<&'static str>) -> Option<&Evidence> {
         ids.sort_unstable();
         let entry = self.reruns.entry(ids);
         entry

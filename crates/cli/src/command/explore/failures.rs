@@ -83,8 +83,11 @@ pub(super) fn keep(
             folder = Some(args.failures.join(name));
         }
         let earlier_folders = group.failures.iter().map(|failure| {
+            if folder.is_none() || *failure == seeds {
+                return None;
+            }
             let (name, exists) = folder_for(args, failure, &kept).ok()?;
-            (exists && folder.is_some() && *failure != seeds).then(|| args.failures.join(name))
+            exists.then(|| args.failures.join(name))
         });
         let earlier_folders = earlier_folders.collect();
         kept.push(KeptFailure {
