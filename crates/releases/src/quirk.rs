@@ -115,6 +115,14 @@ impl Quirk {
     }
 }
 
+impl Release {
+    /// Whether the published jars have the fix of KAFKA-20247. The models all have it, so that stored scenarios keep their results.
+    #[doc(hidden)]
+    pub fn retries_registration(self) -> bool {
+        self.base() > Release::V4_2_0
+    }
+}
+
 impl Rules {
     /// The rules of a release with its own quirks.
     pub fn of(release: Release) -> Self {

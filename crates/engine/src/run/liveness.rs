@@ -172,7 +172,7 @@ impl Run {
                     return Some(Circumstance::RemovedLeader);
                 }
                 let is_unregistered = node.registration_state() == node::RegistrationState::Pending;
-                (is_unregistered && node.rules().release.base() <= releases::Release::V4_2_0)
+                (is_unregistered && !node.rules().release.retries_registration())
                     .then_some(Circumstance::UnregisteredController)
             });
         each.collect()

@@ -241,6 +241,7 @@ impl Replica {
     /// Whether Kafka's thread polls without waiting. The model skips those iterations.
     pub fn is_spinning(&self) -> bool {
         let schedule = &self.shared.schedule;
+        // Only `Turn::Spin` gives a poll without a timeout that is not due at once.
         schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
     }
 
