@@ -210,6 +210,8 @@ mod tests {
                     difference,
                 },
                 what: String::new(),
+                sentence: "",
+                source: "",
             };
             likely_causes(&violation, &Remarks::default(), &[Release::V4_4_0])
         };
