@@ -53,7 +53,11 @@ impl ModuleGraph {
             })
             .collect();
         let mut graph = ModuleGraph::default();
-        for (at, source) in &sources {
+        // `compat` adapts the rest of its crate to old releases, so it may use the modules that use it.
+        for (at, source) in sources
+            .iter()
+            .filter(|(at, _)| !at.starts_with(&["compat".to_owned()]))
+        {
             let used = source.used.iter().map(|path| owner(&sources, path, 0));
             graph
                 .uses
