@@ -31,7 +31,6 @@ mod gathered;
 mod going_back;
 mod hostile_configurations;
 mod inspect;
-mod judges;
 mod keeping;
 mod library;
 mod limits_page;
