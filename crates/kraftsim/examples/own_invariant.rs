@@ -1,4 +1,4 @@
-//! An invariant of one's own: what a roll may cost.
+//! A custom invariant that limits the number of elections during a rolling restart.
 //!
 //! `cargo run --example own_invariant`
 
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kraftsim::{Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumKind, Release};
 
-/// A roll with the leader last makes everybody elect once more, not once for each node.
+/// A roll that restarts the leader last needs one more election, not one for each node.
 #[derive(Clone, Debug)]
 struct FewElections {
     seen: u32,
@@ -40,7 +40,7 @@ impl Invariant for FewElections {
     }
 }
 
-/// What a roll of three controllers violates, if it may cost so many elections.
+/// Rolls three controllers with this limit on elections, and returns the violations.
 fn rolled(most: u32) -> Result<Vec<String>, Problem> {
     let mut cluster = Cluster::new(3, 3, QuorumKind::Static)?;
     cluster.format("all", Release::V4_3_1)?;

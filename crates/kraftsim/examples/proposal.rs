@@ -5,7 +5,7 @@
 use kraftsim::releases::controller::EmptyLogTest;
 use kraftsim::{Cluster, Problem, QuorumKind, Release, Rules};
 
-/// What happens: node 1 leads, and loses what it wrote; node 2 leads, and dies; node 1 leads again, in the same process.
+/// Node 1 leads, and its records are truncated; node 2 leads, and crashes; node 1 leads again, in the same process.
 const STORY: &str = "
 set 1 controller.quorum.election.timeout.ms 200
 set 2 controller.quorum.election.timeout.ms 500
@@ -49,7 +49,9 @@ pub fn main() -> Result<(), Problem> {
     let before = violations(None)?;
     println!("{} as it is: {}", Release::V3_9_2, before.join("; "));
     assert!(
-        before.iter().any(|one| one.starts_with("BOOT-1")),
+        before
+            .iter()
+            .any(|violation| violation.starts_with("BOOT-1")),
         "{before:?}"
     );
 

@@ -1,4 +1,4 @@
-//! A scenario from Rust: a controller dies at each of its first disk operations, and the cluster has to work in the end.
+//! A scenario from Rust: a controller crashes at each of its first disk operations, and the cluster has to work in the end.
 //!
 //! `cargo run --example scenario`
 

@@ -1,4 +1,4 @@
-//! One upgrade under several seeds, with an invariant of one's own.
+//! One upgrade under several seeds, with a custom invariant.
 //!
 //! `cargo run --release --example upgrade_property`
 

@@ -73,7 +73,7 @@ impl Cluster {
         simulator::scenario::check(&scenario).map_err(located)?;
         if let Some(other) = scenario
             .statements()
-            .find(|one| !matches!(one.command.value, Command::Declaration(_)))
+            .find(|statement| !matches!(statement.command.value, Command::Declaration(_)))
         {
             let problem = Problem::new(
                 other.command.span.clone(),
@@ -189,7 +189,11 @@ impl Cluster {
                 .map(|_| true)
         };
         let wait = |cluster: &mut Self, id| {
-            let mut facts = vec![Fact::Running(Nodes::one(id)), Fact::Working, Fact::Quiet];
+            let mut facts = vec![
+                Fact::Running(Nodes::statement(id)),
+                Fact::Working,
+                Fact::Quiet,
+            ];
             facts.extend(RollingRestart::broker_is_back(cluster.session.run(), id));
             cluster.run_until(&Condition::all(facts).to_string(), STEP_LIMIT)
         };
@@ -265,7 +269,7 @@ impl Cluster {
             && nodes
                 .0
                 .iter()
-                .flat_map(|one| run.select(one.value))
+                .flat_map(|selector| run.select(selector.value))
                 .all(has_crashed)
         {
             return Ok(false);

@@ -81,7 +81,7 @@ impl Jars {
         Err(problem.suggesting(format!("start a controller on {}", self.release)))
     }
 
-    /// What the runs so far have shown about the jars and no verdict says, such as capped RPC versions.
+    /// Notes from the runs so far that are not part of any verdict, such as capped RPC versions.
     pub fn notes(&self) -> Vec<String> {
         self.driver.notes()
     }
@@ -89,7 +89,7 @@ impl Jars {
 
 impl Drop for Jars {
     fn drop(&mut self) {
-        // A copy of the release would otherwise start a JVM that nothing ends.
+        // A copy of the release would otherwise start a JVM that is never stopped.
         self.driver
             .fail(DriverError("their `Jars` value was dropped".to_owned()));
         self.driver.shut_down();

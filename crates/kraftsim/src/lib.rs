@@ -1,6 +1,6 @@
 //! Kafka's controller quorum (KRaft) in one deterministic process: as a library, and as the program `kraftsim`.
 //!
-//! For Rust code there are five things:
+//! The library has five parts:
 //!
 //! * [`Cluster`]: controllers that are formatted, started, killed, rolled to other releases and sent requests, while simulated time passes.
 //! * [`property`]: upgrade paths, which are generated, checked and shrunk. A property test takes ten lines.
@@ -24,12 +24,11 @@
 //!
 //! # Features
 //!
-//! * `cli` (on unless you say `default-features = false`): the program, and [`run`], which is one command line of it. Without it the
-//!   library needs no
-//!   crate for terminals, archives or JSON.
+//! * `cli` (default): the program, and [`run`], which executes one command line. Without it, the
+//!   library needs no crate for terminals, archives or JSON.
 //! * `jars` (a part of `cli`): `Jars`, a build of Kafka whose own classes are the controllers.
-//! * `mutants` (on as well): the injected bugs that test the invariants. Without it, their names are refused.
-//! * `proptest` (on as well): the strategies of [`property`] and [`upgrade`].
+//! * `mutants` (default): the injected bugs that test the invariants. Without it, their names are refused.
+//! * `proptest` (default): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;
 #[cfg(feature = "jars")]

@@ -19,7 +19,9 @@ fn compiled_again(selections: &[String]) -> Vec<String> {
     let differences = |selection: &String| -> Vec<String> {
         let own = resolved(selection);
         let again = own.difference(&all);
-        again.map(|one| format!("{selection}: {one}")).collect()
+        again
+            .map(|package| format!("{selection}: {package}"))
+            .collect()
     };
     selections.iter().flat_map(differences).collect()
 }
@@ -28,8 +30,10 @@ fn compiled_again(selections: &[String]) -> Vec<String> {
 fn running_and_testing_enable_the_same_features() {
     // `determinism` has no dependencies, and `releases` must remain testable without mutants.
     let tested = packages().into_iter();
-    let tested = tested.filter(|one| !["determinism", "releases"].contains(&&*one.name));
-    let mut selections: Vec<String> = tested.map(|one| format!("-p {}", one.full_name)).collect();
+    let tested = tested.filter(|package| !["determinism", "releases"].contains(&&*package.name));
+    let mut selections: Vec<String> = tested
+        .map(|package| format!("-p {}", package.full_name))
+        .collect();
     selections.extend(["-p kraftsim-tests", "--workspace --edges no-dev"].map(str::to_owned));
     let again = compiled_again(&selections);
     assert!(
@@ -42,5 +46,9 @@ fn running_and_testing_enable_the_same_features() {
 #[test]
 fn other_features_are_noticed() {
     let again = compiled_again(&["-p kraftsim-raft --edges no-dev".to_owned()]);
-    assert!(again.iter().any(|one| one.contains("kraftsim-releases")));
+    assert!(
+        again
+            .iter()
+            .any(|package| package.contains("kraftsim-releases"))
+    );
 }

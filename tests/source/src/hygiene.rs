@@ -251,7 +251,9 @@ impl Undocumented {
         attributes: &[syn::Attribute],
         name: &syn::Ident,
     ) {
-        let is_documented = attributes.iter().any(|one| one.path().is_ident("doc"));
+        let is_documented = attributes
+            .iter()
+            .any(|attribute| attribute.path().is_ident("doc"));
         if matches!(visibility, syn::Visibility::Public(_)) && !is_documented {
             self.0.push(name.to_string());
         }
@@ -268,19 +270,19 @@ fn has_arguments(function: &syn::Signature) -> bool {
 impl Visit<'_> for Undocumented {
     fn visit_item(&mut self, item: &syn::Item) {
         match item {
-            syn::Item::Struct(it) => self.check(&it.vis, &it.attrs, &it.ident),
-            syn::Item::Enum(it) => self.check(&it.vis, &it.attrs, &it.ident),
-            syn::Item::Trait(it) => self.check(&it.vis, &it.attrs, &it.ident),
-            syn::Item::Fn(it) if has_arguments(&it.sig) => {
-                self.check(&it.vis, &it.attrs, &it.sig.ident);
+            syn::Item::Struct(item) => self.check(&item.vis, &item.attrs, &item.ident),
+            syn::Item::Enum(item) => self.check(&item.vis, &item.attrs, &item.ident),
+            syn::Item::Trait(item) => self.check(&item.vis, &item.attrs, &item.ident),
+            syn::Item::Fn(item) if has_arguments(&item.sig) => {
+                self.check(&item.vis, &item.attrs, &item.sig.ident);
             }
             _ => syn::visit::visit_item(self, item),
         }
     }
 
-    fn visit_impl_item_fn(&mut self, it: &syn::ImplItemFn) {
-        if has_arguments(&it.sig) {
-            self.check(&it.vis, &it.attrs, &it.sig.ident);
+    fn visit_impl_item_fn(&mut self, item: &syn::ImplItemFn) {
+        if has_arguments(&item.sig) {
+            self.check(&item.vis, &item.attrs, &item.sig.ident);
         }
     }
 }

@@ -110,7 +110,7 @@ fn forbidden_dependencies(packages: &[Package]) -> Vec<String> {
         }
         let allowed = ALLOWED.iter().find(|(user, _)| user == name);
         let is_wrong = |used: &&String| {
-            let is_listed = allowed.is_none_or(|(_, all)| all.split(' ').any(|one| one == *used));
+            let is_listed = allowed.is_none_or(|(_, all)| all.split(' ').any(|name| name == *used));
             layer(used) >= layer(name)
                 || layer(used).is_some() && !is_listed
                 || FORBIDDEN.contains(&(name, used))

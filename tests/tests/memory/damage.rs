@@ -82,7 +82,7 @@ fn read((name, reader): &Reader, bytes: &Bytes, what: &str) -> Vec<Corrupt> {
     errors
 }
 
-/// A thread allocates its tables of recent results at the first valid input. That is no memory for the file.
+/// A thread allocates its tables of recent results at the first valid input. That memory does not count against the file.
 fn warm_up(file: &KafkaFile) {
     for (_, reader) in OF_BATCHES.iter().chain(OF_TEXT) {
         reader(&file.content);

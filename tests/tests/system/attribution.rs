@@ -1,4 +1,4 @@
-//! Planted bugs are reported as new failures, and never excused.
+//! Mutants are reported as new failures, and never excused.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
@@ -28,7 +28,7 @@ fn assert_of_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
-/// The known bugs of the release stay in these runs, so that there is something to blame.
+/// The known bugs of the release stay in these runs, so that a wrong attribution is possible.
 #[test]
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
@@ -38,7 +38,7 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
         let releases = planted(mutant).releases(&hit.profile);
         let release = releases
             .iter()
-            .map(|one| one.name())
+            .map(|mutant| mutant.name())
             .collect::<Vec<_>>()
             .join(",");
         let line = format!(
@@ -52,8 +52,9 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
                 .unwrap()
                 .iter()
                 .flat_map(|seed| seed["violations"].as_array().unwrap());
-            let own = findings.filter(|one| hit.invariants.iter().any(|id| one["id"] == **id));
-            own.map(|one| one["known_bugs"].clone()).collect()
+            let own =
+                findings.filter(|finding| hit.invariants.iter().any(|id| finding["id"] == **id));
+            own.map(|finding| finding["known_bugs"].clone()).collect()
         };
         let mut answer = answer(&line);
         if causes(&answer).is_empty() {
@@ -193,7 +194,7 @@ fn the_causal_slice_has_the_triggering_event() {
 }
 
 #[test]
-fn other_schedules_show_luck() {
+fn other_seeds_expose_a_timing_dependency() {
     assert_eq!(
         answer(&format!(
             "run --seeds 100 {}",

@@ -73,7 +73,7 @@ fn batches_of_real_kafka_are_seen_alike() {
 
 proptest! {
     #[test]
-    fn what_one_side_builds_the_other_reads(
+    fn each_implementation_reads_the_batches_of_the_other(
         base_offset in 0..i64::from(i32::MAX),
         epoch in 0..i32::MAX,
         timestamp in 0..i64::from(i32::MAX) * 1_000,

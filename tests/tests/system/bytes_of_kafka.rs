@@ -91,7 +91,7 @@ fn bare(name: &str) -> &str {
 /// The error for the written file, if there is one. A damaged file must either be refused at a position inside the
 /// file, or come out unchanged.
 fn problem(file: &KafkaFile) -> Option<String> {
-    let complain = |what: String| Some(format!("{}: {what}", file.origin));
+    let mismatch = |what: String| Some(format!("{}: {what}", file.origin));
     match rewritten(file) {
         Ok(bytes) if bytes == file.content => None,
         Ok(bytes) => {
@@ -100,10 +100,10 @@ fn problem(file: &KafkaFile) -> Option<String> {
                 .zip(&file.content)
                 .take_while(|(a, b)| a == b)
                 .count();
-            complain(format!("differs from byte {at} on"))
+            mismatch(format!("differs from byte {at} on"))
         }
         Err(error) if file.tampered && error.position <= file.content.len() as u64 => None,
-        Err(error) => complain(error.to_string()),
+        Err(error) => mismatch(error.to_string()),
     }
 }
 

@@ -45,7 +45,7 @@ fn merged_shards_give_what_one_machine_gives() {
         );
         let failures = fs::read_dir(folder.path().join("failures")).unwrap();
         let mut failures: Vec<_> = failures
-            .map(|one| fs::read(one.unwrap().path().join("shrunk.scenario")).unwrap())
+            .map(|entry| fs::read(entry.unwrap().path().join("shrunk.scenario")).unwrap())
             .collect();
         failures.sort();
         let reached = fs::read(folder.path().join("reached")).unwrap();

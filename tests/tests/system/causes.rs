@@ -21,13 +21,13 @@ fn the_page_names_the_cause_of_every_moment_without_a_leader() {
     let explained = cells.par_iter();
     let explained = explained.flat_map(|cell| explain(&Kraftsim::in_process(), cell).unwrap());
     let explained: Vec<Explained> = explained.collect();
-    for one in &explained {
+    for explanation in &explained {
         assert!(
-            one.has_cause(),
+            explanation.has_cause(),
             "{}, {}: {:?}",
-            one.cell,
-            one.moment,
-            one.diagnosis
+            explanation.cell,
+            explanation.moment,
+            explanation.diagnosis
         );
     }
     let page = fs::read_to_string(root().join("docs/generated/causes.md")).unwrap();
@@ -37,9 +37,9 @@ fn the_page_names_the_cause_of_every_moment_without_a_leader() {
     );
 }
 
-/// The last phase of each such cell began after the way out was taken on real directories.
+/// The last phase of each such cell began after the recovery procedure was applied to real directories.
 #[test]
-fn what_helped_real_kafka_is_proposed_and_helps_here() {
+fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     let kraftsim = Kraftsim::in_process();
     let cells = cells("ways-out");
     assert!(cells.len() >= 10);
@@ -82,7 +82,7 @@ fn what_helped_real_kafka_is_proposed_and_helps_here() {
                 && then
                     .findings
                     .iter()
-                    .all(|one| one.sentence.contains("100.snapshot shows")),
+                    .all(|finding| finding.sentence.contains("100.snapshot shows")),
             "{}: {:?}",
             cell.id(),
             then.findings

@@ -15,7 +15,7 @@ use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 
 /// Starts of the second phase of g-zero-scram-4.0.2. Its metadata loader finds a log without metadata.version, and
-/// ends the process.
+/// makes the process exit.
 #[derive(Debug, Deserialize)]
 struct Starts {
     release: String,
@@ -25,7 +25,7 @@ struct Starts {
 /// The result of one start.
 #[derive(Clone, Debug, Deserialize, PartialEq, Eq, PartialOrd, Ord)]
 struct Outcome {
-    /// Whether the controller began its activation before the process ended.
+    /// Whether the controller began its activation before the process exited.
     activated: bool,
     /// Final size of the log, with or without the batch of the activation.
     log_bytes: u64,

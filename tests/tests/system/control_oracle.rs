@@ -143,7 +143,7 @@ proptest! {
     }
 
     #[test]
-    fn the_small_ones_agree(
+    fn small_control_records_agree(
         last_contained_log_timestamp in any::<i64>(),
         kraft_version in any::<i16>(),
         unknown in tags(),

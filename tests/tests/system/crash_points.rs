@@ -21,7 +21,7 @@ const CONFIG: LogConfig = LogConfig {
     steps: SafetySteps::ALL,
 };
 
-/// The completed work that the process knows when it dies.
+/// The operations that had completed before the crash.
 #[derive(Default)]
 struct Done {
     /// All batches that were appended since the last truncation, in order.
@@ -85,7 +85,7 @@ fn snapshot(
     Ok(())
 }
 
-/// The life of the log: two terms, a truncation, rolled segments, checkpoints, cleaning, and a clean stop.
+/// The workload: two epochs, a truncation, rolled segments, checkpoints, cleaning, and a clean stop.
 fn live(disk: &mut SimDisk, done: &mut Done, config: LogConfig) -> Result<(), Crash> {
     let mut log = MetadataLog::open(disk, DIR, config, 0)?;
     vote(disk, done, 1)?;

@@ -1,4 +1,4 @@
-//! `shrink`, `sweep`, `explain` and the list of causes blame what is to blame.
+//! `shrink`, `sweep`, `explain` and the list of causes identify the real cause of a failure.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
@@ -45,7 +45,7 @@ fn a_shrunk_expectation_keeps_its_cause() {
         "never down all of 1 2\ncrash 1\ncrash 2\nrun 10s",
     ] {
         let left = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
-        let has = |line: &str| left.iter().any(|one| one == line);
+        let has = |line: &str| left.iter().any(|command| command == line);
         assert!(
             ["start all", "crash 1", "crash 2"].map(has) == [true; 3],
             "{left:#?}"
@@ -113,9 +113,9 @@ fn the_causes_contain_the_fault() {
         let effect = causes[command + 1..]
             .iter()
             .map(|at| &journal[*at])
-            .find(|one| {
+            .find(|entry| {
                 matches!(
-                    one.what,
+                    entry.what,
                     JournalEvent::Ended(_) | JournalEvent::Saw(simulator::TraceEvent::Lost { .. })
                 )
             });
@@ -145,7 +145,7 @@ fn only_a_closed_question_is_answered_with_yes_or_no() {
     ];
     for row in kraftsim::Release::V4_4_0.rules().rows() {
         let is_open = open.iter().any(|word| row.question.starts_with(word));
-        for answer in row.behaviours.iter().map(|one| one.sentence) {
+        for answer in row.behaviours.iter().map(|behaviour| behaviour.sentence) {
             let is_closed = closed.iter().any(|words| answer.starts_with(words));
             assert!(!(is_open && is_closed), "{} {answer}", row.question);
             assert!(!answer.contains("[`"), "a link of rustdoc: {answer}");

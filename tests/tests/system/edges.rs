@@ -20,7 +20,7 @@ fn run_text(text: &str, options: &[&str]) -> Answer {
 }
 
 #[test]
-fn what_is_too_large_is_refused_soon_and_by_its_limit() {
+fn oversized_input_is_refused_early_with_its_limit() {
     let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
     let many = many.join(" ");
     let begun = Instant::now();
@@ -93,7 +93,7 @@ fn a_request_for_an_unknown_feature_gets_a_warning() {
 }
 
 #[test]
-fn a_slip_of_the_pen_is_named_with_the_nearest_word() {
+fn a_typo_gets_a_suggestion() {
     for (line, near) in [
         (
             "never records BeginTransacionRecord at-least 1",
@@ -235,10 +235,10 @@ fn no_output_shows_a_secret() {
     ];
     for command in outputs {
         let answer = ask(command);
-        let said = format!("{}{}", answer.out, answer.err);
+        let printed = format!("{}{}", answer.out, answer.err);
         for secret in &secrets {
             assert!(
-                !said.contains(secret),
+                !printed.contains(secret),
                 "{command:?} shows {secret}: {answer:?}"
             );
         }
@@ -304,9 +304,9 @@ fn a_name_with_control_characters_is_shown_escaped() {
     ];
     for command in commands {
         let answer = ask(command);
-        let said = format!("{}{}", answer.out, answer.err);
+        let printed = format!("{}{}", answer.out, answer.err);
         let hidden = |c: char| (c.is_control() && c != '\n') || c == '\u{202e}';
-        assert!(!said.contains(hidden), "{command:?}: {said:?}");
+        assert!(!printed.contains(hidden), "{command:?}: {printed:?}");
     }
 }
 
@@ -382,8 +382,8 @@ fn a_run_has_one_hash_in_every_output() {
         let json = ask(&[command, &["--json"]].concat()).out;
         let json: Value = serde_json::from_str(&json).unwrap();
         assert_eq!(json["hash"], hash_in(&text), "{command:?}");
-        if let Some(one) = json["scenarios"][0].as_object() {
-            assert_eq!(one["hash"], json["hash"], "one scenario, one hash");
+        if let Some(scenario) = json["scenarios"][0].as_object() {
+            assert_eq!(scenario["hash"], json["hash"], "one scenario, one hash");
         }
     }
 }

@@ -9,7 +9,7 @@ fn explore(args: &[&str]) -> (Exit, String) {
 
 fn kraftsim(args: &[&str]) -> (Exit, String) {
     let (exit, out, err) = kraftsim_with_warnings(args);
-    let is_one_seed = |it: &[&str]| it[0] == "--seeds" && !it[1].contains("..");
+    let is_one_seed = |pair: &[&str]| pair[0] == "--seeds" && !pair[1].contains("..");
     let notes = usize::from(args.windows(2).any(is_one_seed));
     let expected = err.matches("note: --seeds").take(notes).count();
     assert_eq!(expected, err.lines().count(), "{err}");
@@ -24,8 +24,8 @@ fn kraftsim_with_warnings(args: &[&str]) -> (Exit, String, String) {
     (exit, text(out), text(err))
 }
 
-/// A planted bug, and a range that contains both failing and other seeds.
-const PLANTED: [&str; 8] = [
+/// A mutant, and a range that contains both failing and other seeds.
+const WITH_MUTANT: [&str; 8] = [
     "--profile",
     "bootstrap",
     "--kafka",
@@ -37,16 +37,16 @@ const PLANTED: [&str; 8] = [
 ];
 
 #[test]
-fn what_is_printed_does_not_hang_on_the_jobs() {
-    let alone = explore(&[&PLANTED[..], &["--jobs", "1"]].concat());
-    let together = explore(&[&PLANTED[..], &["--jobs", "3"]].concat());
+fn output_does_not_depend_on_the_number_of_jobs() {
+    let alone = explore(&[&WITH_MUTANT[..], &["--jobs", "1"]].concat());
+    let together = explore(&[&WITH_MUTANT[..], &["--jobs", "3"]].concat());
     assert_eq!(alone, together);
     assert_eq!(alone.0, Exit::Failed, "{}", alone.1);
 }
 
 #[test]
 fn the_command_of_a_failing_seed_shows_it_again() {
-    let verbose = [&["explore", "--no-failures", "--verbose"], &PLANTED[..]].concat();
+    let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_MUTANT[..]].concat();
     let (_, printed, _) = kraftsim_with_warnings(&verbose);
     let again = printed
         .lines()
@@ -73,7 +73,7 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("seed.scenario");
         let file = file.to_str().unwrap();
-        let one = [
+        let one_seed = [
             "--profile",
             "bootstrap",
             "--kafka",
@@ -84,7 +84,7 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
             file,
             "--json",
         ];
-        let (exit, explored) = explore(&[&one[..], with].concat());
+        let (exit, explored) = explore(&[&one_seed[..], with].concat());
         let explored: serde_json::Value = serde_json::from_str(&explored).unwrap();
 
         let (mut out, mut err) = (Vec::new(), Vec::new());
@@ -105,31 +105,31 @@ fn a_seed_written_as_a_scenario_comes_to_the_same_hash() {
     }
 }
 
-/// Seed 42 meets KAFKA-20839 on its way.
+/// Seed 42 triggers KAFKA-20839.
 #[test]
-fn an_upgrade_path_is_told_with_its_cause_and_written_as_a_scenario() {
+fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("path.scenario");
     let file = file.to_str().unwrap();
-    let one = ["--profile", "upgrade", "--seeds", "42", "--write", file];
-    let (exit, printed) = explore(&one);
+    let one_seed = ["--profile", "upgrade", "--seeds", "42", "--write", file];
+    let (exit, printed) = explore(&one_seed);
     assert_eq!(exit, Exit::Held, "{printed}");
     assert!(printed.contains("\nviolated: "), "{printed}");
     assert!(printed.contains("KAFKA-20839"), "{printed}");
     let hash = &printed.split("hash ").nth(1).unwrap()[..16];
-    // Nobody leads at the end of this path: its last requests have no effect.
+    // There is no leader at the end of this path: its last requests have no effect.
     let (_, ran, _) = kraftsim_with_warnings(&["run", file]);
     assert!(ran.contains(hash), "{hash}: {ran}");
     assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
 
-/// Explores with a planted bug. The failure is written with a shorter scenario, and `shrink` finds the same scenario.
+/// Explores with a mutant. The failure is written with a shorter scenario, and `shrink` finds the same scenario.
 #[test]
 fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
     let words = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
-    let (exit, printed) = kraftsim(&[&words[..], &["1"], &PLANTED].concat());
+    let (exit, printed) = kraftsim(&[&words[..], &["1"], &WITH_MUTANT].concat());
     assert_eq!(exit, Exit::Failed);
     assert!(
         printed.contains("BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 "),
@@ -153,7 +153,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = kraftsim(&[&words[..], &["2"], &PLANTED].concat());
+    let (_, again) = kraftsim(&[&words[..], &["2"], &WITH_MUTANT].concat());
     assert!(
         again.contains("exists already and was not changed"),
         "{again}"
@@ -162,7 +162,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
 }
 
 #[test]
-fn seeds_that_hold_end_with_zero() {
+fn passing_seeds_exit_with_zero() {
     let line = "--profile quorum --kafka 4.4.0 --seeds 1..5 --json";
     let (exit, printed) = explore(&line.split(' ').collect::<Vec<_>>());
     assert_eq!(exit, Exit::Held, "{printed}");
@@ -220,7 +220,7 @@ fn refused(args: &[&str]) -> String {
 }
 
 #[test]
-fn mistakes_are_told() {
+fn bad_arguments_are_reported() {
     let quorum = ["--profile", "quorum", "--kafka", "4.4.0"];
     for (args, told) in [
         (&["--jobs", "0"][..], "0 is not in 1..=1024"),
@@ -242,15 +242,15 @@ fn mistakes_are_told() {
         ),
         (&["--for=-2s"], "`-2s` is negative"),
     ] {
-        let said = refused(&[&quorum[..], args].concat());
-        assert!(said.contains(told), "{args:?}: {said}");
+        let printed = refused(&[&quorum[..], args].concat());
+        assert!(printed.contains(told), "{args:?}: {printed}");
     }
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
     assert!(refused(&bootstrap).contains("--table is for --profile quorum"));
     assert!(refused(&["--profile", "quorun"]).contains("`quorum`"));
 }
 
-/// A run of many hours must not end with a path that cannot be used.
+/// An unusable output path must be refused before a long run begins.
 #[test]
 fn paths_are_tried_before_the_first_seed() {
     let work = tempfile::tempdir().expect("a temporary folder");
@@ -258,7 +258,7 @@ fn paths_are_tried_before_the_first_seed() {
     std::fs::write(&file, "kept").expect("a temporary folder can be written");
     let folder = work.path().display().to_string();
     let (file, below) = (file.display().to_string(), format!("{folder}/file/below"));
-    // No seed can be the last one here: the test would not end.
+    // The range is practically endless, so the test would hang if any seed ran.
     let endless = [
         "--profile",
         "tiny",
@@ -291,10 +291,10 @@ fn paths_are_tried_before_the_first_seed() {
             "the coverage cannot be written",
         ),
     ] {
-        let said = refused(&[&endless[..], args].concat());
+        let printed = refused(&[&endless[..], args].concat());
         assert!(
-            said.contains(told) && said.contains("hint:"),
-            "{args:?}: {said}"
+            printed.contains(told) && printed.contains("hint:"),
+            "{args:?}: {printed}"
         );
     }
     assert_eq!(std::fs::read_to_string(&file).expect("it is there"), "kept");
@@ -315,16 +315,16 @@ fn it_says_whether_the_seeds_were_enough() {
 #[test]
 fn a_line_of_bench_is_the_sum_of_its_runs() {
     for workload in [Workload::Activate3, Workload::Idle3] {
-        let (one, other) = (workload.run(1, 3), workload.run(2, 3));
+        let (first, other) = (workload.run(1, 3), workload.run(2, 3));
         let (exit, line) = kraftsim(&["bench", workload.name(), "--runs", "2", "--json"]);
         assert_eq!(exit, Exit::Held);
         let line: serde_json::Value = serde_json::from_str(&line).expect("a line is a document");
         let sums = [
-            ("events", one.events + other.events),
-            ("messages", one.messages + other.messages),
+            ("events", first.events + other.events),
+            ("messages", first.messages + other.messages),
             (
                 "simulated_us",
-                one.simulated.as_micros() + other.simulated.as_micros(),
+                first.simulated.as_micros() + other.simulated.as_micros(),
             ),
         ];
         for (name, sum) in sums {
@@ -362,8 +362,8 @@ fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
         let mut words: Vec<&str> = line.split(' ').collect();
         words.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
-        let (exit, printed, said) = kraftsim_with_warnings(&words);
-        assert_eq!(exit, Exit::Held, "{said}");
+        let (exit, printed, printed) = kraftsim_with_warnings(&words);
+        assert_eq!(exit, Exit::Held, "{printed}");
         assert!(
             printed.contains("  known bug: MISSING-EPOCHS\n"),
             "{printed}"
@@ -384,8 +384,8 @@ fn seeds_that_ran_without_rules_run_again_and_a_taken_rule_is_not_tried_again() 
         let line = format!("explore --profile tiny --kafka 4.4.0 --seeds 2 {options}");
         let mut words: Vec<&str> = line.split(' ').collect();
         words.extend(["--failures", folder, "--coverage", &file]);
-        let (exit, _, said) = kraftsim_with_warnings(&words);
-        assert_eq!(exit, Exit::Held, "{said}");
+        let (exit, _, printed) = kraftsim_with_warnings(&words);
+        assert_eq!(exit, Exit::Held, "{printed}");
         let reached = std::fs::read_to_string(&file).expect("it is written");
         reached.contains("\n1\trule\traft.pre_vote = ")
     });
@@ -398,14 +398,14 @@ fn the_largest_count_stays() {
     let file = work.path().join("reached.tsv");
     let most = format!("{}\taction\theal\n", u64::MAX);
     std::fs::write(&file, &most).expect("a temporary folder can be written");
-    let (exit, _, said) = counted(work.path(), "1..6");
-    assert_eq!(exit, Exit::Held, "{said}");
+    let (exit, _, printed) = counted(work.path(), "1..6");
+    assert_eq!(exit, Exit::Held, "{printed}");
     let reached = std::fs::read_to_string(&file).expect("it was there");
     assert!(reached.contains(&most), "{reached}");
 }
 
 #[test]
-fn a_run_goes_on_where_the_last_one_ended_and_adds_its_counts() {
+fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let (exit, first, _) = counted(work.path(), "1..6");
     assert_eq!(exit, Exit::Held);
@@ -419,19 +419,19 @@ fn a_run_goes_on_where_the_last_one_ended_and_adds_its_counts() {
         second.starts_with("tiny, 4.4.0: 3 seeds: all passed\n"),
         "{second}"
     );
-    let (exit, _, said) = counted(work.path(), "1..9");
+    let (exit, _, printed) = counted(work.path(), "1..9");
     assert_eq!(exit, Exit::Held);
-    assert!(said.contains("ran all of these seeds"), "{said}");
+    assert!(printed.contains("ran all of these seeds"), "{printed}");
     let reached = std::fs::read_to_string(work.path().join("reached.tsv"));
     let reached = reached.expect("the counts are written");
     assert!(reached.contains("8\taction\theal\n"), "{reached}");
     std::fs::write(work.path().join("reached.tsv"), "eight\n").expect("it can be written");
-    let (exit, _, said) = counted(work.path(), "9..10");
-    assert_eq!(exit, Exit::BadInput, "{said}");
+    let (exit, _, printed) = counted(work.path(), "9..10");
+    assert_eq!(exit, Exit::BadInput, "{printed}");
 }
 
 #[test]
-fn a_run_that_goes_on_remembers_what_failed() {
+fn a_resumed_run_keeps_earlier_failures() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let failures = work.path().join("failures").display().to_string();
     let explore = |release: &str| {
@@ -444,17 +444,17 @@ fn a_run_that_goes_on_remembers_what_failed() {
             "--resume",
         ];
         let more = ["--effort", "0", "--kafka", release, "--failures", &failures];
-        let (exit, _, said) = kraftsim_with_warnings(&[seeds, more].concat());
-        (exit, said)
+        let (exit, _, printed) = kraftsim_with_warnings(&[seeds, more].concat());
+        (exit, printed)
     };
     // The second release fails in the same way, so the folder of the failure stays as the first one left it.
     for release in ["4.0.2", "4.0.1"] {
         assert_eq!(explore(release).0, Exit::Failed);
-        let (exit, said) = explore(release);
+        let (exit, printed) = explore(release);
         assert_eq!(exit, Exit::Failed);
         assert!(
-            said.contains("failed in earlier runs: seeds 448; see"),
-            "{said}"
+            printed.contains("failed in earlier runs: seeds 448; see"),
+            "{printed}"
         );
     }
 }
@@ -467,15 +467,15 @@ fn a_profile_can_be_a_file() {
         "voters = [1]\nfaults-for = [\"1s\", \"2s\"]\nlongest-pause = \"1s\"\n[faults]\nstop = 1\n";
     std::fs::write(&file, text).expect("it can be written");
     let profile = file.display().to_string();
-    let (exit, said) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
-    assert_eq!(exit, Exit::Held, "{said}");
+    let (exit, printed) = explore(&["--profile", &profile, "--kafka", "4.4.0", "--seeds", "1..4"]);
+    assert_eq!(exit, Exit::Held, "{printed}");
     std::fs::write(&file, text.replace("[1]", "[50]")).expect("it can be written");
-    let (exit, _, said) =
+    let (exit, _, printed) =
         kraftsim_with_warnings(&["explore", "--profile", &profile, "--kafka", "4.4.0"]);
     assert_eq!(exit, Exit::BadInput);
     assert!(
-        said.contains("a number of voters is 50, and must be 1 to 9"),
-        "{said}"
+        printed.contains("a number of voters is 50, and must be 1 to 9"),
+        "{printed}"
     );
 }
 

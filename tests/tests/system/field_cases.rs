@@ -48,15 +48,18 @@ impl Field {
 
 /// Exit status and complete output.
 fn kraftsim(arguments: &[&str]) -> (i32, String) {
-    let arguments: Vec<String> = arguments.iter().map(|one| (*one).to_owned()).collect();
+    let arguments: Vec<String> = arguments
+        .iter()
+        .map(|argument| (*argument).to_owned())
+        .collect();
     let answer = Kraftsim::in_process().ask(&arguments);
-    let said = String::from_utf8(answer.out).unwrap() + &answer.complaint;
-    (answer.exit.expect("it does not panic"), said)
+    let printed = String::from_utf8(answer.out).unwrap() + &answer.complaint;
+    (answer.exit.expect("it does not panic"), printed)
 }
 
 fn format(config: &str, release: &str, cluster: &str) {
-    let (exit, said) = kraftsim(&["format", "-c", config, "-t", cluster, "--kafka", release]);
-    assert_eq!(exit, 0, "{said}");
+    let (exit, printed) = kraftsim(&["format", "-c", config, "-t", cluster, "--kafka", release]);
+    assert_eq!(exit, 0, "{printed}");
 }
 
 fn rehearse(configs: &[String], release: &str) -> String {
@@ -64,9 +67,9 @@ fn rehearse(configs: &[String], release: &str) -> String {
     for config in configs {
         arguments.extend(["-c", config]);
     }
-    let (exit, said) = kraftsim(&arguments);
-    assert_eq!(exit, 0, "{said}");
-    said
+    let (exit, printed) = kraftsim(&arguments);
+    assert_eq!(exit, 0, "{printed}");
+    printed
 }
 
 const VOTERS: &str = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
@@ -83,14 +86,14 @@ fn a_node_of_another_cluster_is_named() {
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
         format(config, "4.1.2", cluster);
     }
-    let said = rehearse(&configs, "4.1.2");
+    let printed = rehearse(&configs, "4.1.2");
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
-    assert!(said.contains(reason), "{said}");
-    assert!(!said.contains("node 3 runs, and follows"), "{said}");
+    assert!(printed.contains(reason), "{printed}");
+    assert!(!printed.contains("node 3 runs, and follows"), "{printed}");
 }
 
 #[test]
-fn a_voter_that_nobody_finds_is_named() {
+fn an_unreachable_voter_is_named() {
     let field = Field::new();
     let voters = "1@c1.example:9096,2@c2.example:9094,3@c3.example:9097";
     let configs: Vec<String> = (1..=3)
@@ -105,17 +108,17 @@ fn a_voter_that_nobody_finds_is_named() {
     for config in &configs {
         format(config, "4.0.1", CLUSTER);
     }
-    let said = rehearse(&configs, "4.0.1");
+    let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
-    assert!(said.contains(reason), "{said}");
+    assert!(printed.contains(reason), "{printed}");
     let alone = field.voter(
         1,
         "listeners=CONTROLLER://c1.example:9093",
         "1@c1.example:9093,2@c2.example:9093,3@c3.example:9093",
     );
-    let said = rehearse(&[alone], "4.0.1");
+    let printed = rehearse(&[alone], "4.0.1");
     let reason = "1 of 3 voters is given and running, and 2 are needed";
-    assert!(said.contains(reason), "{said}");
+    assert!(printed.contains(reason), "{printed}");
 }
 
 /// Docker and `NodePort`: the port of the process differs from the port that others use.
@@ -134,11 +137,11 @@ fn mapped_ports_lead_to_a_leader() {
     for config in &configs {
         format(config, "4.1.2", CLUSTER);
     }
-    let said = rehearse(&configs, "4.1.2");
+    let printed = rehearse(&configs, "4.1.2");
     assert!(
-        said.contains("; assumed: ")
-            && said.starts_with("a controller is active at the end in each of 32 seeds"),
-        "{said}"
+        printed.contains("; assumed: ")
+            && printed.starts_with("a controller is active at the end in each of 32 seeds"),
+        "{printed}"
     );
 }
 
@@ -150,12 +153,12 @@ fn an_id_that_begins_with_a_dash_is_no_value_unless_it_is_joined() {
     for release in ["3.9.2", "4.4.0"] {
         let with =
             |id: &[&str]| kraftsim(&[&["format", "-c", &config, "--kafka", release], id].concat());
-        let (exit, said) = with(&["-t", id]);
-        assert_eq!(exit, 1, "{said}");
-        assert!(said.contains("usage: argument --cluster-id: expected one argument"));
+        let (exit, printed) = with(&["-t", id]);
+        assert_eq!(exit, 1, "{printed}");
+        assert!(printed.contains("usage: argument --cluster-id: expected one argument"));
         assert!(!field.path("data-1").exists(), "nothing is formatted");
-        let (exit, said) = with(&[&format!("-t={id}")]);
-        assert_eq!(exit, 0, "{said}");
+        let (exit, printed) = with(&[&format!("-t={id}")]);
+        assert_eq!(exit, 0, "{printed}");
         let meta = fs::read_to_string(field.path("data-1/meta.properties")).unwrap();
         assert!(meta.contains(&format!("cluster.id={id}")), "{meta}");
         fs::remove_dir_all(field.path("data-1")).unwrap();
@@ -203,7 +206,7 @@ fn configurations_are_refused_by_the_releases_that_refuse_them() {
 }
 
 #[test]
-fn a_slip_in_the_name_of_a_property_is_named_and_ignored_as_kafka_ignores_it() {
+fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
     let field = Field::new();
     let listeners = "listeners=CONTROLLER://localhost:29091";
     let config = field.voter(1, listeners, "1@localhost:29091");
@@ -213,9 +216,9 @@ fn a_slip_in_the_name_of_a_property_is_named_and_ignored_as_kafka_ignores_it() {
     let slip = format!("{lines}{own}metadata.max.idle.intreval.ms=0\n");
     let line = slip.lines().count();
     fs::write(&config, slip).unwrap();
-    let said = rehearse(std::slice::from_ref(&config), "4.4.0");
-    assert!(said.contains("node 1 is active"), "{said}");
-    let warnings: Vec<&str> = said
+    let printed = rehearse(std::slice::from_ref(&config), "4.4.0");
+    assert!(printed.contains("node 1 is active"), "{printed}");
+    let warnings: Vec<&str> = printed
         .lines()
         .filter(|line| line.starts_with("warning"))
         .collect();
@@ -283,9 +286,9 @@ fn get(work: &Path, file: &str, key: &str) -> String {
 
 /// The disks of nodes 1 and 2 have each other's id.
 fn swapped_ids(work: &Path) {
-    let [one, two] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
-    let ids = [one, two].map(|file| get(work, file, "directory.id"));
-    set(work, one, "directory.id", &ids[1]);
+    let [argument, two] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
+    let ids = [argument, two].map(|file| get(work, file, "directory.id"));
+    set(work, argument, "directory.id", &ids[1]);
     set(work, two, "directory.id", &ids[0]);
 }
 
@@ -303,14 +306,14 @@ fn swapped_addresses(work: &Path) {
         let voters = get(work, &file, "controller.quorum.voters");
         let at: Vec<&str> = voters
             .split(',')
-            .filter_map(|one| one.split('@').nth(1))
+            .filter_map(|voter| voter.split('@').nth(1))
             .collect();
         let voters = format!("1@{},2@{},3@{}", at[1], at[2], at[0]);
         set(work, &file, "controller.quorum.voters", &voters);
     }
 }
 
-/// Each node looks for the others on a host that nobody has.
+/// Each node looks for the others on a host that does not exist.
 fn other_host(work: &Path) {
     for node in 1..=3 {
         let file = format!("node-{node}/server.properties");
@@ -404,7 +407,7 @@ fn each_kind_of_damage_is_named() {
             release,
         ];
         let arguments: Vec<&str> = first.into_iter().chain(given).collect();
-        let said = ask(&arguments).out;
-        assert!(said.contains(reason), "{cell}, {reason}: {said}");
+        let printed = ask(&arguments).out;
+        assert!(printed.contains(reason), "{cell}, {reason}: {printed}");
     }
 }

@@ -177,14 +177,17 @@ fn compare(kinds: &[Kind], release: &str, case: &Case) -> Result<(), String> {
     args.extend(case.given.iter().map(|option| place.filled(option)));
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     let answer = ask(&args);
-    let said = answer.out + &answer.err;
+    let printed = answer.out + &answer.err;
     if (answer.code == 0) != (case.exit == 0) {
-        return Err(format!("exit {}, got {}: {said}", case.exit, answer.code));
+        return Err(format!(
+            "exit {}, got {}: {printed}",
+            case.exit, answer.code
+        ));
     }
     if let Some(kind) = &case.kind {
         let found = kind_of(kinds, &answer.err);
         if !is_same(kind, &found) {
-            return Err(format!("refused as {kind}, got {found}: {said}"));
+            return Err(format!("refused as {kind}, got {found}: {printed}"));
         }
     }
     let mut expected = before;

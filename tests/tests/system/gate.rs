@@ -164,7 +164,7 @@ fn violated(text: &str) -> Vec<&'static str> {
         .unwrap()
         .violations
         .iter()
-        .map(|one| one.id)
+        .map(|violation| violation.id)
         .collect()
 }
 

@@ -115,11 +115,15 @@ fn harm_is_refused_soon_and_in_few_words() {
         for (answer, exit) in [(rehearse(path), 2), (format(path), format_exit)] {
             let shown = &lines.chars().take(60).collect::<String>();
             assert_eq!(answer.code, exit, "{shown}: {:.2000}", answer.err);
-            let said = answer.out + &answer.err;
-            assert!(said.contains(words), "{shown}: {said:.2000}");
-            assert!(said.len() < 4096, "{shown}: {} bytes are said", said.len());
+            let printed = answer.out + &answer.err;
+            assert!(printed.contains(words), "{shown}: {printed:.2000}");
+            assert!(
+                printed.len() < 4096,
+                "{shown}: {} bytes are said",
+                printed.len()
+            );
             let control = |letter: char| letter.is_control() && letter != '\n';
-            assert!(!said.contains(control), "{shown}: {said:.2000}");
+            assert!(!printed.contains(control), "{shown}: {printed:.2000}");
         }
         assert!(
             begun.elapsed() < Duration::from_secs(20),

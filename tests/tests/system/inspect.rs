@@ -57,7 +57,7 @@ fn is_damaged(cell: &str) -> bool {
 }
 
 #[test]
-fn every_archive_of_real_kafka_is_told_apart_and_read_whole() {
+fn every_archive_of_real_kafka_is_recognised_and_fully_read() {
     let mut archives = files(&golden(), &["input.tar.gz"]);
     archives.extend(files(&root().join("tests/lived"), &["controllers.tar.xz"]));
     assert!(archives.len() > 500, "{} archives", archives.len());
@@ -91,7 +91,7 @@ fn every_archive_of_real_kafka_is_told_apart_and_read_whole() {
 
 #[test]
 fn a_checkpoint_under_another_name_is_named() {
-    let said = |cell: &str| {
+    let printed = |cell: &str| {
         let report = document(&golden().join(cell).join("input.tar.gz"));
         let files = report["files"].as_array().expect("files are listed");
         let notes = files
@@ -102,8 +102,8 @@ fn a_checkpoint_under_another_name_is_named() {
             .filter(|note| note.contains("remove this file"))
             .count()
     };
-    assert!(said("x-name-copy-beyond-4.4.0") > 0);
-    assert_eq!(said("a-standalone-f4.4.0-s4.3.1"), 0);
+    assert!(printed("x-name-copy-beyond-4.4.0") > 0);
+    assert_eq!(printed("a-standalone-f4.4.0-s4.3.1"), 0);
 }
 
 #[test]
@@ -161,14 +161,14 @@ fn secrets_are_shown_on_demand_only() {
 #[test]
 fn two_directories_side_by_side() {
     let cell = |id: &str| golden().join(id).join("input.tar.gz").display().to_string();
-    let (one, other) = (
+    let (first, other) = (
         cell("a-static-f3.9.2-s3.9.2"),
         cell("a-static-f4.3.1-s4.3.1"),
     );
-    let (exit, out, _) = inspect(&[&one, "--diff", &one]);
+    let (exit, out, _) = inspect(&[&first, "--diff", &first]);
     assert_eq!(exit, Exit::Held);
     assert!(!out.contains("differs"), "{out}");
-    let (exit, out, _) = inspect(&[&one, "--diff", &other, "--json"]);
+    let (exit, out, _) = inspect(&[&first, "--diff", &other, "--json"]);
     assert_eq!(exit, Exit::Failed);
     let report: Value = serde_json::from_str(&out).expect("--json prints a document");
     let legacy = report["files"]
@@ -192,7 +192,7 @@ fn two_directories_side_by_side() {
 }
 
 #[test]
-fn a_directory_in_use_is_read_and_said_to_be() {
+fn a_locked_directory_is_read_with_a_warning() {
     let folder = tempfile::tempdir().expect("a temporary folder can be made");
     let put = |name: &str, content: &[u8]| {
         std::fs::write(folder.path().join(name), content).expect("it can be written");
@@ -218,7 +218,7 @@ fn a_directory_in_use_is_read_and_said_to_be() {
 }
 
 #[test]
-fn what_is_no_input_is_an_error() {
+fn unsupported_input_is_an_error() {
     for (path, found) in [
         ("/nonexistent/place", "No such file or directory"),
         (
@@ -280,10 +280,10 @@ fn checkpoints_of_one_id_by_two_nodes_hold_the_same_records_in_another_order() {
     }
     assert!(pairs > 50, "{pairs} pairs");
     let later: Vec<_> = written.values().map(|files| &files[0]).collect();
-    let (one, other) = (later[0], later[1]);
+    let (first, other) = (later[0], later[1]);
     let differs = (Exit::Failed, "differs".to_owned());
     assert_eq!(
-        side_by_side(&one.name, &one.content, &other.content),
+        side_by_side(&first.name, &first.content, &other.content),
         differs,
         "another state under the same name"
     );

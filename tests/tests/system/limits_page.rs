@@ -167,8 +167,8 @@ fn the_page_says_what_the_constants_say() {
         let value = constants
             .get(name)
             .unwrap_or_else(|| panic!("the page names {name}, which is none of the limits"));
-        let said: String = limit.chars().take_while(char::is_ascii_digit).collect();
-        assert_eq!(said, value.to_string(), "{row}");
+        let digits: String = limit.chars().take_while(char::is_ascii_digit).collect();
+        assert_eq!(digits, value.to_string(), "{row}");
         seen.push(name);
     }
     let unnamed = constants.keys().filter(|name| !seen.contains(name));

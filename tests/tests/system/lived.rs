@@ -1,4 +1,4 @@
-//! Each lived-in cluster is a test. The page and the scenarios made from them must match the results. Planted
+//! Each lived-in cluster is a test. The page and the scenarios made from them must match the results. Injected
 //! differences must be found.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
@@ -39,8 +39,8 @@ fn lives_agree_or_differ_for_a_known_reason() {
     let wrong: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
-            let stands = known.stand_by(id, verdict);
-            stands.err().map(|why| format!("{id}: {why}"))
+            let is_expected = known.stand_by(id, verdict);
+            is_expected.err().map(|why| format!("{id}: {why}"))
         })
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
@@ -71,7 +71,7 @@ fn the_scenarios_are_those_that_come_of_it() {
     }
 }
 
-/// The verdict for a life if its recording was changed.
+/// The verdict for a recorded cluster after a change to its recording.
 fn planted(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let original = recording(id);
     let mut changed = original.clone();
@@ -128,7 +128,7 @@ fn another_voter_set_is_found() {
 #[test]
 fn another_leader_or_another_order_is_found() {
     let found = planted("l5-failover-3.9.2", |outcome| {
-        let mut leaders = batches(outcome).filter(|one| one.leader().is_some());
+        let mut leaders = batches(outcome).filter(|batch| batch.leader().is_some());
         leaders.nth(4).unwrap().records[0].data["leaderId"] = json!(1);
     });
     assert!(
@@ -136,9 +136,9 @@ fn another_leader_or_another_order_is_found() {
         "{found:?}"
     );
     let found = planted("l5-failover-3.9.2", |outcome| {
-        let mut records = batches(outcome).filter(|one| one.records[0].kind == "CONFIG_RECORD");
-        let (one, other) = (records.next().unwrap(), records.next().unwrap());
-        std::mem::swap(&mut one.records, &mut other.records);
+        let mut records = batches(outcome).filter(|batch| batch.records[0].kind == "CONFIG_RECORD");
+        let (batch, other) = (records.next().unwrap(), records.next().unwrap());
+        std::mem::swap(&mut batch.records, &mut other.records);
     });
     assert!(!found.is_empty());
 }
@@ -147,16 +147,20 @@ fn another_leader_or_another_order_is_found() {
 fn another_checkpoint_is_found() {
     let found = planted("l2-snapshots-4.3.1", |outcome| {
         let mut seen = outcome.checkpoints_seen.iter_mut();
-        let one = seen.find(|one| one.name.contains("60-")).unwrap();
-        "00000000000000000040-0000000001.checkpoint".clone_into(&mut one.name);
+        let file = seen.find(|file| file.name.contains("60-")).unwrap();
+        "00000000000000000040-0000000001.checkpoint".clone_into(&mut file.name);
     });
     assert!(
         found.iter().any(|what| what.contains("not due")),
         "{found:?}"
     );
     let found = planted("l2-snapshots-4.3.1", |outcome| {
-        let (_, one) = outcome.checkpoints.iter_mut().next_back().unwrap();
-        let data = one.batches.iter_mut().find(|batch| !batch.control).unwrap();
+        let (_, file) = outcome.checkpoints.iter_mut().next_back().unwrap();
+        let data = file
+            .batches
+            .iter_mut()
+            .find(|batch| !batch.control)
+            .unwrap();
         data.records.pop();
     });
     assert!(
@@ -178,7 +182,7 @@ fn another_directory_or_end_is_found() {
     let found = planted("l3-autojoin-4.4.0", |outcome| {
         let node = outcome.directories.get_mut("final").unwrap();
         let mut files = node.get_mut("1").unwrap().iter_mut();
-        let state = files.find(|one| one.name.ends_with("quorum-state"));
+        let state = files.find(|file| file.name.ends_with("quorum-state"));
         state.unwrap().text =
             vec![r#"{"leaderId":3,"leaderEpoch":3,"votedId":-1,"data_version":0}"#.to_owned()];
     });
@@ -202,8 +206,9 @@ fn another_answer_is_found() {
     let mut changed = recording("l3-membership-4.4.0");
     let actions = &mut changed.outcome.actions;
     let is_status = |done: &&mut Done| {
-        let mut said = done.said.iter();
-        said.next()
+        let mut lines = done.said.iter();
+        lines
+            .next()
             .is_some_and(|line| line.starts_with("ClusterId"))
     };
     let status = actions.iter_mut().filter(is_status).nth(1).unwrap();
@@ -228,7 +233,9 @@ fn another_answer_is_found() {
 
 #[test]
 fn another_state_of_a_broker_or_partition_is_found() {
-    let replayed = verdicts().iter().filter(|(_, one)| one.brokers.is_some());
+    let replayed = verdicts()
+        .iter()
+        .filter(|(_, verdict)| verdict.brokers.is_some());
     assert_eq!(replayed.count(), 17);
     for (kind, field, value, words) in [
         ("PARTITION_CHANGE_RECORD", "isr", json!([12]), "ISR {12}"),
@@ -241,7 +248,7 @@ fn another_state_of_a_broker_or_partition_is_found() {
     ] {
         let mut changed = recording("l1-old-4.4.0");
         let mut records = batches(&mut changed.outcome).flat_map(|batch| &mut batch.records);
-        records.find(|one| one.kind == kind).unwrap().data[field] = value;
+        records.find(|record| record.kind == kind).unwrap().data[field] = value;
         drop(records);
         let found = judge_brokers(&changed).unwrap().difference.unwrap();
         assert!(found.contains(words), "{found}");

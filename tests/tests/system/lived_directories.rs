@@ -47,11 +47,11 @@ fn saved(archive_path: &Path) -> BTreeMap<(String, NodeId), Saved> {
         let (Some(label), Some(node), Some(path)) = (label, node, path) else {
             continue;
         };
-        let one = saved.entry((label.to_owned(), NodeId(node))).or_default();
+        let directory = saved.entry((label.to_owned(), NodeId(node))).or_default();
         if path == "server.properties" {
-            one.properties = content;
+            directory.properties = content;
         } else if let Some(path) = path.strip_prefix("data/") {
-            one.files.insert(path.to_owned(), content);
+            directory.files.insert(path.to_owned(), content);
         }
     }
     saved
@@ -101,7 +101,7 @@ impl Saved {
             .collect()
     }
 
-    /// Whether the metadata contains a metadata.version. Data without it (KAFKA-20839) ends every newer controller.
+    /// Whether the metadata contains a metadata.version. Data without it (KAFKA-20839) crashes every newer controller.
     fn names_a_metadata_version(&self) -> bool {
         let batches = self.batches();
         let from_checkpoint = batches.first().is_some_and(|batch| batch.base_offset() > 0);
@@ -235,7 +235,7 @@ fn last_release(recording: &Recording) -> Release {
 }
 
 #[test]
-fn a_simulated_cluster_goes_on_from_them() {
+fn a_simulated_cluster_starts_on_real_directories() {
     let on: Vec<String> = archives()
         .par_iter()
         .filter_map(|archive| {
@@ -312,7 +312,7 @@ fn go_on(cell: &str, directories: &[(NodeId, Saved)], release: Release) {
         for batch in longest.iter().filter(|batch| batch.base_offset() >= start) {
             let found = now
                 .iter()
-                .find(|one| one.base_offset() == batch.base_offset());
+                .find(|candidate| candidate.base_offset() == batch.base_offset());
             assert_eq!(found, Some(batch), "{cell} on {release}, node {id}");
         }
     }
@@ -403,12 +403,12 @@ fn leaves_the_same(archive: &Path) -> usize {
                     of_log.push((batch.leader_epoch(), batch.base_offset()));
                 }
             }
-            let told = epochs.map(|bytes| leader_epochs::parse("", &bytes).unwrap());
-            let told = told.unwrap_or_default().into_iter();
-            let told: Vec<(i32, i64)> = told
+            let stored = epochs.map(|bytes| leader_epochs::parse("", &bytes).unwrap());
+            let stored = stored.unwrap_or_default().into_iter();
+            let stored: Vec<(i32, i64)> = stored
                 .map(|entry| (entry.epoch, entry.start_offset))
                 .collect();
-            assert_eq!(told, of_log, "{cell}, node {id}: {whose} epochs and log");
+            assert_eq!(stored, of_log, "{cell}, node {id}: {whose} epochs and log");
         }
         compared += 1;
     }

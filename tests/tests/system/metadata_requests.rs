@@ -37,7 +37,7 @@ fn symptoms(run: &Run) -> Vec<(&'static str, Symptom)> {
     let violations = run.observer().invariants().violations();
     violations
         .iter()
-        .map(|it| (it.id, it.breach.symptom()))
+        .map(|violation| (violation.id, violation.breach.symptom()))
         .collect()
 }
 
@@ -123,7 +123,7 @@ fn a_run_warns_of_what_it_has_not_checked() {
         let warnings = outcome.unwrap().warnings;
         warnings
             .iter()
-            .map(|it| it.place(&text).line)
+            .map(|failure| failure.place(&text).line)
             .collect::<Vec<_>>()
     };
     assert!(warned_lines("strict", "broker-heartbeat 11").is_empty());

@@ -33,7 +33,7 @@ fn the_page_and_the_folder_name_the_same_scenarios() {
 }
 
 #[test]
-fn what_the_page_names_is_there() {
+fn everything_that_the_page_names_exists() {
     let root = repository::root();
     let page = fs::read_to_string(root.join("docs/generated/known-bugs.md")).unwrap();
     let is_path =

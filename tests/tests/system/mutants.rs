@@ -1,4 +1,4 @@
-//! Random runs must find planted bugs, and `docs/generated/mutants.md` must name all of them.
+//! Random runs must find mutants, and `docs/generated/mutants.md` must name all of them.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 

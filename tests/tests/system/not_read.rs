@@ -190,14 +190,14 @@ fn again_as_nobody(test: &str) {
         .gid(NOBODY)
         .output()
         .expect("root can run a program as nobody");
-    let said = String::from_utf8_lossy(&again.stdout).into_owned();
+    let printed = String::from_utf8_lossy(&again.stdout).into_owned();
     let complaints = String::from_utf8_lossy(&again.stderr);
-    assert!(said.contains("1 passed"), "{said}{complaints}");
+    assert!(printed.contains("1 passed"), "{printed}{complaints}");
 }
 
 /// `load` and `info` must say why they see nothing, and must not say that nothing exists.
 #[test]
-fn what_cannot_be_reached_is_not_said_to_be_absent() {
+fn an_inaccessible_path_is_not_reported_as_missing() {
     let (work, config, data) = node();
     let scenario = work.path().join("loads.scenario");
     let text = format!("controllers 1\nload 1 from {}\n", data.display());
@@ -216,13 +216,13 @@ fn what_cannot_be_reached_is_not_said_to_be_absent() {
     });
     for answer in answers {
         let Some([loaded, info]) = answer else {
-            return again_as_nobody("not_read::what_cannot_be_reached_is_not_said_to_be_absent");
+            return again_as_nobody("not_read::an_inaccessible_path_is_not_reported_as_missing");
         };
         assert_eq!((loaded.code, info.code), (2, 1), "{loaded:?} {info:?}");
-        for said in [loaded.err, info.out] {
-            assert!(said.contains("Permission denied"), "{said}");
-            assert!(!said.contains("not a directory"), "{said}");
-            assert!(!said.contains("no such directory"), "{said}");
+        for printed in [loaded.err, info.out] {
+            assert!(printed.contains("Permission denied"), "{printed}");
+            assert!(!printed.contains("not a directory"), "{printed}");
+            assert!(!printed.contains("no such directory"), "{printed}");
         }
     }
 }
@@ -254,12 +254,12 @@ fn a_file_without_the_right_to_read_it_is_not_absent() {
         };
         for answer in answers {
             assert_eq!(answer.code, 2, "{place}: {answer:?}");
-            let said = format!("{}{}", answer.out, answer.err);
-            assert!(said.contains("ermission denied"), "{place}: {answer:?}");
-            let is_same = said.lines().any(|line| line == format!("{place}: same"));
+            let printed = format!("{}{}", answer.out, answer.err);
+            assert!(printed.contains("ermission denied"), "{place}: {answer:?}");
+            let is_same = printed.lines().any(|line| line == format!("{place}: same"));
             assert!(!is_same, "{place}: {answer:?}");
             for conclusion in ["no damage", "no difference", "became active", "empty"] {
-                assert!(!said.contains(conclusion), "{place}: {answer:?}");
+                assert!(!printed.contains(conclusion), "{place}: {answer:?}");
             }
         }
     }
@@ -410,7 +410,7 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
 }
 
 #[test]
-fn formatting_waits_for_nobody() {
+fn formatting_never_blocks() {
     let work = golden_work("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let meta = work.path().join("phase-1/node-1/data/meta.properties");
@@ -443,9 +443,9 @@ fn a_small_archive_that_unpacks_to_much_is_refused_in_both_places() {
         assert!(fs::metadata(&bomb).unwrap().len() < 8 << 20);
         let answer = ask_in_time(&["inspect", bomb.to_str().unwrap()]);
         assert_eq!(answer.code, 2, "{answer:?}");
-        let said = format!("{}{}", answer.out, answer.err);
+        let printed = format!("{}{}", answer.out, answer.err);
         assert!(
-            said.contains("unpacks to more than 268435456 bytes"),
+            printed.contains("unpacks to more than 268435456 bytes"),
             "{answer:?}"
         );
         fs::write(at("a.scenario"), "controllers 1\nload 1 from bomb.tar.gz\n").unwrap();

@@ -43,8 +43,8 @@ fn number(value: &Value) -> i64 {
 /// Size and SHA-256 of the files that the nodes leave, by node and name.
 fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String, String>> {
     let path = root().join(format!("opened-by-kafka/{scenario}.scenario"));
-    let told = fs::read_to_string(path).unwrap();
-    let changed = told.lines().map(|line| match line {
+    let recorded = fs::read_to_string(path).unwrap();
+    let changed = recorded.lines().map(|line| match line {
         line if line.starts_with("release ") => format!("release {release}\n"),
         line => format!("{line}\n"),
     });
@@ -64,11 +64,11 @@ fn simulated(scenario: &str, release: &str) -> BTreeMap<String, BTreeMap<String,
     for (name, path) in files_below(&Path::new(&kept).join(scenario)) {
         if let Some((node, name)) = name.split_once("/data/") {
             let bytes = fs::read(path).unwrap();
-            let told = format!("{} {}", bytes.len(), sha256(&bytes));
+            let summary = format!("{} {}", bytes.len(), sha256(&bytes));
             nodes
                 .entry(node.to_owned())
                 .or_default()
-                .insert(name.to_owned(), told);
+                .insert(name.to_owned(), summary);
         }
     }
     nodes
@@ -81,8 +81,12 @@ fn the_bytes_are_those_that_real_kafka_opened() {
         let nodes = simulated(scenario, release);
         let differing: Vec<String> = nodes
             .iter()
-            .flat_map(|(node, files)| files.iter().map(move |(name, told)| (node, name, told)))
-            .filter(|(node, name, told)| fixture["simulated"][node][name] != **told)
+            .flat_map(|(node, files)| {
+                files
+                    .iter()
+                    .map(move |(name, summary)| (node, name, summary))
+            })
+            .filter(|(node, name, summary)| fixture["simulated"][node][name] != **summary)
             .map(|(node, name, _)| format!("{node}/{name}"))
             .collect();
         assert!(
@@ -101,23 +105,29 @@ fn the_bytes_are_those_that_real_kafka_opened() {
 /// kraftsim after it too. The recording command stops if this is not the case, so this test finds fixtures that were
 /// changed by hand.
 #[test]
-fn real_kafka_went_on() {
+fn real_kafka_continued() {
     for fixture in fixtures() {
         let name = format!("{} {}", fixture["scenario"], fixture["release"]);
         assert!(number(&fixture["dumped"]["batches"]) > 10, "{name}");
         let alone = ["static", "one-voter"].contains(&text(&fixture["scenario"]));
         assert_eq!(fixture.get("alone").is_some(), alone, "{name}");
-        for went_on in ["together", "taken_back"]
+        for continuation in ["together", "taken_back"]
             .into_iter()
             .chain(alone.then_some("alone"))
         {
-            let told = &fixture[went_on];
+            let recorded = &fixture[continuation];
             assert!(
-                number(&told["epoch"]) > number(&told["epoch_before"]),
-                "{name} {went_on}"
+                number(&recorded["epoch"]) > number(&recorded["epoch_before"]),
+                "{name} {continuation}"
             );
-            assert!(number(&told["kept_batches"]) > 0, "{name} {went_on}");
-            assert!(number(&told["appended_batches"]) > 0, "{name} {went_on}");
+            assert!(
+                number(&recorded["kept_batches"]) > 0,
+                "{name} {continuation}"
+            );
+            assert!(
+                number(&recorded["appended_batches"]) > 0,
+                "{name} {continuation}"
+            );
         }
         let (real, back) = (&fixture["together"], &fixture["taken_back"]);
         assert!(
@@ -129,7 +139,7 @@ fn real_kafka_went_on() {
 
 /// With the release that they name, the scenarios must print their expected output.
 #[test]
-fn the_scenarios_hold() {
+fn the_scenarios_pass() {
     let folder = root().join("opened-by-kafka").display().to_string();
     let (mut out, mut err) = (Vec::new(), Vec::new());
     let args = ["kraftsim", "run", &folder];
@@ -147,7 +157,7 @@ fn the_page_says_what_was_recorded() {
     for fixture in fixtures() {
         let (dumped, real) = (&fixture["dumped"], &fixture["together"]);
         let alone = match fixture.get("alone") {
-            Some(told) => format!("epoch {}", told["epoch"]),
+            Some(recorded) => format!("epoch {}", recorded["epoch"]),
             None => String::new(),
         };
         let (scenario, release) = (text(&fixture["scenario"]), text(&fixture["release"]));
@@ -176,7 +186,7 @@ fn the_page_says_what_was_recorded() {
 
 /// Existing files must not be changed.
 #[test]
-fn what_was_kept_is_not_overwritten() {
+fn kept_files_are_not_overwritten() {
     let folder = tempfile::tempdir().unwrap();
     let kept = folder.path().display().to_string();
     let scenario = root()

@@ -21,7 +21,7 @@ pub(crate) fn runs(page: &str) -> Vec<Value> {
     unpacked.collect()
 }
 
-/// What the page tells of all runs.
+/// The page's summary of all runs.
 fn about(page: &str) -> Value {
     serde_json::from_str(element(page, "application/json", "about").unwrap()).unwrap()
 }
@@ -36,12 +36,12 @@ fn element<'a>(page: &'a str, kind: &str, id: &str) -> Option<&'a str> {
 fn events<'a>(run: &'a Value, kind: &str) -> Vec<&'a Value> {
     let names = run["names"].as_array().unwrap();
     let kind = names.iter().position(|name| name == kind);
-    let is_it = |event: &&Value| event[2].as_u64().map(|at| at as usize) == kind;
+    let has_kind = |event: &&Value| event[2].as_u64().map(|at| at as usize) == kind;
     run["events"]
         .as_array()
         .unwrap()
         .iter()
-        .filter(is_it)
+        .filter(has_kind)
         .collect()
 }
 
@@ -145,8 +145,8 @@ fn a_sweep_shows_the_first_run_of_each_ending() {
         .as_array()
         .unwrap()
         .iter()
-        .filter(|one| one["held"] == true || one["failed"] == true)
-        .map(|one| one["outcome"].as_str().unwrap())
+        .filter(|entry| entry["held"] == true || entry["failed"] == true)
+        .map(|entry| entry["outcome"].as_str().unwrap())
         .collect();
     let page = fs::read_to_string(file).unwrap();
     let runs = runs(&page);

@@ -1,4 +1,4 @@
-//! Rehearsals foresee what random upgrades did to real servers, and the page that tells of them is what the command prints.
+//! Rehearsals predict the outcomes of random upgrades on real servers, and the generated page is up to date.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -12,7 +12,7 @@ use kraftsim_tests::upgrade_paths::{PathVerdict, judge, known_differences, page}
 use rayon::prelude::*;
 use records::NodeId;
 
-/// As many as the command tries.
+/// The number of seeds that the command uses.
 const TIMINGS: u64 = 32;
 
 fn verdicts() -> &'static [(String, PathVerdict)] {
@@ -28,7 +28,7 @@ fn verdicts() -> &'static [(String, PathVerdict)] {
 }
 
 #[test]
-fn paths_end_as_foreseen_or_otherwise_for_a_known_reason() {
+fn paths_match_their_prediction_or_a_known_difference() {
     let known = known_differences();
     for (id, verdict) in verdicts() {
         let is_known = known.reason(id).is_some();
@@ -51,8 +51,11 @@ fn the_page_is_the_output_of_the_command() {
 }
 
 #[test]
-fn an_end_that_was_not_there_is_a_difference() {
-    let (_, verdict) = verdicts().iter().find(|(_, it)| it.agrees()).unwrap();
+fn an_unpredicted_outcome_is_a_difference() {
+    let (_, verdict) = verdicts()
+        .iter()
+        .find(|(_, verdict)| verdict.agrees())
+        .unwrap();
     let mut other = verdict.real.clone();
     other.voters.push(NodeId(9));
     other.log.pop();

@@ -45,7 +45,7 @@ fn nothing_is_written() {
 }
 
 #[test]
-fn a_directory_in_use_is_read_and_said_to_be() {
+fn a_locked_directory_is_read_with_a_warning() {
     let work = golden_work("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let lock = work.write("phase-1/node-1/data/.lock", "");

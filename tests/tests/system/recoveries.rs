@@ -33,10 +33,10 @@ fn unpack(archive: &Path, folder: &Path) -> Vec<String> {
 /// The starts, waits and requests of a procedure. Their order decides whether an empty broker can become a leader.
 fn sequence(procedure: &Value) -> Vec<String> {
     let commands = procedure["commands"].as_array().unwrap().iter();
-    let steps =
-        commands.filter(|one| matches!(one["action"].as_str(), Some("start" | "wait" | "admin")));
+    let steps = commands
+        .filter(|command| matches!(command["action"].as_str(), Some("start" | "wait" | "admin")));
     steps
-        .map(|one| format!("{} {}", one["action"], one["node"]))
+        .map(|command| format!("{} {}", command["action"], command["node"]))
         .collect()
 }
 
@@ -64,7 +64,8 @@ fn recorded_procedures_are_still_proposed_and_lose_what_they_claim() {
         assert_eq!(answer.code, 1, "{name}: {answer:?}");
         let report: Value = serde_json::from_str(&answer.out).unwrap();
         let mut procedures = report["ways_out"].as_array().unwrap().iter();
-        let procedure = procedures.find(|one| one["kind"] == recorded["procedure"]["kind"]);
+        let procedure =
+            procedures.find(|procedure| procedure["kind"] == recorded["procedure"]["kind"]);
         let procedure =
             procedure.unwrap_or_else(|| panic!("{name}: not proposed in {}", answer.out));
         assert_eq!(

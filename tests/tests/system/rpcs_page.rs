@@ -73,8 +73,11 @@ fn answers(command: Value) -> String {
 fn the_example_creates_an_acl() {
     let page = page();
     let example = page.lines().find(|line| line.trim().starts_with('{'));
-    let told = answers(serde_json::from_str(example.unwrap()).unwrap());
-    assert!(told.contains("ACCESS_CONTROL_ENTRY_RECORD"), "{told}");
+    let responses = answers(serde_json::from_str(example.unwrap()).unwrap());
+    assert!(
+        responses.contains("ACCESS_CONTROL_ENTRY_RECORD"),
+        "{responses}"
+    );
 }
 
 #[test]
@@ -84,13 +87,13 @@ fn no_answer_repeats_a_salted_password() {
         ("hunter2!", "`saltedPassword` has a wrong value"),
     ] {
         let upsertion = json!({ "name": "a", "mechanism": 1, "iterations": 4096, "salt": "", "saltedPassword": password });
-        let told = answers(json!({
+        let responses = answers(json!({
             "cmd": "controller", "node": 1, "op": "alterUserScramCredentials",
             "request": { "deletions": [], "upsertions": [upsertion] },
         }));
         assert!(
-            told.contains(expected) && !told.contains(password),
-            "{told}"
+            responses.contains(expected) && !responses.contains(password),
+            "{responses}"
         );
     }
 }

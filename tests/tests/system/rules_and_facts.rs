@@ -226,7 +226,7 @@ fn defaults(rules: &Rules) -> [(&'static str, i64); 18] {
 }
 
 #[test]
-fn what_the_tool_has_and_writes() {
+fn storage_tool_rules_match_the_facts() {
     for row in table("features.tsv") {
         let none = row["feature_dependencies_tool_says"].contains("no such command");
         assert_eq!(
@@ -253,7 +253,7 @@ fn what_the_tool_has_and_writes() {
 /// Checks the messages of the servers in the cells: the source without any file, and the bugs that an old file
 /// reveals.
 #[test]
-fn what_the_cells_show() {
+fn rules_match_the_golden_cases() {
     let mut sources = 0;
     for cell in kraftsim_tests::agree::cells_in(&repository::golden()).unwrap() {
         let id = cell.id();
@@ -307,8 +307,8 @@ fn the_scenarios_that_quirks_name_are_there() {
             quirk.id, quirk.field
         );
         let planted = Release::V4_4_0.rules().with(quirk.id).unwrap().rows();
-        let mended = Release::V4_4_0.rules().without(quirk.id).unwrap().rows();
-        let changed: Vec<String> = mended
+        let fixed = Release::V4_4_0.rules().without(quirk.id).unwrap().rows();
+        let changed: Vec<String> = fixed
             .iter()
             .zip(&planted)
             .filter(|(before, after)| before.behaviour != after.behaviour)

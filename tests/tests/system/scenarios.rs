@@ -1,4 +1,4 @@
-//! Runs all scenarios in `simulations/`. Each must hold, print its expected output, give the same hash again, and
+//! Runs all scenarios in `simulations/`. Each must pass, print its expected output, give the same hash again, and
 //! name its source.
 
 use std::path::{Path, PathBuf};
@@ -25,8 +25,9 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     let path = path.display().to_string();
     let args = [&["kraftsim", "run", "--json", &path], options].concat();
     let exit = kraftsim::run(args, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let said = String::from_utf8_lossy(&err).into_owned();
-    let document: Value = serde_json::from_slice(&out).unwrap_or_else(|_| panic!("{path}: {said}"));
+    let stderr = String::from_utf8_lossy(&err).into_owned();
+    let document: Value =
+        serde_json::from_slice(&out).unwrap_or_else(|_| panic!("{path}: {stderr}"));
     (exit, document["scenarios"][0].clone())
 }
 
@@ -90,8 +91,8 @@ fn a_known_bug_shows_where_it_is_and_nowhere_else() {
         (&["--kafka", "4.4.0", "--with", "KAFKA-20839"], Exit::Held),
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {
-        let (exit, said) = run(&museum, options);
-        assert_eq!(exit, holds, "{options:?}: {said:#}");
+        let (exit, stderr) = run(&museum, options);
+        assert_eq!(exit, holds, "{options:?}: {stderr:#}");
     }
 }
 
@@ -137,9 +138,9 @@ fn the_states_of_kip_1170_have_the_sources_of_its_table() {
             for (state, source) in table.into_iter().enumerate() {
                 let name =
                     format!("simulations/kip-1170/state-{state}-{kind}-on-{release}.scenario");
-                let (_, said) = run(&repository::root().join(&name), &[]);
+                let (_, stderr) = run(&repository::root().join(&name), &[]);
                 assert_eq!(
-                    said["activations"][0]["bootstrap_source"].as_str(),
+                    stderr["activations"][0]["bootstrap_source"].as_str(),
                     source,
                     "{name}"
                 );

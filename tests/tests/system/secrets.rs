@@ -95,8 +95,8 @@ fn a_mistake_does_not_print_the_password_beside_it() {
         for options in [&[][..], &["--json"]] {
             let answer = ask(&[&["run", path], options].concat());
             assert_ne!(answer.code, 0, "{line}: {answer:?}");
-            let said = answer.out + &answer.err;
-            assert!(!said.contains(SECRET), "{line}: {said}");
+            let printed = answer.out + &answer.err;
+            assert!(!printed.contains(SECRET), "{line}: {printed}");
         }
     }
     let cluster = "a3JhZnRzaW0tb3JhY2xlMQ";

@@ -185,13 +185,13 @@ fn api_versions_lists_exactly_what_is_served() {
         listed
             .finalized_features
             .iter()
-            .any(|one| &*one.name == "metadata.version")
+            .any(|feature| &*feature.name == "metadata.version")
     );
     let has_kraft_version = |features: theirs::ApiVersionsResponse| {
         features
             .supported_features
             .iter()
-            .any(|one| &*one.name == "kraft.version")
+            .any(|feature| &*feature.name == "kraft.version")
     };
     assert!(has_kraft_version(listed) && !has_kraft_version(bench.clone().ask(&api_versions(), 3)));
     let too_new = bench
@@ -252,11 +252,12 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
 fn a_broker_gets_the_results_of_its_requests() {
     let mut leader = Bench::leader();
     let listed = leader.ask(&api_versions(), 4).supported_features;
-    let features = listed.into_iter().map(|one| {
-        let feature = theirs::broker_registration_request::Feature::default().with_name(one.name);
+    let features = listed.into_iter().map(|feature| {
+        let feature =
+            theirs::broker_registration_request::Feature::default().with_name(feature.name);
         feature
-            .with_min_supported_version(one.min_version)
-            .with_max_supported_version(one.max_version)
+            .with_min_supported_version(feature.min_version)
+            .with_max_supported_version(feature.max_version)
     });
     let registration = theirs::BrokerRegistrationRequest::default()
         .with_broker_id(11.into())
@@ -299,7 +300,7 @@ fn a_broker_gets_the_results_of_its_requests() {
             .configs
             .unwrap()
             .iter()
-            .any(|one| &*one.name == "retention.ms" && one.config_source == 5)
+            .any(|config| &*config.name == "retention.ms" && config.config_source == 5)
     );
     let ids = theirs::AllocateProducerIdsRequest::default()
         .with_broker_id(11.into())
@@ -311,7 +312,7 @@ fn a_broker_gets_the_results_of_its_requests() {
         .ask(&delete, 5)
         .responses
         .iter()
-        .map(|one| one.error_code)
+        .map(|result| result.error_code)
         .collect();
     errors.sort_unstable();
     assert_eq!(errors, [0, 3]);

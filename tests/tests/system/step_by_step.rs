@@ -101,7 +101,7 @@ fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
 }
 
 #[test]
-fn a_clock_goes_only_as_far_as_it_can() {
+fn the_clock_is_bounded() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;
     let refused = [
         r#"{"cmd":"advance","ms":9223372036854775807}"#,
@@ -122,11 +122,11 @@ fn a_clock_goes_only_as_far_as_it_can() {
 fn a_clock_may_show_a_time_before_its_beginning() {
     for release in Release::ALL {
         let mut session = DrivenSchedule::new(release.rules());
-        let mut say = |command: Value| session.obey(&command);
-        say(
+        let mut send = |command: Value| session.obey(&command);
+        send(
             json!({ "cmd": "init", "nodes": [1], "quorum": "static", "seed": 1, "clock": 1_600_000_000_000_i64 }),
         );
-        let answer = say(json!({ "cmd": "advance", "ms": -3000 }));
+        let answer = send(json!({ "cmd": "advance", "ms": -3000 }));
         assert_eq!(answer["now"], 1_599_999_997_000_i64, "{release}: {answer}");
     }
 }

@@ -49,7 +49,7 @@ fn violations(text: &str) -> Vec<(&'static str, Symptom)> {
     let violations = outcome.expect("it runs").violations;
     violations
         .iter()
-        .map(|one| (one.id, one.breach.symptom()))
+        .map(|violation| (violation.id, violation.breach.symptom()))
         .collect()
 }
 
@@ -70,7 +70,7 @@ fn a_log_that_is_not_cleaned_is_reported() {
 
 /// Otherwise `shrink` turns every stall into one without a start, or without a write.
 #[test]
-fn a_stall_is_told_from_a_wait_that_cannot_end() {
+fn a_stall_differs_from_an_impossible_wait() {
     for (fault, offset, symptom) in [
         ("isolate leader", 1, Symptom::NodeBehind),
         ("crash 3", 1, Symptom::NodeStopped),
@@ -157,7 +157,7 @@ fn a_thread_that_never_waits_is_paused_and_reported() {
         let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new()));
         let violations = outcome.expect("it runs").violations.into_iter();
         violations
-            .map(|one| (one.id, one.node.map(|node| node.0)))
+            .map(|violation| (violation.id, violation.node.map(|node| node.0)))
             .collect::<Vec<_>>()
     };
     let election = |ms| {

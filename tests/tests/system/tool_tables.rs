@@ -79,9 +79,9 @@ fn feature_dependencies_says_what_the_tool_says() {
             &feature,
         ]);
         assert_eq!(exit, Exit::Held, "{feature}");
-        let said = out.split_whitespace().collect::<Vec<_>>().join(" ");
+        let printed = out.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_eq!(
-            said,
+            printed,
             format!("{feature} {}", row["feature_dependencies_tool_says"]),
             "{}",
             row["release"]
@@ -99,7 +99,7 @@ fn compare(name: &str, printed: String) {
 }
 
 #[test]
-fn what_the_tables_look_like() {
+fn table_output_matches_its_snapshot() {
     let mut session = Session::default();
     session.run(&["version-mapping", "--kafka", "4.0.2"]);
     session.run(&[
@@ -134,7 +134,7 @@ fn what_the_tables_look_like() {
 }
 
 #[test]
-fn what_formatting_looks_like() {
+fn format_output_matches_its_snapshot() {
     let work = golden_work("d-scram-dup-4.3.1");
     let config = work.config("formatted/node-1");
     let fresh = fs::read_to_string(&config)
@@ -202,7 +202,7 @@ fn what_formatting_looks_like() {
 }
 
 #[test]
-fn what_explaining_looks_like() {
+fn explain_output_matches_its_snapshot() {
     let mut session = Session::default();
     session.run(&["explain", "KAFKA-20839"]);
     session.run(&["explain", "controller.empty_log_test"]);

@@ -45,7 +45,7 @@ fn the_page_states_the_endings_that_the_library_states() {
 }
 
 #[test]
-fn paths_beyond_what_is_supported_end_as_stated() {
+fn unsupported_paths_have_the_documented_outcome() {
     for seed in 1..=DRAWS {
         let outcome = run(&Path::drawn(seed, Scope::Beyond), seed);
         let is_known = outcome.is_stated() || !outcome.causes().is_empty();
@@ -53,7 +53,7 @@ fn paths_beyond_what_is_supported_end_as_stated() {
     }
 }
 
-/// What stands between backquotes and is the name of a scenario, a schedule, or a script for raft replicas.
+/// The names of scenarios, schedules and raft scripts that a page has in backquotes.
 fn scenarios(page: &str) -> impl Iterator<Item = &str> {
     let quoted = page.split('`').skip(1).step_by(2);
     quoted.filter(|name| {
@@ -130,7 +130,7 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
     );
 }
 
-/// Whether a process ended with a fault: every kind of recording says it under `fatal`.
+/// Whether a process exited with a fatal fault, which every kind of recording has under `fatal`.
 fn has_ended(answer: &Value) -> bool {
     match answer {
         Value::Object(fields) => fields
@@ -142,7 +142,7 @@ fn has_ended(answer: &Value) -> bool {
 }
 
 #[test]
-fn real_kafka_ended_where_a_finding_was_asked_of_it() {
+fn real_kafka_exits_in_the_recordings_of_findings() {
     let answers = files(&root().join("tests/findings"), &["result.json"]);
     assert!(answers.len() >= 5, "recordings are missing");
     for path in answers {

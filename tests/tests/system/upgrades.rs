@@ -77,7 +77,7 @@ fn requirements_set_the_exit_status() {
 }
 
 #[test]
-fn a_rolling_restart_that_stops_halfway_is_told_first() {
+fn an_incomplete_rolling_restart_is_reported_first() {
     let (_work, configs) = three();
     let back = ["--roll", "4.0.2", "--seeds", "2", "--require", "active"];
     let answer = rehearse(&configs, &[&TO_4_4[..], &back].concat());
@@ -238,7 +238,7 @@ fn the_start_order_decides_who_leads() {
 }
 
 #[test]
-fn each_way_to_end_can_be_kept_as_a_scenario_with_the_same_hash() {
+fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
     let (work, configs) = grown();
     let kept = work.path().join("kept-scenarios");
     let page = work.path().join("rehearsal.html");
@@ -341,7 +341,7 @@ fn a_report_has_a_case_for_each_phase() {
 }
 
 #[test]
-fn what_cannot_be_meant_is_refused() {
+fn invalid_input_is_refused() {
     let (work, configs) = three();
     let config = Path::new(&configs[0]);
     assert!(config.starts_with(work.path()));

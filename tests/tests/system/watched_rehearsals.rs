@@ -1,4 +1,4 @@
-//! A rehearsal checks the invariants. If a planted bug violates one, the output must say so, and the exit status must
+//! A rehearsal checks the invariants. If a mutant violates one, the output must say so, and the exit status must
 //! be 1.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
@@ -13,7 +13,7 @@ use kraftsim_tests::recorded::{self, lived::Spec};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
-/// A controller that died twice during its activation. Its log contains only an aborted transaction.
+/// A controller that crashed twice during its activation. Its log contains only an aborted transaction.
 const DIED_TWICE: &str = "\
 title \"A log whose only records are a transaction that was aborted\"
 controllers 1
@@ -40,7 +40,7 @@ fn kraftsim(args: &[&str]) -> (Exit, String) {
 }
 
 #[test]
-fn a_planted_bug_that_breaks_an_invariant_is_told() {
+fn a_mutant_that_violates_an_invariant_is_reported() {
     let folder = tempfile::tempdir().unwrap();
     let scenario = folder.path().join("died-twice.scenario");
     std::fs::write(&scenario, DIED_TWICE).unwrap();

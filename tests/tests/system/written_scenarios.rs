@@ -1,4 +1,4 @@
-//! Scenarios, pages and recordings that commands write: they work where they are written, and nothing is lost for them.
+//! Scenarios, pages and recordings that commands write: they work where they are written, and overwrite nothing.
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -81,7 +81,7 @@ fn a_written_scenario_finds_its_data_from_where_it_is() {
 
 /// The scenario cannot be swept or shrunk, but the target is looked at first.
 #[test]
-fn what_exists_is_noticed_before_the_work() {
+fn an_existing_target_is_refused_before_the_run() {
     let work = tempfile::tempdir().unwrap();
     let root = work.path();
     fs::write(root.join("idle.scenario"), "controllers 1\nrun 1s\n").unwrap();

@@ -14,7 +14,7 @@ use simulator::search::Repeatable;
 
 use super::Cluster;
 
-/// Which nodes are meant. A role is looked up when the command runs.
+/// The nodes that a command applies to. A role is looked up when the command runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Target {
@@ -24,7 +24,7 @@ pub enum Target {
     Followers,
 }
 
-/// Something that is done to the cluster.
+/// An operation or a fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Action {
@@ -102,7 +102,7 @@ impl Cluster {
     /// # Errors
     ///
     /// Besides the usual errors, if a format or a start is refused, or if the action has no effect, such as a crash of the leader
-    /// while nobody leads.
+    /// while there is no leader.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
         let warnings = self.session.warnings().len();
         let done = match action {

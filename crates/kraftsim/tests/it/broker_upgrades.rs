@@ -8,7 +8,7 @@ use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
 #[test]
-fn generated_paths_end_as_asked_in_every_topology() {
+fn generated_paths_pass_in_every_topology() {
     let mut runner = TestRunner::deterministic();
     let mut kinds = BTreeSet::new();
     for seed in 0..24 {
@@ -24,7 +24,7 @@ fn generated_paths_end_as_asked_in_every_topology() {
 }
 
 #[test]
-fn a_broker_that_stays_fenced_is_not_as_asked() {
+fn a_broker_that_stays_fenced_fails_the_path() {
     let path = Path::builder(Release::V3_9_2)
         .roll(Release::V4_4_0)
         .build()

@@ -1,4 +1,4 @@
-//! The examples hold what they assert.
+//! Runs the examples, which assert their own results.
 
 #[allow(unreachable_pub, reason = "the manual shows this program")]
 #[path = "../../examples/own_invariant.rs"]

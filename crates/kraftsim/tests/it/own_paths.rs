@@ -54,7 +54,7 @@ fn the_text_and_the_scenario_name_a_crash_that_did_not_happen() {
     }
 }
 
-/// At most so many committed records set metadata.version.
+/// Limits the number of committed records that set metadata.version.
 #[derive(Clone, Debug)]
 struct FewLevels(u32);
 
@@ -75,8 +75,8 @@ impl Invariant for FewLevels {
         let Observed::Committed(batch) = seen.what else {
             return Ok(());
         };
-        for one in batch.metadata() {
-            if let MetadataRecord::FeatureLevel(feature) = &one.record
+        for record in batch.metadata() {
+            if let MetadataRecord::FeatureLevel(feature) = &record.record
                 && feature.name == "metadata.version"
             {
                 self.0 = self.0.checked_sub(1).ok_or("one more is committed")?;

@@ -357,7 +357,7 @@ fn explain_lists_only_the_rules_that_differ() {
             .as_array()
             .unwrap()
             .iter()
-            .map(|one| one["rule"].clone())
+            .map(|change| change["rule"].clone())
             .collect()
     };
     assert_eq!(rules("explain 4.4.0 my.toml"), ["bootstrap.both_files"]);
@@ -373,18 +373,19 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
     let special = |options: &str| -> Vec<(String, bool)> {
         let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
         assert_eq!(status, 0);
-        let each = document["scenarios"]
+        let outcomes = document["scenarios"]
             .as_array()
             .unwrap()
             .iter()
-            .filter_map(|one| {
+            .filter_map(|scenario| {
                 let (name, exits) = (
-                    one["file"].as_str()?.rsplit('/').next()?,
-                    one["outcome"]["exited"] != json!([]),
+                    scenario["file"].as_str()?.rsplit('/').next()?,
+                    scenario["outcome"]["exited"] != json!([]),
                 );
-                (exits || one["outcome"]["lost"] != json!([])).then(|| (name.to_owned(), exits))
+                (exits || scenario["outcome"]["lost"] != json!([]))
+                    .then(|| (name.to_owned(), exits))
             });
-        each.collect()
+        outcomes.collect()
     };
     assert_eq!(
         special(""),

@@ -14,14 +14,14 @@ fn without_a_terminal_it_says_what_to_use_instead() {
         .stdin(Stdio::null())
         .output()
         .expect("the program runs");
-    let said = String::from_utf8_lossy(&output.stderr);
-    assert_eq!(output.status.code(), Some(2), "{said}");
+    let stderr = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{stderr}");
     assert!(output.stdout.is_empty());
     assert!(
-        said.starts_with("error: `kraftsim step` needs a terminal"),
-        "{said}"
+        stderr.starts_with("error: `kraftsim step` needs a terminal"),
+        "{stderr}"
     );
-    assert!(said.contains("kraftsim run"), "{said}");
+    assert!(stderr.contains("kraftsim run"), "{stderr}");
 }
 
 #[cfg(target_os = "linux")]
@@ -30,7 +30,7 @@ fn in_a_terminal(key: &[u8]) -> (Option<i32>, String) {
     typed_into(arguments, |seen| seen.contains("? keys"), key)
 }
 
-/// Runs the program in a terminal, sends a key when the picture is there, and returns the exit status and the output.
+/// Runs the program in a terminal, sends a key once the screen is drawn, and returns the exit status and the output.
 #[cfg(target_os = "linux")]
 fn typed_into(arguments: &str, is_ready: fn(&str) -> bool, key: &[u8]) -> (Option<i32>, String) {
     use std::io::{Read as _, Write as _};
@@ -87,7 +87,7 @@ fn the_terminal_is_as_before_at_the_end() {
     }
 }
 
-/// When the window of the terminal is closed, the program must end, and not read the end of its input forever.
+/// When the window of the terminal is closed, the program must exit, and not read the end of its input forever.
 #[test]
 #[cfg(target_os = "linux")]
 fn it_ends_with_its_terminal() {
@@ -126,7 +126,7 @@ fn it_ends_with_its_terminal() {
     }
 }
 
-/// The counts are written every few seconds, and the next run goes on behind them.
+/// The counts are written every few seconds, and the next run resumes from them.
 #[test]
 fn a_run_that_is_killed_loses_only_its_last_seconds() {
     let work = tempfile::tempdir().expect("a temporary folder");

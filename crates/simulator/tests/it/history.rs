@@ -42,13 +42,13 @@ fn a_state_does_not_depend_on_the_kept_state_from_which_it_is_reached() {
     assert_eq!(long.outcome().journal, short.outcome().journal);
     for (stop, happened) in long.stops().iter().enumerate() {
         let mut same = short.stops().iter();
-        let same = same.position(|one| one.entries == happened.entries);
+        let same = same.position(|stop| stop.entries == happened.entries);
         let same = same.expect("the journals are the same");
         let (state, other) = (long.state(stop), short.state(same));
         assert_eq!(state.hash(), other.hash(), "{happened:?}");
         // What happens on the way to the state happened in the run, too.
-        let told = &long.outcome().journal[..happened.entries.end];
-        assert!(told.ends_with(state.observer().journal()), "{happened:?}");
+        let prefix = &long.outcome().journal[..happened.entries.end];
+        assert!(prefix.ends_with(state.observer().journal()), "{happened:?}");
     }
 }
 
@@ -65,8 +65,11 @@ fn the_journal_is_the_one_of_that_moment() {
     let history = history(TEXT);
     let middle = history.stops().len() / 2;
     let run = history.state_with_journal(middle);
-    let told = history.stops()[middle].entries.end;
-    assert_eq!(run.observer().journal(), &history.outcome().journal[..told]);
+    let prefix_len = history.stops()[middle].entries.end;
+    assert_eq!(
+        run.observer().journal(),
+        &history.outcome().journal[..prefix_len]
+    );
 }
 
 #[test]

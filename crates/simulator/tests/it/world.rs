@@ -122,13 +122,13 @@ fn hashes_are_those_on_file() {
 }
 
 #[test]
-fn a_clone_goes_on_as_the_original() {
+fn a_clone_continues_like_the_original() {
     let mut run = formatted(7, Release::V4_4_0);
     start_all(&mut run);
     run.run_for(Time::from_millis(1_900));
     let mut clone = run.clone();
-    for one in [&mut run, &mut clone] {
-        one.run_for(Time::from_secs(4));
+    for copy in [&mut run, &mut clone] {
+        copy.run_for(Time::from_secs(4));
     }
     assert_eq!(
         (run.world().hash(), run.world().events()),
@@ -138,7 +138,7 @@ fn a_clone_goes_on_as_the_original() {
 }
 
 #[test]
-fn a_crash_at_a_disk_operation_ends_the_process_and_it_comes_back() {
+fn a_node_restarts_after_a_crash_at_a_disk_operation() {
     let mut run = formatted(3, Release::V4_4_0);
     let name = NamePattern::new("quorum-state");
     let fault = DiskFault {
@@ -177,7 +177,7 @@ fn a_paused_leader_is_replaced_and_hears_of_it() {
 }
 
 #[test]
-fn a_clean_stop_ends_the_process_and_hands_over() {
+fn a_clean_shutdown_hands_over_the_leadership() {
     let mut run = formatted(5, Release::V4_4_0);
     start_all(&mut run);
     assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
@@ -192,7 +192,7 @@ fn a_clean_stop_ends_the_process_and_hands_over() {
 }
 
 #[test]
-fn another_release_goes_on_with_the_same_directories() {
+fn another_release_starts_on_the_same_directories() {
     let mut run = formatted(6, Release::V4_3_1);
     chapter(&mut run);
     for id in THREE {
@@ -240,10 +240,10 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
     }
 }
 
-/// The log has a segment that begins behind the end of the previous one, with no record in between. Kafka reads there
+/// The log has a segment that begins after the end of the previous one, with no record in between. Kafka reads there
 /// forever.
 #[test]
-fn a_node_in_an_endless_loop_ends_with_a_word_and_does_not_count_as_exited() {
+fn an_endless_loop_is_reported_and_is_not_an_exit() {
     let mut run = formatted(5, Release::V4_4_0);
     let disk = run.world_mut().disk_mut(NodeId(1)).unwrap();
     for name in ["00000000000000000000.log", "00000000000000000100.log"] {

@@ -1,4 +1,4 @@
-//! The ways to a verdict, each reduced to the same form.
+//! The entry points that give a verdict, with their results in a common form.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
@@ -13,7 +13,7 @@ use simulator::scenario::{Command, Scenario, ScenarioLine, parse};
 pub(super) type Results = BTreeMap<String, (String, BTreeSet<Vec<String>>)>;
 
 pub(super) fn results(checks: &Checks) -> Results {
-    let each = checks.results().into_iter().map(|(id, result)| {
+    let results = checks.results().into_iter().map(|(id, result)| {
         let (name, causes) = match result {
             CheckResult::Passed { .. } => ("passed", BTreeSet::new()),
             CheckResult::Violated { status, causes } => (status.name(), causes),
@@ -25,12 +25,12 @@ pub(super) fn results(checks: &Checks) -> Results {
             (name.to_owned(), causes.into_iter().map(owned).collect()),
         )
     });
-    each.collect()
+    results.collect()
 }
 
 /// The results under the key `checks` of a document.
 pub(super) fn printed(document: &Value) -> Results {
-    let each = document["checks"]
+    let results = document["checks"]
         .as_object()
         .unwrap()
         .iter()
@@ -41,7 +41,7 @@ pub(super) fn printed(document: &Value) -> Results {
                 (check["result"].as_str().unwrap().to_owned(), causes),
             )
         });
-    each.collect()
+    results.collect()
 }
 
 #[track_caller]

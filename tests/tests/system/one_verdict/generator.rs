@@ -63,7 +63,7 @@ pub(super) struct Generated {
     pub(super) is_healthy: bool,
 }
 
-/// The same scenarios in every run, with so many voters and at most so many steps.
+/// The same scenarios in every run, for a number of voters and a maximum number of steps.
 pub(super) fn scenarios(
     count: usize,
     voters: &'static [&'static str],

@@ -39,7 +39,7 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
     for way in list(ways) {
         let first = list(&way["commands"])
             .iter()
-            .find(|one| one["action"] == "start");
+            .find(|command| command["action"] == "start");
         assert_eq!(first.unwrap()["node"], 1, "{}", way["do"]);
     }
 }

@@ -66,14 +66,14 @@ fn differences(name: &str, real: &[Value]) -> Vec<String> {
     let rehearsal =
         Site::with_brokers(name).json(&format!("rehearse{}", steps.collect::<String>()));
     assert!(!list(&rehearsal["outcomes"]).is_empty());
-    let each = list(&rehearsal["outcomes"]).iter().map(|outcome| {
+    let per_outcome = list(&rehearsal["outcomes"]).iter().map(|outcome| {
         let phases = list(&outcome["phases"]);
         assert_eq!(phases.len(), real.len(), "{name}");
         real.iter()
             .zip(phases)
             .find_map(|(real, simulated)| Some(format!("{name}: {}", difference(real, simulated)?)))
     });
-    each.collect::<Option<_>>().unwrap_or_default()
+    per_outcome.collect::<Option<_>>().unwrap_or_default()
 }
 
 #[test]
@@ -104,7 +104,7 @@ fn another_real_outcome_is_not_predicted() {
 
 #[test]
 fn a_refusal_or_an_error_at_startup_is_named() {
-    for (name, steps, told) in [
+    for (name, steps, phrases) in [
         (
             "lost-and-found",
             "--on 3.9.2",
@@ -132,7 +132,7 @@ fn a_refusal_or_an_error_at_startup_is_named() {
         ),
     ] {
         let answer = Site::with_brokers(name).run(&format!("rehearse {steps}"));
-        assert!(answer.out.contains(told), "{name}: {answer:?}");
+        assert!(answer.out.contains(phrases), "{name}: {answer:?}");
     }
 }
 
@@ -155,7 +155,7 @@ fn the_same_partitions_become_strays() {
 fn a_broker_that_is_only_in_the_metadata_is_rolled_like_a_given_one() {
     let site = Site::with_brokers("path-002");
     let line = "rehearse --on 3.9.2 --roll-brokers 4.4.0";
-    let told = [
+    let phrases = [
         "2. roll brokers to 4.4.0",
         "offline while a broker is down: 1 partition (single-0)",
         "below min.insync.replicas while a broker is down: 3 partitions",
@@ -164,12 +164,12 @@ fn a_broker_that_is_only_in_the_metadata_is_rolled_like_a_given_one() {
         assert_says(
             &site.run_with(&format!("{line} --require healthy"), configs, &[]),
             0,
-            &told,
+            &phrases,
         );
         assert_says(
             &site.run_with(&format!("{line} --require available"), configs, &[]),
             1,
-            &told,
+            &phrases,
         );
     }
     assert_says(&site.run("rehearse --on 3.9.2 --require available"), 0, &[]);
@@ -208,13 +208,13 @@ fn a_broker_cannot_go_back_behind_a_finalized_level() {
     );
     let line =
         line.replace("--upgrade", "--roll-brokers 4.4.0 --upgrade") + " --roll-brokers 4.0.2";
-    let told = [
+    let phrases = [
         "stops halfway",
         "broker 11: fenced",
         "finalized at level 33",
         "wrong metadata",
     ];
-    assert_says(&site.run(&line), 0, &told);
+    assert_says(&site.run(&line), 0, &phrases);
 }
 
 #[test]
@@ -235,12 +235,12 @@ fn doubtful_settings_and_directories_of_a_broker_are_named() {
         "controller.quorum.voters",
         &voters.replace("127.0.0.1", "localhost"),
     );
-    let told = [
+    let phrases = [
         "no controller lists (node 12)",
         "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
         "broker 11: fenced repeatedly",
     ];
-    assert_says(&site.run(line), 1, &told);
+    assert_says(&site.run(line), 1, &phrases);
 }
 
 #[test]

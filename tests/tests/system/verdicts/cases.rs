@@ -1,4 +1,4 @@
-//! The folders of `tests/operators` whose verdict or advice is the point.
+//! The folders of `tests/operators` that test a verdict or its advice.
 
 use super::site::{Site, assert_says, each, get, list, set};
 
@@ -121,13 +121,13 @@ fn live_copies() {
     let mut site = Site::case("live-copies");
     site.shell("tar xf live-copies.tar.xz && mv live/node-* .");
     (1..=3).for_each(|id| site.adopt(&format!("node-{id}")));
-    let told = [
+    let phrases = [
         "LOSS",
         "prefixes of each other in one epoch",
         "3 minutes apart",
         "add --live-copies",
     ];
-    assert_says(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &told);
+    assert_says(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
     assert_says(&site.run(live), 0, &["metadata is kept", "catch up"]);
     // The option does not excuse logs that are gone.
@@ -143,19 +143,19 @@ fn live_copies() {
 fn two_voters() {
     let answer =
         Site::case("two-voters").run("rehearse --on 3.9.2 --kill 1 --roll 4.0.2 --require active");
-    let told = [
+    let phrases = [
         "the quorum is unavailable during step 2",
         "no quorum while node 1 is down",
         "no quorum while any one of nodes 1 and 2 is down",
     ];
-    assert_says(&answer, 0, &told);
+    assert_says(&answer, 0, &phrases);
     let three = Site::lived("l4-upgrade-static", "at-3.9.2")
         .json("rehearse --on 3.9.2 --kill 1 --roll 4.0.2");
     assert_eq!(three["verdict"]["status"], "passed");
 }
 
 #[test]
-fn way_out_kills_nodes() {
+fn a_procedure_must_not_crash_nodes() {
     let site = Site::case("way-out-kills-nodes");
     let answer = site.run("diagnose --on 3.9.1 --verbose --seeds 32");
     assert_says(&answer, 1, &["copy __cluster_metadata-0 of node 1"]);
@@ -221,21 +221,21 @@ fn removed_class() {
 #[test]
 fn old_broker_feature() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2 --require active";
-    let told = [
+    let phrases = [
         "needs upgraded brokers",
         "not checked: the release",
         "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
-    assert_says(&Site::case("old-broker-feature").run(line), 0, &told);
+    assert_says(&Site::case("old-broker-feature").run(line), 0, &phrases);
 }
 
 #[test]
 fn small_segments_upgrade() {
     let answer = Site::case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
-    let told = "topic small segment.bytes=10000, below the minimum of 1048576";
-    assert_says(&answer, 1, &["2. roll to 4.4.0", told]);
+    let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";
+    assert_says(&answer, 1, &["2. roll to 4.4.0", phrases]);
 }
 
 #[test]

@@ -142,7 +142,7 @@ fn partition_folders_need_their_topic_and_their_broker() {
 
 #[test]
 fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
-    for (formatted_with_user, code, said) in [
+    for (formatted_with_user, code, headline) in [
         (1, 1, "the SCRAM user bob"),
         (2, 0, "starts as a new cluster"),
     ] {
@@ -161,7 +161,11 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
                 0
             );
         }
-        assert_says(&site.run("rehearse --on 4.4.0 --seeds 8"), code, &[said]);
+        assert_says(
+            &site.run("rehearse --on 4.4.0 --seeds 8"),
+            code,
+            &[headline],
+        );
     }
 }
 
@@ -327,12 +331,12 @@ fn every_verdict_says_that_all_logs_are_torn() {
             bytes.extend_from_within(..70);
         });
     }
-    let said = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
+    let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
     let run = |line: &str| site.run(&format!("{line} --on 3.9.2 --seeds 2"));
-    assert_says(&run("diagnose"), 1, &[said]);
-    assert_says(&run("rehearse"), 0, &[said]);
+    assert_says(&run("diagnose"), 1, &[headline]);
+    assert_says(&run("rehearse"), 0, &[headline]);
     for name in ["healthy", "no-loss"] {
-        let line = format!("--require {name} is not met: {said}");
+        let line = format!("--require {name} is not met: {headline}");
         assert_says(&run(&format!("rehearse --require {name}")), 1, &[&line]);
     }
     assert_says(&run("rehearse --live-copies --require healthy"), 0, &[]);

@@ -51,17 +51,29 @@ fn entities(log: &Path) -> BTreeSet<String> {
     }
     let topics = image.topics().iter();
     let mut all: BTreeSet<String> = topics
-        .map(|one| format!("{} {} {}", one.name(), one.id(), one.partitions().count()))
+        .map(|topic| {
+            format!(
+                "{} {} {}",
+                topic.name(),
+                topic.id(),
+                topic.partitions().count()
+            )
+        })
         .collect();
-    all.extend(image.configs().iter().map(|one| format!("{one:?}")));
-    all.extend(image.acls().iter().map(|one| format!("{one:?}")));
+    all.extend(image.configs().iter().map(|config| format!("{config:?}")));
+    all.extend(image.acls().iter().map(|acl| format!("{acl:?}")));
     all.extend(
         image
             .scram()
             .iter()
-            .map(|one| format!("{} {}", one.name, one.mechanism)),
+            .map(|user| format!("{} {}", user.name, user.mechanism)),
     );
-    all.extend(image.client_quotas().iter().map(|one| format!("{one:?}")));
+    all.extend(
+        image
+            .client_quotas()
+            .iter()
+            .map(|quota| format!("{quota:?}")),
+    );
     all
 }
 
@@ -153,8 +165,8 @@ fn start_after(
     let (mut configs, mut order, mut release) = (Vec::new(), Vec::new(), "");
     let commands = list(&procedure["commands"])
         .iter()
-        .skip_while(|one| one["action"] != "start");
-    for command in commands.take_while(|one| one["action"] != "admin") {
+        .skip_while(|command| command["action"] != "start");
+    for command in commands.take_while(|command| command["action"] != "admin") {
         match ids
             .iter()
             .position(|id| id.parse().ok() == command["node"].as_i64())
@@ -253,7 +265,8 @@ fn a_claim_of_no_loss_is_true() {
         "copy-log",
         "resync",
     ];
-    let is_complete = |reached: &BTreeSet<String>| needed.iter().all(|one| reached.contains(*one));
+    let is_complete =
+        |reached: &BTreeSet<String>| needed.iter().all(|result| reached.contains(*result));
     for seed in 0..count {
         reached.extend(check(seed));
         if may_end_early && is_complete(&reached) {

@@ -63,7 +63,7 @@ pub(super) fn list(value: &Value) -> &[Value] {
 pub(super) fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
-        .filter_map(|one| one[key].as_str())
+        .filter_map(|entry| entry[key].as_str())
         .collect()
 }
 
@@ -211,11 +211,11 @@ impl Site {
         String::from_utf8(output.stdout).unwrap()
     }
 
-    /// Types the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
+    /// Runs the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
     pub(super) fn follow(&self, procedure: &Value) {
         for command in list(&procedure["commands"])
             .iter()
-            .take_while(|one| one["action"] != "start")
+            .take_while(|command| command["action"] != "start")
         {
             let shell = command["shell"].as_str().unwrap_or(":");
             let Some(arguments) = shell.strip_prefix("kafka-storage.sh ") else {

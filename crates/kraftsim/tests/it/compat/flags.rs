@@ -53,7 +53,7 @@ fn facts_of(arg: &Arg) -> Vec<String> {
     for default in arg.get_default_values() {
         facts.push(format!("defaults to {}", default.display()));
     }
-    // A default that is computed later stands only in the help text.
+    // A default that is computed later appears only in the help text.
     let help = arg.get_help().map(ToString::to_string).unwrap_or_default();
     if let Some((default, _)) = help
         .split_once("[default: ")

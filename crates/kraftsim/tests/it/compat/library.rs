@@ -21,7 +21,7 @@ fn the_programs_of_each_release_pass() {
                 later.any(|(other, _)| other == successor),
                 "no later release has {successor}"
             );
-            let at = failed.iter().position(|one| one == name);
+            let at = failed.iter().position(|program| program == name);
             failed.remove(
                 at.unwrap_or_else(|| panic!("{name} does not fail, so it is no exception")),
             );

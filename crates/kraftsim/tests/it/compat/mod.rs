@@ -75,7 +75,12 @@ fn wrong_results_are_corrected() {
         let files = Files::of(release);
         for (line, corrections) in release.corrected_commands {
             let (_, text) = files.output(line);
-            assert!(corrections.iter().all(|one| text.contains(one)), "{text}");
+            assert!(
+                corrections
+                    .iter()
+                    .all(|correction| text.contains(correction)),
+                "{text}"
+            );
         }
         for (file, correction) in release.corrected_scenarios {
             let (status, text) = files.output(&format!("run {file}"));

@@ -8,7 +8,7 @@ pub(crate) type Program = (&'static str, fn());
 /// What is frozen of one release in `tests/compat`.
 pub(crate) struct Release {
     pub name: &'static str,
-    /// Of the [frozen files](Self::frozen_files).
+    /// The checksum of the [frozen files](Self::frozen_files).
     sha256: [&'static str; 3],
     /// Scenarios whose result was wrong, each with a text of today's answer.
     pub corrected_scenarios: &'static [(&'static str, &'static str)],

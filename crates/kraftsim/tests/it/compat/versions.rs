@@ -18,7 +18,7 @@ const LUCKY: [&str; 3] = [
 
 /// Scenarios that version 0 passed although they violate an invariant.
 const WRONGLY_PASSED: [(&str, &str); 2] = [
-    // The leader keeps leading without a majority. That is the bug which the scenario plants, and which Kafka fixed in 3.7.
+    // The leader keeps leading without a majority. That is the bug which the scenario injects, and which Kafka fixed in 3.7.
     (
         "simulations/museum/KAFKA-15489-planted.scenario",
         "LDR-4 violated",
@@ -92,9 +92,9 @@ fn scenarios_of_version_0_pass_after_migration() {
 }
 
 #[test]
-fn a_changed_transcript_is_told_from_a_failed_expectation() {
+fn a_changed_transcript_differs_from_a_failed_expectation() {
     let files = Files::of(&RELEASES[0]);
-    let says_so = |end: &str| {
+    let is_reported = |end: &str| {
         fs::write(
             files.path("a.scenario"),
             format!("controllers 1\nformat 1\n| other\n{end}"),
@@ -104,8 +104,8 @@ fn a_changed_transcript_is_told_from_a_failed_expectation() {
         assert_eq!(status, Some(1));
         text.contains("only the transcript differs")
     };
-    assert!(says_so("expect down 1\n"));
-    assert!(!says_so("expect active\n"));
+    assert!(is_reported("expect down 1\n"));
+    assert!(!is_reported("expect active\n"));
 }
 
 #[test]

@@ -13,7 +13,7 @@ thread_local! {
     static STOP_AT: Cell<u64> = const { Cell::new(0) };
 }
 
-/// Says to stop from a certain question on. A loop that outlives its run fails here, instead of blocking the tests.
+/// Requests a stop after a given number of polls. A loop that outlives its run fails here, instead of blocking the tests.
 fn stops() -> bool {
     ASKED.set(ASKED.get() + 1);
     assert!(
@@ -115,7 +115,7 @@ mod signals {
     }
 
     #[test]
-    fn explore_ends_with_every_profile() {
+    fn explore_exits_on_a_signal_with_every_profile() {
         for profile in Profile::ALL
             .map(Profile::name)
             .into_iter()

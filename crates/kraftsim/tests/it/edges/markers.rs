@@ -1,4 +1,4 @@
-//! Plants a marker in every password, through every carrier, and searches all outputs for its parts.
+//! Puts a marker in every password, through every carrier, and searches all outputs for its parts.
 
 use std::fmt::Write as _;
 use std::io::Read as _;

@@ -7,7 +7,7 @@ use super::{Incident, each, list};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
-/// Leaves of these directories what the `find | tar` command of earlier manuals took.
+/// Reduces these directories to what the `find | tar` command of earlier manuals took.
 pub(super) fn as_old_archive(incident: &Incident, directories: &str) {
     incident.shell(&format!(
         r"find {directories} -type f ! -path '*/__cluster_metadata-0/*' \( -name '0000*' -o -name .kafka_cleanshutdown \) -delete"

@@ -30,7 +30,7 @@ fn list(value: &Value) -> &[Value] {
 fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
-        .filter_map(|one| one[key].as_str())
+        .filter_map(|entry| entry[key].as_str())
         .collect()
 }
 

@@ -35,8 +35,8 @@ fn lost(of: &Value) -> Vec<&str> {
 /// The nodes that a procedure starts, with an `E` for each election.
 fn starts(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    let shown = commands.filter_map(|one| match one["action"].as_str() {
-        Some("start") => Some(one["node"].to_string()),
+    let shown = commands.filter_map(|command| match command["action"].as_str() {
+        Some("start") => Some(command["node"].to_string()),
         Some("admin") => Some("E".to_owned()),
         _ => None,
     });
@@ -80,8 +80,8 @@ fn a_restored_last_replica_loses_only_what_nobody_has() {
     );
     let backups = list(&procedure["commands"])
         .iter()
-        .filter(|one| one["action"] == "backup");
-    backups.for_each(|one| incident.shell(one["shell"].as_str().unwrap()));
+        .filter(|command| command["action"] == "backup");
+    backups.for_each(|command| incident.shell(command["shell"].as_str().unwrap()));
     incident.shell("for id in 1 2 3; do diff -r data-$id backup-*-node-$id/dir-1; done");
 }
 
@@ -98,14 +98,16 @@ fn two_empty_brokers_vote_as_controllers_until_the_survivor_leads() {
     assert_eq!(procedure["lost_brokers"], json!([1, 2]));
     let before_start = list(&procedure["commands"])
         .iter()
-        .take_while(|one| one["action"] != "start");
-    let roles = before_start.filter(|one| {
-        one["shell"]
+        .take_while(|command| command["action"] != "start");
+    let roles = before_start.filter(|command| {
+        command["shell"]
             .as_str()
             .is_some_and(|shell| shell.contains("'process.roles=controller'"))
     });
     assert_eq!(
-        roles.map(|one| one["node"].clone()).collect::<Vec<_>>(),
+        roles
+            .map(|command| command["node"].clone())
+            .collect::<Vec<_>>(),
         [1, 2]
     );
 }
@@ -281,9 +283,11 @@ fn only_a_touched_node_is_stopped() {
     let document = diagnosed(&incident, "--on 4.3.1", "damaged-file");
     let stops = list(&document["ways_out"][0]["commands"])
         .iter()
-        .filter(|one| one["action"] == "stop");
+        .filter(|command| command["action"] == "stop");
     assert_eq!(
-        stops.map(|one| one["node"].clone()).collect::<Vec<_>>(),
+        stops
+            .map(|command| command["node"].clone())
+            .collect::<Vec<_>>(),
         [2]
     );
 }

@@ -60,8 +60,9 @@ fn is_serving(run: &Value) -> bool {
 /// What the commands do, without the tag in the names of their files.
 fn effects(procedure: &Value) -> String {
     let commands = list(&procedure["commands"]).iter();
-    let effects = commands
-        .map(|one| ["node", "action", "shell", "release", "until", "nodes"].map(|key| &one[key]));
+    let effects = commands.map(|command| {
+        ["node", "action", "shell", "release", "until", "nodes"].map(|key| &command[key])
+    });
     let text = json!(effects.collect::<Vec<_>>()).to_string();
     let tag = ["backup-", "elect-"]
         .iter()
@@ -151,7 +152,7 @@ fn check(name: &str) -> Option<bool> {
 }
 
 #[test]
-fn no_incident_is_falsely_green_or_loses_more_than_was_said() {
+fn no_incident_is_falsely_green_or_loses_more_than_reported() {
     let folders = fs::read_dir(root().join("tests/incidents")).unwrap();
     let names = folders.map(|entry| entry.unwrap().file_name().into_string().unwrap());
     // Most of the consecutive seeds are left to the long tests. Each of these found a fault.

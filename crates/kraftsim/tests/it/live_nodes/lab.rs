@@ -19,7 +19,7 @@ use protocol::wire::frame::{Frame, ResponseHeader};
 use tempfile::TempDir;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
-/// Only a failing test waits so long.
+/// The timeout, which only a failing test reaches.
 const PATIENCE: Duration = Duration::from_mins(2);
 pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
 

@@ -183,7 +183,7 @@ fn a_directory_in_use_or_with_a_foreign_log_is_refused() {
 }
 
 #[test]
-fn what_it_cannot_do_safely_is_refused_before_anything_is_written() {
+fn unsafe_setups_are_refused_before_anything_is_written() {
     let lab = Lab::of(1);
     for (lines, words) in [
         (

@@ -17,7 +17,7 @@ fn run_text(text: &str) -> Answer {
 }
 
 #[test]
-fn what_has_no_effect_is_warned_of() {
+fn ineffective_input_gets_a_warning() {
     for (command, warning) in [
         ("cut 1 1", "there is no link between these nodes"),
         ("break 1 1", "there is no link between these nodes"),
@@ -55,7 +55,7 @@ fn what_has_no_effect_is_warned_of() {
 }
 
 #[test]
-fn what_cannot_be_meant_is_refused() {
+fn invalid_input_is_refused() {
     for (command, said) in [
         (
             "format 1 metadata-version 4.0-IV0 metadata-version 4.4-IV2",
@@ -151,7 +151,7 @@ fn a_situation_names_the_voters_that_it_takes() {
 
 /// Kafka's own driver accepts most of these mistakes; `docs/validation.md#lockstep-comparison` describes this.
 #[test]
-fn slips_in_a_schedule_are_refused() {
+fn typos_in_a_schedule_are_refused() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;
     for (lines, said) in [
         (&[r#"{"cmd":"advance","mss":1}"#][..], "did you mean `ms`?"),
