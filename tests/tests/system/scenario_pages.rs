@@ -1,8 +1,8 @@
 //! Runs all examples in `README.md` and on the pages of `docs/`. The output must match.
 //!
 //! A ```` ```scenario ```` block is a scenario, with or without its output. A ```` ```console ```` block
-//! contains command lines after `$ kraftsim`, each with its standard output. They run in the root of the repository.
-//! A line `…` stands for any number of lines.
+//! contains command lines after `$ kraftsim`, each with its standard output. A line `…` stands for any number of
+//! lines. The commands of a page run in a new folder, with `simulations` and the files that the page tells its reader to save.
 //!
 //! `UPDATE_EXPECT=1 cargo test -p kraftsim-tests --test system -- scenario_pages` writes the output again, except for blocks
 //! with `…`.
@@ -15,6 +15,7 @@ use std::path::{Path, PathBuf};
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::repository;
+use regex::Regex;
 
 const LANGUAGE_PAGES: [&str; 2] = ["docs/scenarios.md", "docs/brokers.md"];
 
@@ -150,7 +151,7 @@ fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
     ));
     let file = Scratch::new(&path, &block.text);
     let (exit, out, err) = kraftsim(&["run", &file.name()]);
-    let held = if exit == Exit::Held {
+    let result = if exit == Exit::Held {
         Ok(())
     } else {
         Err(format!("{out}{err}"))
@@ -158,7 +159,7 @@ fn scenario(block: &Block, number: usize) -> (Result<(), String>, String) {
     if block.text.contains("\n|") {
         let _ = kraftsim(&["run", "--bless", &file.name()]);
     }
-    (held, fs::read_to_string(&path).expect("just written"))
+    (result, fs::read_to_string(&path).expect("just written"))
 }
 
 /// A file that is removed together with the value.
@@ -183,19 +184,19 @@ impl Drop for Scratch {
 
 /// Runs the command lines of a block. Returns the error, and the correct text for blocks without `…`.
 fn console(block: &Block) -> (Result<(), String>, String) {
-    let (mut wrong, mut should) = (Ok(()), String::new());
+    let (mut wrong, mut updated) = (Ok(()), String::new());
     for part in block.text.split("$ kraftsim ").skip(1) {
         let (line, shown) = part.split_once('\n').unwrap_or((part, ""));
         let args: Vec<&str> = line.split_whitespace().collect();
         let (_, out, _) = kraftsim(&args);
         let is_whole = !shown.lines().any(|line| line == "…");
         let kept = if is_whole { &out } else { shown };
-        should = format!("{should}$ kraftsim {line}\n{}\n", kept.trim_end());
+        updated = format!("{updated}$ kraftsim {line}\n{}\n", kept.trim_end());
         if !matches(shown.trim_end(), out.trim_end()) {
             wrong = Err(format!("`kraftsim {line}` prints\n{out}"));
         }
     }
-    (wrong, should)
+    (wrong, updated)
 }
 
 /// Whether `shown` matches `printed`. A line `…` matches any lines, and columns can have another width.
@@ -205,50 +206,63 @@ fn matches(shown: &str, printed: &str) -> bool {
         text.lines().map(tidy).collect()
     };
     let (shown, printed) = (lines(shown), lines(printed));
-    stands_for(&shown, &printed)
+    lines_match(&shown, &printed)
 }
 
-fn stands_for(shown: &[String], printed: &[String]) -> bool {
+fn lines_match(shown: &[String], printed: &[String]) -> bool {
     match shown.split_first() {
         None => printed.is_empty(),
         Some((line, rest)) if line == "…" => {
-            (0..=printed.len()).any(|skip| stands_for(rest, &printed[skip..]))
+            (0..=printed.len()).any(|skip| lines_match(rest, &printed[skip..]))
         }
         Some((line, rest)) => printed
             .split_first()
-            .is_some_and(|(first, tail)| first == line && stands_for(rest, tail)),
+            .is_some_and(|(first, tail)| first == line && lines_match(rest, tail)),
     }
 }
 
+/// Changes to a new folder that has the examples, and each block of the page that follows "Save this as `NAME`:".
+fn enter_folder(folder: &Path, page: &str) -> std::io::Result<()> {
+    fs::create_dir(folder)?;
+    std::env::set_current_dir(folder)?;
+    std::os::unix::fs::symlink(repository::root().join("simulations"), "simulations")?;
+    let saved = Regex::new(r"(?s)Save this as `([^`]+)`:\n\n```[a-z]+\n(.*?)```");
+    for file in saved.expect("the pattern is valid").captures_iter(page) {
+        fs::write(&file[1], &file[2])?;
+    }
+    Ok(())
+}
+
 #[test]
-fn every_example_prints_what_stands_there() {
-    // The paths in command lines are relative to this folder.
-    std::env::set_current_dir(repository::root()).expect("the repository is there");
+fn every_example_prints_what_its_page_shows() {
+    let folders = tempfile::tempdir().unwrap();
     let update = std::env::var_os("UPDATE_EXPECT").is_some();
     let mut wrong = Vec::new();
     let mut pages = repository::files(&repository::root().join("docs"), &[".md"]);
     pages.push(repository::root().join("README.md"));
-    for path in pages {
+    for (index, path) in pages.into_iter().enumerate() {
         let name = path.display();
         let page = fs::read_to_string(&path).unwrap();
+        enter_folder(&folders.path().join(index.to_string()), &page).unwrap();
         let mut updated = page.clone();
         for (number, block) in blocks(&page).into_iter().enumerate().rev() {
             let line = page[..block.span.start].lines().count();
-            let (held, blessed) = if block.kind == "console" {
+            let (result, blessed) = if block.kind == "console" {
                 console(&block)
             } else {
                 scenario(&block, number)
             };
             if update {
                 updated.replace_range(block.span, &blessed);
-            } else if let Err(said) = held {
-                wrong.push(format!("{name}:{line}: {said}"));
+            } else if let Err(error) = result {
+                wrong.push(format!("{name}:{line}: {error}"));
             }
         }
         if updated != page {
             fs::write(&path, updated).unwrap();
         }
     }
+    std::env::set_current_dir(repository::root()).unwrap();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
@@ -256,7 +270,9 @@ fn every_example_prints_what_stands_there() {
 fn the_rust_examples_are_code_that_runs() {
     cluster_example::main().unwrap();
     let read = |name: &str| fs::read_to_string(repository::root().join(name)).unwrap();
-    let page = read("docs/library.md") + &read("docs/upgrade-properties.md");
+    let page = read("docs/library.md")
+        + &read("docs/upgrade-properties.md")
+        + &read("docs/guides/upgrade-properties.md");
     let sources = [
         "tests/tests/system/scenario_pages/cluster_example.rs",
         "crates/kraftsim/tests/it/first_property.rs",
