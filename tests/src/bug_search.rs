@@ -94,8 +94,8 @@ pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
     /// A seed without any known bug, except `with`.
-    pub fn run(self, profile: &str, seed: u64, with: Option<&str>) -> SeedOutcome {
-        self.exploration(profile, with).seed(seed)
+    pub fn run(self, profile: &str, seed: u64, injected: Option<&str>) -> SeedOutcome {
+        self.exploration(profile, injected).seed(seed)
     }
 
     /// The releases of its runs in a profile. Only a broker of an older release can lack a feature.
@@ -105,7 +105,7 @@ impl Bug {
     }
 
     /// The runs of a profile without any known bug, except `with`.
-    pub fn exploration(self, profile: &str, with: Option<&str>) -> Exploration {
+    pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
         let others = QUIRKS
             .iter()
@@ -113,10 +113,11 @@ impl Bug {
                 !bug.is_outside_the_contract() && (profile == "limits" || !bug.is_pedantic())
             })
             .filter(|bug| {
-                releases.iter().any(|one| bug.affects.contains(one)) && Some(bug.id) != with
+                releases.iter().any(|release| bug.affects.contains(release))
+                    && Some(bug.id) != injected
             });
         let quirks = Quirks {
-            with: with.into_iter().map(str::to_owned).collect(),
+            with: injected.into_iter().map(str::to_owned).collect(),
             without: others.map(|bug| bug.id.to_owned()).collect(),
         };
         let runs = match profile.parse::<Profile>() {
@@ -132,7 +133,7 @@ impl Bug {
     }
 
     fn violated(self, outcome: &SeedOutcome) -> Vec<String> {
-        let ids = outcome.violations.iter().map(|one| one.id);
+        let ids = outcome.violations.iter().map(|violation| violation.id);
         let is_mutant = Mutant::named(self.id).is_some();
         ids.filter(|id| !is_mutant || is_tested_by_mutants(id))
             .map(str::to_owned)
@@ -203,18 +204,18 @@ impl Bug {
         hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
         let needs = hits
             .iter()
-            .fold(None, |among: Option<BTreeSet<String>>, hit| {
+            .fold(None, |candidates: Option<BTreeSet<String>>, hit| {
                 let outcome = self.run(&hit.profile, hit.seed, Some(self.id));
-                Some(needs(&outcome, among.as_ref()))
+                Some(needs(&outcome, candidates.as_ref()))
             });
-        let alone = hits.iter().filter(|hit| hit.invariants.len() == 1);
+        let single_violations = hits.iter().filter(|hit| hit.invariants.len() == 1);
         Search {
             median: hits.get(ranges / 2).cloned(),
             found: hits.len(),
             ranges,
             limit,
             needs: needs.unwrap_or_default(),
-            alone: alone
+            alone: single_violations
                 .map(|hit| (hit.invariants[0].clone(), hit.clone()))
                 .collect(),
         }
@@ -229,7 +230,8 @@ impl Bug {
 
 /// Known bugs test the other invariants. These report most mutants too, and would hide that a check of all scenarios has stopped working.
 pub fn is_tested_by_mutants(id: &str) -> bool {
-    !["LIVE-3", "LIVE-4"].contains(&id) && StrictProperty::all().all(|one| one.definition().0 != id)
+    !["LIVE-3", "LIVE-4"].contains(&id)
+        && StrictProperty::all().all(|property| property.definition().0 != id)
 }
 
 /// The command that a line of a run performs at a certain time, without its arguments.
@@ -239,10 +241,10 @@ fn deed(line: &str) -> Option<&str> {
 }
 
 /// The commands without which the run of a seed violates nothing. With `among`, only those are tried.
-fn needs(outcome: &SeedOutcome, among: Option<&BTreeSet<String>>) -> BTreeSet<String> {
+fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeSet<String> {
     let text = outcome.scenario().to_string();
-    let mut deeds: BTreeSet<&str> = text.lines().filter_map(deed).collect();
-    deeds.retain(|verb| among.is_none_or(|among| among.contains(*verb)));
+    let mut verbs: BTreeSet<&str> = text.lines().filter_map(deed).collect();
+    verbs.retain(|verb| candidates.is_none_or(|candidates| candidates.contains(*verb)));
     let holds_without = |verb: &&str| {
         let rest = text.lines().filter(|line| deed(line) != Some(*verb));
         let rest: String = rest.flat_map(|line| [line, "\n"]).collect();
@@ -251,7 +253,7 @@ fn needs(outcome: &SeedOutcome, among: Option<&BTreeSet<String>>) -> BTreeSet<St
         let outcome = run(&scenario, &Options::default(), &mut load);
         outcome.is_ok_and(|outcome| outcome.violations.is_empty())
     };
-    let needed = deeds.into_iter().filter(holds_without);
+    let needed = verbs.into_iter().filter(holds_without);
     needed.map(str::to_owned).collect()
 }
 

@@ -62,23 +62,28 @@ pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
         let outcome = run(&scenario, &options, &mut load);
         Ok::<_, String>((outcome.map_err(|problem| format!("{problem:?}"))?, options))
     };
-    let ((ill, options), (well, _)) = (play(with(bug))?, play(without(bug))?);
+    let ((with_bug, options), (without_bug, _)) = (play(with(bug))?, play(without(bug))?);
     let causes = known_causes(
         &scenario,
         &options,
         &Given::new(),
-        (&ill.violations, ill.events),
+        (&with_bug.violations, with_bug.events),
     );
-    for (violation, causes) in ill.violations.iter().zip(causes) {
-        let is_own = well.violations.iter().all(|other| other.id != violation.id);
+    for (violation, causes) in with_bug.violations.iter().zip(causes) {
+        let is_own = without_bug
+            .violations
+            .iter()
+            .all(|other| other.id != violation.id);
         if is_own && causes.iter().all(|cause| cause.id != bug.id) {
             return Err(format!("not attributed: {:?}", Failure::of(violation)));
         }
     }
-    if let Some(violation) = well.unexpected_violations().next() {
+    if let Some(violation) = without_bug.unexpected_violations().next() {
         return Err(format!("without the bug: {violation}"));
     }
-    if ill.printed == well.printed && ill.failures.len() == well.failures.len() {
+    if with_bug.printed == without_bug.printed
+        && with_bug.failures.len() == without_bug.failures.len()
+    {
         return Err("the bug makes no difference".to_owned());
     }
     Ok(())
@@ -89,7 +94,11 @@ pub fn page(old: &str, searches: &Searches) -> String {
     let (before, rest) = old.split_once(HEADING).unwrap_or((old, ""));
     let after = rest.find("\n## ").map_or("", |at| &rest[at..]);
     let rows: String = QUIRKS.iter().map(|bug| row(bug, searches)).collect();
-    let is_found = |bug: &&Quirk| searches.get(bug.id).is_some_and(|one| one.median.is_some());
+    let is_found = |bug: &&Quirk| {
+        searches
+            .get(bug.id)
+            .is_some_and(|search| search.median.is_some())
+    };
     let (found, all) = (QUIRKS.iter().filter(is_found).count(), QUIRKS.len());
     let total = format!("\nRandom runs find {found} of these {all} bugs. Each has a scenario.\n");
     format!("{before}{HEADING}{total}{TABLE_HEAD}{rows}{after}")

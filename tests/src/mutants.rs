@@ -47,7 +47,7 @@ pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
             if caught_only_by(id, searches).is_none()
                 && let Some(search) = searches.get_mut(mutant.name())
                 && let Some(median) = &search.median
-                && median.invariants.iter().any(|one| one == id)
+                && median.invariants.iter().any(|invariant| invariant == id)
                 && let Some(hit) = planted(*mutant).alone(id, limit)
             {
                 search.alone.insert(id.to_owned(), hit);
@@ -98,8 +98,10 @@ pub fn page(searches: &Searches) -> String {
     )
     .expect("text takes any writing");
     for damage in Damage::ALL {
-        let rows = Mutant::ALL.iter().filter(|one| one.damage() == damage);
-        let rows: String = rows.map(|one| row(*one, searches)).collect();
+        let rows = Mutant::ALL
+            .iter()
+            .filter(|mutant| mutant.damage() == damage);
+        let rows: String = rows.map(|mutant| row(*mutant, searches)).collect();
         let title = damage.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("text takes any writing");
     }

@@ -163,9 +163,12 @@ fn log(bytes: &Bytes) -> Vec<Corrupt> {
 
 /// Corrects the checksum of every batch with a complete frame.
 pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
-    let mut mended = bytes.to_vec();
+    let mut repaired = bytes.to_vec();
     let mut at = 0;
-    while let Some(batch) = mended.get(at..).filter(|rest| rest.len() >= BATCH_OVERHEAD) {
+    while let Some(batch) = repaired
+        .get(at..)
+        .filter(|rest| rest.len() >= BATCH_OVERHEAD)
+    {
         let length = i32::from_be_bytes([8, 9, 10, 11].map(|byte| batch[byte]));
         let size = usize::try_from(length)
             .ok()
@@ -174,8 +177,8 @@ pub fn with_valid_checksums(bytes: &[u8]) -> Bytes {
             break;
         };
         let checksum = crc32c::crc32c(&batch[21..size]);
-        mended[at + 17..at + 21].copy_from_slice(&checksum.to_be_bytes());
+        repaired[at + 17..at + 21].copy_from_slice(&checksum.to_be_bytes());
         at += size;
     }
-    Bytes::from(mended)
+    Bytes::from(repaired)
 }

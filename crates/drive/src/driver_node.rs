@@ -210,13 +210,13 @@ impl DriverNode {
 
     /// Marks the part of the listener's event that was read: all of it, or the batches up to the one that caused a
     /// fault.
-    fn mark_read(&mut self, ran: Option<EventKind>, outlived: Option<&FatalFault>) {
+    fn mark_read(&mut self, handled: Option<EventKind>, outlived: Option<&FatalFault>) {
         let Some(
             EventKind::HandleCommit
             | EventKind::HandleLoadSnapshot
             | EventKind::HandleLoadBootstrap
             | EventKind::HandleLeaderChange,
-        ) = ran
+        ) = handled
         else {
             return;
         };
@@ -229,7 +229,10 @@ impl DriverNode {
             _ => -1,
         };
         if let Some((number, mut read)) = self.unread.pop_front()
-            && let Some((_, call)) = self.calls.iter_mut().find(|(of, _)| *of == number)
+            && let Some((_, call)) = self
+                .calls
+                .iter_mut()
+                .find(|(call_number, _)| *call_number == number)
         {
             read.retain(|batch| batch.base <= up_to);
             call.read(read);

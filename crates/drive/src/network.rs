@@ -43,12 +43,18 @@ fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> 
     use {ControllerRequest as Req, ControllerResponse as Res};
     let (is_empty, response) = match request {
         Req::CreateTopics(topics) => (topics.is_empty(), Res::TopicsCreated(vec![])),
-        Req::CreateConfiguredTopics(it) => (it.topics.is_empty(), Res::TopicsCreated(vec![])),
-        Req::CreatePartitions(it) => (it.topics.is_empty(), Res::PartitionsCreated(vec![])),
-        Req::AlterConfigs(it) => (it.resources.is_empty(), Res::ConfigsAltered(vec![])),
-        Req::AlterClientQuotas(it) => (it.entries.is_empty(), Res::ClientQuotasAltered(vec![])),
-        Req::AlterScramCredentials(it) => (
-            it.deletions.is_empty() && it.upsertions.is_empty(),
+        Req::CreateConfiguredTopics(request) => {
+            (request.topics.is_empty(), Res::TopicsCreated(vec![]))
+        }
+        Req::CreatePartitions(request) => {
+            (request.topics.is_empty(), Res::PartitionsCreated(vec![]))
+        }
+        Req::AlterConfigs(request) => (request.resources.is_empty(), Res::ConfigsAltered(vec![])),
+        Req::AlterClientQuotas(request) => {
+            (request.entries.is_empty(), Res::ClientQuotasAltered(vec![]))
+        }
+        Req::AlterScramCredentials(request) => (
+            request.deletions.is_empty() && request.upsertions.is_empty(),
             Res::ScramCredentialsAltered(vec![]),
         ),
         _ => return None,

@@ -61,7 +61,7 @@ impl Drive {
         self.settle(node)?;
         Ok(AnswerDetail::Polled {
             handled: id.filter(|_| was_taken),
-            next_poll_within: waiting.and_then(|of| of.timeout_ms).unwrap_or(-1),
+            next_poll_within: waiting.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
         })
     }
 

@@ -39,9 +39,9 @@ impl Drive {
             if progress.fulfilled || self.now_ms >= end {
                 break;
             }
-            let by = plan.step_ms.min(end - self.now_ms);
-            self.advance(by)?;
-            progress.did.push(format!("advance {by}"));
+            let step_ms = plan.step_ms.min(end - self.now_ms);
+            self.advance(step_ms)?;
+            progress.did.push(format!("advance {step_ms}"));
         }
         Ok(AnswerDetail::Ran {
             did: progress.did,

@@ -119,8 +119,8 @@ pub fn violation(violation: &Violation) -> Value {
 }
 
 /// A violation with the known bugs that cause it.
-pub fn attributed(one: &Violation, bugs: &[&str]) -> Value {
-    let mut value = violation(one);
+pub fn attributed(violated: &Violation, bugs: &[&str]) -> Value {
+    let mut value = violation(violated);
     value["known_bugs"] = bugs.into();
     value
 }

@@ -121,11 +121,11 @@ impl Loader {
             }
         }
         // Members that certainly belong to another directory do not matter.
-        for one in not_read {
-            let elsewhere =
-                path::below(&one.path).is_ok_and(|path| archive::inside(&path, within).is_none());
+        for unread in not_read {
+            let elsewhere = path::below(&unread.path)
+                .is_ok_and(|path| archive::inside(&path, within).is_none());
             if !elsewhere {
-                part.leave_out(one.path, one.why);
+                part.leave_out(unread.path, unread.why);
             }
         }
         Ok(part)
@@ -156,9 +156,9 @@ fn want(found: &Candidate) -> Want {
 
 fn complete_files(path: &Path, reading: Reading) -> Result<Files, String> {
     let files = reading.whole().map_err(|not_read| {
-        let each = listed(&not_read).join("; ");
+        let reasons = listed(&not_read).join("; ");
         format!(
-            "{} is not loaded, because it could not be read completely: {each}",
+            "{} is not loaded, because it could not be read completely: {reasons}",
             path.display()
         )
     })?;

@@ -46,7 +46,7 @@ fn named_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Release)>, 
     let words = release_words(text)
         .into_iter()
         .filter(|word| is_rule_file(&word.value));
-    let each = words.map(|word| match read(&folder_of(path).join(&word.value)) {
+    let rule_sets = words.map(|word| match read(&folder_of(path).join(&word.value)) {
         Ok(release) => Ok((word, release)),
         Err(why) => Err(Diagnosis::new(why).at(format!(
             "{}:{}",
@@ -54,7 +54,7 @@ fn named_in(text: &str, path: &Path) -> Result<Vec<(Spanned<String>, Release)>, 
             Place::of(text, word.span.start).line
         ))),
     });
-    each.collect()
+    rule_sets.collect()
 }
 
 /// The text of a scenario with each rule-set file replaced by the name that lists its rules. It then runs without those files.

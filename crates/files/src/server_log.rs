@@ -82,9 +82,13 @@ pub(crate) fn refuse(file: &Path) -> Result<(), Diagnosis> {
         .filter(|line| !is_routine(line))
         .collect::<Vec<_>>()
         .join("\n");
-    let found = Symptom::all()
-        .iter()
-        .filter_map(|one| Some(format!("{}: {}", one.name_in(&problems)?, one.meaning)));
+    let found = Symptom::all().iter().filter_map(|symptom| {
+        Some(format!(
+            "{}: {}",
+            symptom.name_in(&problems)?,
+            symptom.meaning
+        ))
+    });
     let error = Diagnosis::new("this is the log of a server, not its configuration or its data")
         .at(file.display().to_string())
         .advice("run `kraftsim collect -c server.properties -o host-1.tar.gz` on each node, and give the archives to `kraftsim diagnose`");

@@ -82,8 +82,10 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
 /// A directory of classes or resources. Java would ignore a wrong directory, and the unpatched classes would pass in its place.
 fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
     let names = files_below(directory).map_err(|error| unreadable(directory, &error))?;
-    let has = |extension: &str| names.iter().any(|name| has_extension(name, extension));
-    if !has("class") && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(has)) {
+    let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
+    if !contains("class")
+        && (names.is_empty() || ["java", "scala", "jar"].into_iter().any(contains))
+    {
         return Err(DriverError(format!(
             "{} has neither jars nor compiled classes",
             directory.display()

@@ -155,7 +155,7 @@ impl Jvm {
 
     /// Ends the JVM after a failed transfer, and collects what is known about the reason.
     fn diagnose(&mut self, error: &io::Error) -> DriverError {
-        let (how, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.end()) {
+        let (status, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.end()) {
             (Ok(mut printed), Ok(status)) => {
                 // A socket may have been reset, which leaves nothing to add.
                 let _ = self.replies.read_to_end(&mut printed);
@@ -178,7 +178,10 @@ impl Jvm {
                 self.variables.join(" and ")
             ));
         }
-        DriverError(format!("the JVM has failed ({how}): {}", parts.join("; ")))
+        DriverError(format!(
+            "the JVM has failed ({status}): {}",
+            parts.join("; ")
+        ))
     }
 }
 

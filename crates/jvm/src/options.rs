@@ -81,12 +81,12 @@ impl Options {
     pub(crate) fn arguments(&self) -> Vec<&str> {
         let collectors = ["Serial", "Parallel", "G1", "Z", "Shenandoah", "Epsilon"]
             .map(|name| format!("-XX:+Use{name}GC"));
-        let has = |prefix: &str| self.given().any(|option| option.starts_with(prefix));
+        let has_option = |prefix: &str| self.given().any(|option| option.starts_with(prefix));
         let mut arguments = OPTIONS.to_vec();
-        if !collectors.iter().any(|collector| has(collector)) {
+        if !collectors.iter().any(|collector| has_option(collector)) {
             arguments.push("-XX:+UseSerialGC");
         }
-        if !has("-Xmx") && !has("-XX:MaxHeapSize=") {
+        if !has_option("-Xmx") && !has_option("-XX:MaxHeapSize=") {
             arguments.push("-Xms512m");
         }
         if !self.shows_output() {

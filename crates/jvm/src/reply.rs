@@ -115,7 +115,7 @@ impl Reader {
                 argument: Bytes::copy_from_slice(&self.blob()?),
                 size: self.small()?,
             }),
-            5 => Item::Listing(self.list(|it| Some((it.string()?, it.number()?)))?),
+            5 => Item::Listing(self.list(|reader| Some((reader.string()?, reader.number()?)))?),
             18 => Item::NewerVersion(self.string()?, self.number()?),
             20 => Item::Note(self.string()?),
             tag => Item::Output(self.output(tag)?),
@@ -145,7 +145,7 @@ impl Reader {
             }
             10 => Output::Taken(self.small()?),
             11 => Output::Voters(self.list(Self::voter)?),
-            12 => Output::Epochs(self.list(|it| Some((it.small()?, it.number()?)))?),
+            12 => Output::Epochs(self.list(|reader| Some((reader.small()?, reader.number()?)))?),
             13 => Output::Image(self.metadata()?),
             14 => Output::Activated(Activated {
                 epoch: self.small()?,
@@ -198,9 +198,12 @@ impl Reader {
                 min: self.small()?,
                 max: self.small()?,
             },
-            listeners: Endpoints::new(
-                self.list(|it| Some((ListenerName::normalised(&it.string()?), it.address()?)))?,
-            ),
+            listeners: Endpoints::new(self.list(|reader| {
+                Some((
+                    ListenerName::normalised(&reader.string()?),
+                    reader.address()?,
+                ))
+            })?),
         })
     }
 
@@ -243,7 +246,7 @@ impl Reader {
             log_end: self.number()?,
             snapshot: Some(self.snapshot()?).filter(|id| id.offset >= 0),
             voters_offset: Some((self.flag()?, self.number()?))
-                .and_then(|(is_there, offset)| is_there.then_some(offset)),
+                .and_then(|(is_present, offset)| is_present.then_some(offset)),
             kraft_version: self.small()?,
             log_kraft_version: self.small()?,
             idle_polls: self.number()?,

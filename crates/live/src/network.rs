@@ -88,8 +88,8 @@ impl Network {
             .iter()
             .map(|at| ("controller.quorum.bootstrap.servers", &*at.host));
         let advertised = config.advertised_listeners.iter().flatten();
-        let advertised =
-            advertised.filter_map(|one| Some(("advertised.listeners", one.host.as_deref()?)));
+        let advertised = advertised
+            .filter_map(|listener| Some(("advertised.listeners", listener.host.as_deref()?)));
         let mut hosts = [("listeners", host)]
             .into_iter()
             .chain(advertised)

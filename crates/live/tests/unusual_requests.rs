@@ -118,7 +118,7 @@ impl Visitor for Fields {
             let at = self
                 .values
                 .iter()
-                .rposition(|it| !it.contains("Features.name") || *it < feature);
+                .rposition(|value| !value.contains("Features.name") || *value < feature);
             self.values.insert(at.map_or(0, |at| at + 1), feature);
         }
     }

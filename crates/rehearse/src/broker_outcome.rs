@@ -134,8 +134,8 @@ impl BrokerWatch {
                 format!("fenced, because {}", run.why_fenced(broker)?),
             ))
         });
-        let exited = run.registered_brokers().iter().filter_map(|(id, one)| {
-            Some((*id, format!("exited, because {}", one.fault.as_ref()?)))
+        let exited = run.registered_brokers().iter().filter_map(|(id, broker)| {
+            Some((*id, format!("exited, because {}", broker.fault.as_ref()?)))
         });
         let warnings = run.brokers().flat_map(|broker| {
             broker

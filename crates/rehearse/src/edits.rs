@@ -154,8 +154,8 @@ fn rename(disk: &mut SimDisk, from: &str, to: &str) {
     let below = disk
         .files_in(from)
         .map(|file| (path::join(from, file.name), path::join(to, file.name)));
-    let itself = disk.look(from).map(|_| (from.to_owned(), to.to_owned()));
-    let files: Vec<(String, String)> = below.chain(itself).collect();
+    let single_file = disk.look(from).map(|_| (from.to_owned(), to.to_owned()));
+    let files: Vec<(String, String)> = below.chain(single_file).collect();
     remove(disk, to);
     for (from, to) in files {
         // If a file blocks the rename, the run shows a node that does not start.

@@ -52,13 +52,13 @@ impl Inventory {
         }
         let last = content_end(longest) - 1;
         for (end, ids) in &behind {
-            let (verb, them) = if ids.len() == 1 {
+            let (verb, pronoun) = if ids.len() == 1 {
                 ("is", "its log")
             } else {
                 ("are", "their logs")
             };
             let place = if behind.keys().any(|other| other > end) {
-                format!("are not in {them}")
+                format!("are not in {pronoun}")
             } else {
                 format!("are only in the log of {}", nodes(&holders))
             };

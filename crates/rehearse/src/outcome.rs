@@ -180,7 +180,7 @@ impl NodeOutcome {
             .activations
             .iter()
             .rev()
-            .find(|one| one.source != SourceKind::None);
+            .find(|activation| activation.source != SourceKind::None);
         with_source.or(self.activations.last())
     }
 }

@@ -236,9 +236,9 @@ fn observe_phase(
 ) -> PhaseOutcome {
     let run = runner.run();
     let (world, leader) = (run.world(), run.active());
-    let lives =
+    let is_alive =
         |machine: &Machine| machine.process().is_some() || machine.down().is_some_and(Down::hangs);
-    let any_lives = world.machines().any(lives);
+    let is_any_alive = world.machines().any(is_alive);
     let responses = run.observer().journal()[before.journal..].iter();
     let responses = responses.filter_map(|entry| match (&entry.what, &entry.data) {
         (JournalEvent::Answered { command, outcome }, EventData::Response(_, code)) => {
@@ -248,7 +248,7 @@ fn observe_phase(
     });
     let (responses, codes) = responses.unzip();
     PhaseOutcome {
-        verdict: match (leader, any_lives) {
+        verdict: match (leader, is_any_alive) {
             (Some(_), _) => PhaseVerdict::Active,
             (None, true) => PhaseVerdict::NoLeader,
             (None, false) => PhaseVerdict::Exited,
@@ -306,7 +306,7 @@ fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
     (machine.id(), outcome)
 }
 
-fn activation(of: &quorum_controller::Activation) -> ActivationOutcome {
+fn activation(activation: &quorum_controller::Activation) -> ActivationOutcome {
     let is_marker = |record: &&VersionedRecord| {
         matches!(
             record.record,
@@ -314,16 +314,16 @@ fn activation(of: &quorum_controller::Activation) -> ActivationOutcome {
         )
     };
     ActivationOutcome {
-        epoch: of.epoch,
-        source: observer::source(of),
-        records: of
+        epoch: activation.epoch,
+        source: observer::source(activation),
+        records: activation
             .records
             .iter()
             .skip_while(is_marker)
-            .take(of.bootstrap_records)
+            .take(activation.bootstrap_records)
             .cloned()
             .collect(),
-        text: of.message.clone(),
+        text: activation.message.clone(),
     }
 }
 

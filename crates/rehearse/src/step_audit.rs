@@ -43,8 +43,8 @@ impl StepAudit {
         if is_last && cluster.run.active().is_some() {
             // Few paths enable this feature. Enabling it changes configs, and a controller that does not support it rejects the request.
             self.amend_brokers(cluster);
-            let [feature, level] =
-                ["eligible.leader.replicas.version", "1"].map(|it| Spanned::made(it.to_owned()));
+            let [feature, level] = ["eligible.leader.replicas.version", "1"]
+                .map(|word| Spanned::made(word.to_owned()));
             cluster.request(ClientAction::UpdateFeature {
                 feature,
                 level,

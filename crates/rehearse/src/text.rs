@@ -74,12 +74,12 @@ fn describe_update(exchange: &Exchange, preposition: &str) -> String {
 /// Formats the common release, or the release of each node if they differ.
 pub fn on(releases: &BTreeMap<NodeId, Release>) -> String {
     let first = releases.values().next();
-    if let Some(one) = first.filter(|first| releases.values().all(|one| one == *first)) {
-        return one.to_string();
+    if let Some(common) = first.filter(|first| releases.values().all(|release| release == *first)) {
+        return common.to_string();
     }
-    let each = releases.iter();
-    let each = each.map(|(id, release)| format!("{release} (node {id})"));
-    each.collect::<Vec<_>>().join(", ")
+    let entries = releases.iter();
+    let entries = entries.map(|(id, release)| format!("{release} (node {id})"));
+    entries.collect::<Vec<_>>().join(", ")
 }
 
 /// `2, 3, 1`

@@ -163,7 +163,11 @@ impl Signature {
         });
         Signature {
             phases: phases.collect(),
-            violations: rehearsal.violations.iter().map(|one| one.id).collect(),
+            violations: rehearsal
+                .violations
+                .iter()
+                .map(|violation| violation.id)
+                .collect(),
         }
     }
 }

@@ -83,7 +83,7 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
 }
 
 fn listed(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
-    let each = replicas.iter().map(|state| {
+    let rows = replicas.iter().map(|state| {
         let id = state.replica.id;
         let directory = match known(state) {
             Some(directory) => format!("\"{directory}\""),
@@ -100,7 +100,7 @@ fn listed(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
         };
         format!("{{\"id\": {id}, \"directoryId\": {directory}{endpoints}}}")
     });
-    format!("[{}]", each.collect::<Vec<_>>().join(", "))
+    format!("[{}]", rows.collect::<Vec<_>>().join(", "))
 }
 
 fn known(state: &ReplicaStateInfo) -> Option<Uuid> {

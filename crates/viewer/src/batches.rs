@@ -67,10 +67,10 @@ impl Batches {
         }
         let reader = read_batches_with("", bytes, 0, Checksum::Ignore);
         let found: Vec<Batch> = reader.map_while(Result::ok).collect();
-        let room = self.budget.map_or(usize::MAX, |budget| {
+        let capacity = self.budget.map_or(usize::MAX, |budget| {
             MAX_LISTED_BATCHES.min(budget.batches.saturating_sub(self.list.len()))
         });
-        let (older, newer) = found.split_at(found.len().saturating_sub(room));
+        let (older, newer) = found.split_at(found.len().saturating_sub(capacity));
         let size = |batches: &[Batch]| batches.iter().map(Batch::size).sum::<usize>();
         let mut parts: Vec<Value> = Vec::new();
         if !older.is_empty() {
@@ -169,7 +169,7 @@ impl Batches {
                             ControlRecord::KRaftVoters(set) => Some(
                                 set.voters
                                     .iter()
-                                    .map(|one| one.voter_id)
+                                    .map(|voter| voter.voter_id)
                                     .collect::<Vec<_>>(),
                             ),
                             _ => None,
@@ -181,8 +181,9 @@ impl Batches {
                     .map_while(Result::ok)
                     .filter_map(|record| record.value);
                 let ends = |value: Bytes| {
-                    VersionedRecord::decode(&value)
-                        .is_ok_and(|one| matches!(one.record, MetadataRecord::EndTransaction(_)))
+                    VersionedRecord::decode(&value).is_ok_and(|versioned| {
+                        matches!(versioned.record, MetadataRecord::EndTransaction(_))
+                    })
                 };
                 (*has_records && values.any(ends)).then(|| (at, json!({ "endsTransaction": true })))
             })
@@ -255,9 +256,9 @@ mod tests {
         let page = serde_json::to_value(batches.bytes()).expect("it is JSON");
         let bytes = page[0][0].as_str().expect("bytes are base64");
         let bytes = BASE64_STANDARD.decode(bytes).expect("bytes are base64");
-        let has = |text: &[u8]| bytes.windows(text.len()).any(|window| window == text);
-        assert!(has(b"alice"));
-        assert!(!has(b"salty") && !has(b"key") && !has(b"yek"));
+        let contains = |text: &[u8]| bytes.windows(text.len()).any(|window| window == text);
+        assert!(contains(b"alice"));
+        assert!(!contains(b"salty") && !contains(b"key") && !contains(b"yek"));
         assert!(page[0][2].to_string().contains("(redacted)"));
     }
 

@@ -157,17 +157,17 @@ fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::LegacyFileDeleted => json!(["legacy-file-deleted"]),
         JournalEvent::Appended(batch) => json!(["append", batches.place(batch)]),
         JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
-        JournalEvent::Callback(hearer, heard) => {
-            json!(["callback", hearer.name(), heard.to_string()])
+        JournalEvent::Callback(listener, callback) => {
+            json!(["callback", listener.name(), callback.to_string()])
         }
         JournalEvent::Answered { command, outcome } => json!(["answer", command, outcome]),
-        JournalEvent::Saw(sight) => sighted(sight),
+        JournalEvent::Saw(event) => sighted(event),
         JournalEvent::Violation(text) => json!(["violation", text]),
     }
 }
 
-fn sighted(sight: &TraceEvent) -> Value {
-    match sight {
+fn sighted(event: &TraceEvent) -> Value {
+    match event {
         TraceEvent::Sent { to, kind, arrives } => json!(["send", to.0, kind, arrives.as_micros()]),
         TraceEvent::Lost { to, kind } => json!(["lose", to.0, kind]),
         TraceEvent::Arrived { from, kind } => json!(["receive", from.0, kind]),

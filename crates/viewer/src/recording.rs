@@ -131,7 +131,10 @@ impl Serialize for PageRun<'_> {
         let failures = failures.chain(other_output(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
-        let rules = outcome.activations.iter().map(|one| one.log_rule);
+        let rules = outcome
+            .activations
+            .iter()
+            .map(|activation| activation.log_rule);
         map.serialize_entry("logRules", &rules.collect::<Vec<_>>())?;
         map.serialize_entry("cause", &cause)?;
         let mut omissions = self.history(&mut map, &selection)?;
@@ -252,15 +255,15 @@ fn violations(run: Recording<'_>) -> Vec<Value> {
         }
     }
     let violations = judgement.violations().map(|judged| {
-        let one = &judged.violation;
+        let violation = &judged.violation;
         json!({
             "knownBugs": judged.causes,
-            "id": one.id,
-            "at": one.at.as_micros(),
-            "node": one.node.map(|node| node.0),
-            "what": invariants::standard_wording(&one.what),
-            "rule": one.sentence,
-            "source": one.source,
+            "id": violation.id,
+            "at": violation.at.as_micros(),
+            "node": violation.node.map(|node| node.0),
+            "what": invariants::standard_wording(&violation.what),
+            "rule": violation.sentence,
+            "source": violation.source,
             "expected": judgement.status(judged) == judge::Status::Expected,
         })
     });
@@ -272,13 +275,13 @@ fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> V
     if !scenario.has_transcript() {
         return Vec::new();
     }
-    let told = |lines: &[String]| match lines {
+    let joined = |lines: &[String]| match lines {
         [] => "nothing".to_owned(),
         lines => lines.join(" / "),
     };
-    let others = outcome.mismatches.iter().map(|one| {
-        let (expected, printed) = (told(&one.expected), told(&one.printed));
-        let line = Place::of(text, one.span.start).line;
+    let others = outcome.mismatches.iter().map(|mismatch| {
+        let (expected, printed) = (joined(&mismatch.expected), joined(&mismatch.printed));
+        let line = Place::of(text, mismatch.span.start).line;
         json!([
             line,
             format!("the output differs. Expected: {expected}. Printed: {printed}")

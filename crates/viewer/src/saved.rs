@@ -38,14 +38,14 @@ impl Saved {
     /// For a run that loaded no files. `shown` is the text of `ran` as the page shows it.
     pub(crate) fn of(
         shown: &str,
-        ran: &Scenario,
+        executed: &Scenario,
         options: &Options,
         outcome: &ScenarioOutcome,
         embedding: Embedding,
         passed: bool,
     ) -> Self {
         // `kraftsim run` compares the output, so the file needs it. A run that failed because of its output must fail again.
-        let keeps_output = (ran.has_transcript() || !passed) && !outcome.mismatches.is_empty();
+        let keeps_output = (executed.has_transcript() || !passed) && !outcome.mismatches.is_empty();
         let file = |scenario: &Scenario, text: &str, outcome: &ScenarioOutcome| {
             Saved::Text(if keeps_output {
                 text.to_owned()
@@ -54,11 +54,11 @@ impl Saved {
                     .unwrap_or_else(|| scenario.bless(text, &outcome.printed))
             })
         };
-        let complete = with_options(ran, options);
+        let complete = with_options(executed, options);
         if options.variation.varied.is_empty()
             && let Ok(scenario) = parse(shown)
             && scenario == complete
-            && scenario == *ran
+            && scenario == *executed
         {
             return file(&scenario, shown, outcome);
         }
@@ -107,7 +107,9 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     let added = with
         .chain(without.map(Declaration::Without))
         .chain(options.wire.map(Declaration::Wire))
-        .map(|one| ScenarioLine::Statement(Statement::made(Command::Declaration(one))));
+        .map(|declaration| {
+            ScenarioLine::Statement(Statement::made(Command::Declaration(declaration)))
+        });
     // Options apply after the declarations at the top.
     let mut end = 0;
     for (at, line) in lines.iter().enumerate() {
@@ -155,7 +157,7 @@ fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
         };
         match &mut statement.command.value {
             Command::Declaration(Declaration::With(id) | Declaration::Without(id)) => {
-                return !forced().any(|one| *one == id.value);
+                return !forced().any(|bug| *bug == id.value);
             }
             Command::Declaration(Declaration::Wire(_)) => return options.wire.is_none(),
             Command::Timing(Timing::Repeat(_, body)) => override_lines(body, options),
@@ -172,10 +174,10 @@ fn override_lines(lines: &mut Vec<ScenarioLine>, options: &Options) {
 /// `--kafka` overrides the releases that commands name, so a `release` line cannot replace it.
 fn start_on(command: &mut Command, release: Release) {
     match command {
-        Command::Action(Action::Process(ProcessAction::Start(_, on)))
+        Command::Action(Action::Process(ProcessAction::Start(_, named)))
         | Command::Timing(
-            Timing::Restart(_, on) | Timing::Roll(_, on) | Timing::RollUntil(_, on, _),
-        ) => *on = Some(release),
+            Timing::Restart(_, named) | Timing::Roll(_, named) | Timing::RollUntil(_, named, _),
+        ) => *named = Some(release),
         Command::Timing(Timing::Upgrade(_, to)) => *to = release,
         Command::Timing(
             Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),

@@ -37,7 +37,7 @@ fn is_only_no_ops(batch: &Batch) -> bool {
 fn loosened(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
     let (mut kept, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
-        let mut told = json!(batch);
+        let mut as_json = json!(batch);
         let (registered, rest): (Vec<Record>, Vec<Record>) =
             batch.records.into_iter().partition(Record::is_registration);
         let is_mixed = !registered.is_empty();
@@ -51,15 +51,15 @@ fn loosened(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
             ("size", is_mixed || sets_voters || first == "LeaderChange"),
             ("offset", !registrations.is_empty()),
         ];
-        if let Some(fields) = told.as_object_mut() {
+        if let Some(fields) = as_json.as_object_mut() {
             fields.retain(|name, _| !free.contains(&(name.as_str(), true)));
             let records = rest.into_iter().map(without_granting_voters);
             fields.insert("records".to_owned(), records.collect());
         }
         if sets_voters {
-            voters = Some(told);
+            voters = Some(as_json);
         } else {
-            kept.push(told);
+            kept.push(as_json);
         }
     }
     kept.extend(voters);

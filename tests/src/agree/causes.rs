@@ -67,8 +67,8 @@ pub fn explain(kraftsim: &Kraftsim, cell: &Cell) -> Result<Vec<Explained>, Strin
     }
     let unpacked = cell.unpack().map_err(failed)?;
     let phases = unpacked.outcome.phases.iter().enumerate();
-    let unwell = phases.filter_map(|(at, phase)| Some((at, phase, outcome_of(phase)?)));
-    unwell
+    let outages = phases.filter_map(|(at, phase)| Some((at, phase, outcome_of(phase)?)));
+    outages
         .map(|(at, phase, outcome)| {
             Ok(Explained {
                 cell: cell.id(),
@@ -133,8 +133,8 @@ fn lived_end(
     });
     let (work, configs) = saved_work(cell.folder(), "final");
     let configs = configs.into_iter().flat_map(|path| ["-c".to_owned(), path]);
-    let on = ["--on".to_owned(), release.unwrap_or(spec.version)];
-    let diagnosis = diagnose(kraftsim, work.path(), configs.chain(on).collect())?;
+    let release_args = ["--on".to_owned(), release.unwrap_or(spec.version)];
+    let diagnosis = diagnose(kraftsim, work.path(), configs.chain(release_args).collect())?;
     Ok(vec![Explained {
         cell: cell.id(),
         moment: "end".to_owned(),

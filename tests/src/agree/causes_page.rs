@@ -20,11 +20,12 @@ current:
 /// The page over all such moments.
 pub fn causes_page(explained: &[Explained]) -> String {
     let mut page = OPENING.to_owned();
-    let count = |is_so: &dyn Fn(&&Explained) -> bool| explained.iter().filter(is_so).count();
+    let count =
+        |predicate: &dyn Fn(&&Explained) -> bool| explained.iter().filter(predicate).count();
     let [caused, helped, real] = [
-        count(&|one| one.has_cause()),
-        count(&|one| !one.diagnosis.ways_out.is_empty()),
-        count(&|one| one.tried_for_real),
+        count(&|outage| outage.has_cause()),
+        count(&|outage| !outage.diagnosis.ways_out.is_empty()),
+        count(&|outage| outage.tried_for_real),
     ];
     let all = explained.len();
     let line = format!(
@@ -38,7 +39,7 @@ pub fn causes_page(explained: &[Explained]) -> String {
     for (cause, group) in groups.clone() {
         let helped = group
             .iter()
-            .filter(|one| !one.diagnosis.ways_out.is_empty());
+            .filter(|outage| !outage.diagnosis.ways_out.is_empty());
         let (name, what) = (cause.name(), cause.meaning());
         let (all, helped) = (group.len(), helped.count());
         writeln!(page, "| `{name}` | {what} | {all} | {helped} |").expect("text takes any writing");
@@ -52,11 +53,14 @@ pub fn causes_page(explained: &[Explained]) -> String {
 
 /// The moments whose first finding is of this kind; none for an empty name.
 fn of<'a>(explained: &'a [Explained], cause: &str) -> Vec<&'a Explained> {
-    let first = |one: &Explained| {
-        let found = one.diagnosis.findings.first();
+    let first = |outage: &Explained| {
+        let found = outage.diagnosis.findings.first();
         found.map_or_else(String::new, |found| found.cause.clone())
     };
-    explained.iter().filter(|one| first(one) == cause).collect()
+    explained
+        .iter()
+        .filter(|outage| first(outage) == cause)
+        .collect()
 }
 
 fn section(page: &mut String, title: &str, group: &[&Explained]) {
@@ -68,23 +72,31 @@ fn section(page: &mut String, title: &str, group: &[&Explained]) {
     write!(page, "\n## {title}\n\n{head}").expect("text takes any writing");
     // States with the same diagnosis share a row.
     let mut rows: Vec<(Vec<String>, String)> = Vec::new();
-    for one in group {
-        let found = one.diagnosis.findings.first();
+    for outage in group {
+        let found = outage.diagnosis.findings.first();
         let why = found.map_or("", |found| found.sentence.as_str());
-        let way = one.diagnosis.ways_out.first();
-        let way = way.map_or_else(String::new, |way| match &way.only_if {
-            Some(condition) => format!("only if {condition}: {}", way.words),
-            None => way.words.clone(),
+        let procedure = outage.diagnosis.ways_out.first();
+        let procedure = procedure.map_or_else(String::new, |procedure| match &procedure.only_if {
+            Some(condition) => format!("only if {condition}: {}", procedure.words),
+            None => procedure.words.clone(),
         });
-        let real = if one.tried_for_real { "a leader" } else { "" };
+        let real = if outage.tried_for_real {
+            "a leader"
+        } else {
+            ""
+        };
         let Explained {
             cell,
             moment,
             outcome,
             ..
-        } = one;
+        } = outage;
         let case = format!("`{cell}`, {moment}");
-        let rest = format!("{outcome} | {} | {} | {real}", escaped(why), escaped(&way));
+        let rest = format!(
+            "{outcome} | {} | {} | {real}",
+            escaped(why),
+            escaped(&procedure)
+        );
         match rows.iter_mut().find(|(_, other)| *other == rest) {
             Some((cases, _)) => cases.push(case),
             None => rows.push((vec![case], rest)),

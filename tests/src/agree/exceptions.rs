@@ -66,9 +66,9 @@ impl Exits {
 
 impl std::iter::Sum for Exits {
     fn sum<I: Iterator<Item = Self>>(all: I) -> Self {
-        all.fold(Exits::default(), |sum, one| Exits {
-            compared: sum.compared + one.compared,
-            unnamed: sum.unnamed + one.unnamed,
+        all.fold(Exits::default(), |sum, exits| Exits {
+            compared: sum.compared + exits.compared,
+            unnamed: sum.unnamed + exits.unnamed,
         })
     }
 }

@@ -25,7 +25,10 @@ pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
         std::iter::repeat_n(step, times)
     });
     for (format, step) in cell.outcome.formats.iter().zip(step_of_each) {
-        let own = step.format.as_ref().and_then(|of| of.cluster_id.as_ref());
+        let own = step
+            .format
+            .as_ref()
+            .and_then(|format| format.cluster_id.as_ref());
         let cluster = own.unwrap_or(&cell.outcome.cluster_id);
         format_again(kraftsim, &fresh, format, cluster, &known)?;
     }
@@ -94,35 +97,35 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
             .map(|(name, path)| (name, fs::read(path).unwrap_or_default()))
             .collect()
     };
-    let (expected, got) = (read(recorded), read(fresh));
+    let (expected, actual) = (read(recorded), read(fresh));
     let names = |files: &[(String, Vec<u8>)]| {
         files
             .iter()
             .map(|(name, _)| name.clone())
             .collect::<Vec<_>>()
     };
-    if names(&expected) != names(&got) {
+    if names(&expected) != names(&actual) {
         return differ(format!(
             "node-{id}: files {:?}, got {:?}",
             names(&expected),
-            names(&got)
+            names(&actual)
         ));
     }
-    for ((name, expected), (_, got)) in without_drawn_ids(expected)
+    for ((name, expected), (_, actual)) in without_drawn_ids(expected)
         .iter()
-        .zip(&without_drawn_ids(got))
+        .zip(&without_drawn_ids(actual))
     {
         if name == "server.properties" {
             continue;
         }
-        if expected.len() != got.len() && !name.ends_with(".properties") {
+        if expected.len() != actual.len() && !name.ends_with(".properties") {
             return differ(format!(
                 "node-{id}/{name}: {} bytes, got {}",
                 expected.len(),
-                got.len()
+                actual.len()
             ));
         }
-        if plain(name, expected) != plain(name, got) {
+        if plain(name, expected) != plain(name, actual) {
             return differ(format!("node-{id}/{name}: content differs"));
         }
     }
@@ -170,12 +173,12 @@ fn directory_ids(properties: &[u8]) -> Vec<String> {
         .collect()
 }
 
-fn replaced(content: &[u8], what: &[u8], by: &[u8]) -> Vec<u8> {
+fn replaced(content: &[u8], what: &[u8], replacement: &[u8]) -> Vec<u8> {
     let mut result = Vec::with_capacity(content.len());
     let mut at = 0;
     while at < content.len() {
         if content[at..].starts_with(what) {
-            result.extend_from_slice(by);
+            result.extend_from_slice(replacement);
             at += what.len();
         } else {
             result.push(content[at]);

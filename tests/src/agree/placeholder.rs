@@ -93,10 +93,10 @@ impl Known {
             .collect();
         for (name, id) in &volatile.directories {
             let raw = uuid_bytes(id);
-            let stands = contents.iter().any(|content| {
+            let is_stored = contents.iter().any(|content| {
                 holds(content, id.as_bytes()) || raw.as_ref().is_some_and(|raw| holds(content, raw))
             });
-            if stands {
+            if is_stored {
                 values.insert(name.clone(), Value::from(id.as_str()));
             }
         }
@@ -109,10 +109,10 @@ impl Known {
             Value::String(text) => self.values.get(text).unwrap_or(value).clone(),
             Value::Array(items) => items.iter().map(|item| self.turned_back(item)).collect(),
             Value::Object(fields) => {
-                let turned = fields
+                let resolved = fields
                     .iter()
                     .map(|(name, value)| (name.clone(), self.turned_back(value)));
-                Value::Object(turned.collect::<Map<_, _>>())
+                Value::Object(resolved.collect::<Map<_, _>>())
             }
             _ => value.clone(),
         }
@@ -121,9 +121,9 @@ impl Known {
     /// Replaces the known placeholders in the records of a batch.
     pub fn batch(&self, batch: &Batch) -> Batch {
         let records = batch.records.iter();
-        let turned = records.map(|record| record.map(|value| self.turned_back(value)));
+        let resolved = records.map(|record| record.map(|value| self.turned_back(value)));
         Batch {
-            records: turned.collect(),
+            records: resolved.collect(),
             ..batch.clone()
         }
     }

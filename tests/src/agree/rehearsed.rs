@@ -40,12 +40,12 @@ pub(super) fn judge(
         let base = cell.work().join(format!("phase-{number}"));
         // This must happen before `@WORK@` is replaced, because the recorder saw the files in this form.
         let known = Known::of(&cell.outcome.volatile, &base);
-        let got = rehearse(kraftsim, &base, expected, spec)
+        let actual = rehearse(kraftsim, &base, expected, spec)
             .or_else(|complaint| differ(format!("phase {number}: {complaint}")))?;
         let comparison = Comparison {
             number,
             expected,
-            got: &got,
+            got: &actual,
         };
         comparison.compare()?;
         exits
@@ -93,8 +93,8 @@ pub(super) fn copies(
         };
         let release = node.version.as_deref().or(spec.version.of(&id));
         let config = point_at(&folder, base).map_err(|error| error.to_string())?;
-        let on = format!("{id}={}", release.unwrap_or_default());
-        args.extend(["-c".to_owned(), config, "--on".to_owned(), on]);
+        let node_release = format!("{id}={}", release.unwrap_or_default());
+        args.extend(["-c".to_owned(), config, "--on".to_owned(), node_release]);
     }
     Ok(args)
 }
@@ -165,12 +165,12 @@ impl Comparison<'_> {
     }
 
     fn compare(&self) -> Judged<()> {
-        let (expected, got, number) = (self.expected, self.got, self.number);
+        let (expected, actual, number) = (self.expected, self.got, self.number);
         let several = self.strictness() == Strictness::Several;
         // If several nodes can win and the leader differs from Kafka's, the sources are compared as a set.
-        let other_leader = several && expected.leader.is_some() && expected.leader != got.leader;
+        let other_leader = several && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
-            let Some(found) = got.nodes.get(id) else {
+            let Some(found) = actual.nodes.get(id) else {
                 return differ(format!("phase {number} node {id}: missing"));
             };
             self.compare_exit(id, node, found)?;
@@ -182,16 +182,16 @@ impl Comparison<'_> {
             self.compare_sources_as_a_set()?;
         }
         let outcome = outcome(expected);
-        if got.outcome != outcome {
+        if actual.outcome != outcome {
             return differ(format!(
                 "phase {number}: outcome {outcome}, got {}",
-                got.outcome
+                actual.outcome
             ));
         }
-        if !several && expected.leader != got.leader {
+        if !several && expected.leader != actual.leader {
             return differ(format!(
                 "phase {number}: leader {:?}, got {:?}",
-                expected.leader, got.leader
+                expected.leader, actual.leader
             ));
         }
         Ok(())
@@ -253,7 +253,7 @@ impl Comparison<'_> {
     /// Whether the controller of a node began to activate, in Kafka or in kraftsim.
     fn is_activated(&self, id: &str, node: &Server) -> bool {
         let found = self.got.nodes.get(id);
-        node.bootstrap_source.is_some() || found.is_some_and(|of| of.bootstrap_source != "none")
+        node.bootstrap_source.is_some() || found.is_some_and(|node| node.bootstrap_source != "none")
     }
 
     fn compare_logs(&self, logs: &BTreeMap<String, Vec<Segment>>, known: &Known) -> Judged<()> {
@@ -264,25 +264,25 @@ impl Comparison<'_> {
             };
             let batches = segments.iter().flat_map(|segment| &segment.batches);
             let mut expected = comparable(batches.map(|batch| known.batch(batch)), strictness);
-            let got = self.got.log.get(id).into_iter().flatten().cloned();
-            let mut got = comparable(got, strictness);
+            let actual = self.got.log.get(id).into_iter().flatten().cloned();
+            let mut actual = comparable(actual, strictness);
             if strictness == Strictness::Several && node.exited {
                 // It is random how far a server read before it ended.
-                let certain = expected.len().min(got.len()).saturating_sub(1);
+                let certain = expected.len().min(actual.len()).saturating_sub(1);
                 expected.truncate(certain);
-                got.truncate(certain);
+                actual.truncate(certain);
             }
             if strictness == Strictness::One && node.exited && self.is_activated(id, node) {
                 // It is also random whether the activation was written before the end of the process.
-                match expected.len().cmp(&got.len()) {
-                    Ordering::Less if got.len() - expected.len() == 1 => drop(got.pop()),
-                    Ordering::Greater if expected.len() - got.len() == 1 => drop(expected.pop()),
+                match expected.len().cmp(&actual.len()) {
+                    Ordering::Less if actual.len() - expected.len() == 1 => drop(actual.pop()),
+                    Ordering::Greater if expected.len() - actual.len() == 1 => drop(expected.pop()),
                     _ => {}
                 }
             }
             let path = format!("log[{id}]");
-            if let Some(unlike) = first_unlike(&ByCell, &path, &json!(expected), &json!(got)) {
-                return differ(unlike.to_string());
+            if let Some(mismatch) = first_unlike(&ByCell, &path, &json!(expected), &json!(actual)) {
+                return differ(mismatch.to_string());
             }
         }
         Ok(())

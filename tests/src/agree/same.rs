@@ -10,15 +10,17 @@ use crate::recorded::same::{CHANCE, Measure, is_empty, is_set};
 pub(super) struct ByCell;
 
 impl Measure for ByCell {
-    fn at_once(&self, _: &str, expected: &Value, got: &Value) -> Option<bool> {
+    fn at_once(&self, _: &str, expected: &Value, actual: &Value) -> Option<bool> {
         match expected {
             // Any value matches, but there must be one.
             Value::String(text) if placeholder::stands_in(text) => {
-                Some(!(got.is_null() || got == ""))
+                Some(!(actual.is_null() || actual == ""))
             }
             Value::Number(number) => {
-                let text = got.as_str().map_or_else(|| got.to_string(), str::to_owned);
-                Some(!got.is_boolean() && text == number.to_string())
+                let text = actual
+                    .as_str()
+                    .map_or_else(|| actual.to_string(), str::to_owned);
+                Some(!actual.is_boolean() && text == number.to_string())
             }
             _ => None,
         }
@@ -43,8 +45,8 @@ impl Measure for ByCell {
         is_empty(expected)
     }
 
-    fn may_be_added(&self, got: &Value) -> bool {
-        is_empty(got) || *got == 0 || *got == -1 || *got == false
+    fn may_be_added(&self, actual: &Value) -> bool {
+        is_empty(actual) || *actual == 0 || *actual == -1 || *actual == false
     }
 }
 
@@ -54,8 +56,8 @@ mod tests {
     use crate::recorded::same::first_unlike;
     use serde_json::json;
 
-    fn same(expected: &Value, got: &Value) -> bool {
-        first_unlike(&ByCell, "", expected, got).is_none()
+    fn same(expected: &Value, actual: &Value) -> bool {
+        first_unlike(&ByCell, "", expected, actual).is_none()
     }
 
     #[test]
@@ -87,15 +89,15 @@ mod tests {
 
     #[test]
     fn voters_and_features_are_sets_other_lists_are_not() {
-        let (one, two) = (
+        let (first, second) = (
             json!([{"voterId": 1}, {"voterId": 2}]),
             json!([{"voterId": 2}, {"voterId": 1}]),
         );
-        assert!(same(&one, &two));
+        assert!(same(&first, &second));
         assert!(!same(
             &json!([{"x": 1}, {"x": 2}]),
             &json!([{"x": 2}, {"x": 1}])
         ));
-        assert!(!same(&one, &json!([{"voterId": 1}])));
+        assert!(!same(&first, &json!([{"voterId": 1}])));
     }
 }

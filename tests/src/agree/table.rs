@@ -172,11 +172,11 @@ fn section(
     page: &mut String,
     title: &str,
     verdicts: &[(String, Verdict)],
-    says: impl Fn(&str, &Verdict) -> Option<String>,
+    describe: impl Fn(&str, &Verdict) -> Option<String>,
 ) {
     let lines: Vec<String> = verdicts
         .iter()
-        .filter_map(|(id, verdict)| says(id, verdict).map(|text| format!("* `{id}`: {text}\n")))
+        .filter_map(|(id, verdict)| describe(id, verdict).map(|text| format!("* `{id}`: {text}\n")))
         .collect();
     if !lines.is_empty() {
         write!(page, "\n## {title}\n\n{}", lines.concat()).expect("text takes any writing");

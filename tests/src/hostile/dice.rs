@@ -25,8 +25,8 @@ impl<'a> Dice<'a> {
     }
 
     /// One of these values.
-    pub fn one<'t, T>(&mut self, of: &'t [T]) -> &'t T {
-        &of[self.below(of.len())]
+    pub fn one<'t, T>(&mut self, choices: &'t [T]) -> &'t T {
+        &choices[self.below(choices.len())]
     }
 
     /// True with a probability of 1 / `times`.

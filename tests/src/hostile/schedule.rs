@@ -24,7 +24,7 @@ static REAL: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
 });
 
 fn odd_value(dice: &mut Dice<'_>) -> Value {
-    let odd = [
+    let unusual = [
         json!(null),
         json!(true),
         json!(-1),
@@ -47,7 +47,7 @@ fn odd_value(dice: &mut Dice<'_>) -> Value {
         json!("AAAA"),
         json!("FETCH"),
     ];
-    dice.one(&odd).clone()
+    dice.one(&unusual).clone()
 }
 
 /// Replaces, adds or removes one value at a random position.

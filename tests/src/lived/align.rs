@@ -19,52 +19,53 @@ const WINDOW: usize = 12;
 const TOGETHER: usize = 3;
 
 /// Whether two records are equal and their epochs have the same number.
-pub(super) fn same(one: &Entry, other: &Entry) -> bool {
-    one.record == other.record && one.epoch == other.epoch
+pub(super) fn same(entry: &Entry, other: &Entry) -> bool {
+    entry.record == other.record && entry.epoch == other.epoch
 }
 
 /// Goes through both logs. After a difference, it skips as few records as possible until both logs continue together.
 pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
     let mut steps = Vec::new();
-    let (mut there, mut here) = (0, 0);
-    while there < theirs.len() || here < ours.len() {
-        if let (Some(one), Some(other)) = (theirs.get(there), ours.get(here))
-            && same(one, other)
+    let (mut their_index, mut our_index) = (0, 0);
+    while their_index < theirs.len() || our_index < ours.len() {
+        if let (Some(entry), Some(other)) = (theirs.get(their_index), ours.get(our_index))
+            && same(entry, other)
         {
-            steps.push(Step::Both(there, here));
-            (there, here) = (there + 1, here + 1);
+            steps.push(Step::Both(their_index, our_index));
+            (their_index, our_index) = (their_index + 1, our_index + 1);
             continue;
         }
-        let together = |there: usize, here: usize| {
+        let together = |their_index: usize, our_index: usize| {
             let (rest, other) = (
-                &theirs[there.min(theirs.len())..],
-                &ours[here.min(ours.len())..],
+                &theirs[their_index.min(theirs.len())..],
+                &ours[our_index.min(ours.len())..],
             );
             let pairs = rest.iter().zip(other).take(TOGETHER);
             let ended = rest.is_empty() == other.is_empty();
-            ended && pairs.into_iter().all(|(one, other)| same(one, other))
+            ended && pairs.into_iter().all(|(entry, other)| same(entry, other))
         };
-        let skips = (1..=WINDOW).flat_map(|sum| (0..=sum).map(move |there| (there, sum - there)));
+        let skips =
+            (1..=WINDOW).flat_map(|sum| (0..=sum).map(move |skipped| (skipped, sum - skipped)));
         let skip = skips
             .into_iter()
-            .find(|(more, others)| together(there + more, here + others));
+            .find(|(more, others)| together(their_index + more, our_index + others));
         match skip {
             Some((more, others)) => {
-                steps.extend((0..more).map(|at| Step::OnlyThere(there + at)));
-                steps.extend((0..others).map(|at| Step::OnlyHere(there, here + at)));
-                (there, here) = (there + more, here + others);
+                steps.extend((0..more).map(|at| Step::OnlyThere(their_index + at)));
+                steps.extend((0..others).map(|at| Step::OnlyHere(their_index, our_index + at)));
+                (their_index, our_index) = (their_index + more, our_index + others);
             }
-            None if there < theirs.len() && here < ours.len() => {
-                steps.push(Step::Both(there, here));
-                (there, here) = (there + 1, here + 1);
+            None if their_index < theirs.len() && our_index < ours.len() => {
+                steps.push(Step::Both(their_index, our_index));
+                (their_index, our_index) = (their_index + 1, our_index + 1);
             }
-            None if there < theirs.len() => {
-                steps.push(Step::OnlyThere(there));
-                there += 1;
+            None if their_index < theirs.len() => {
+                steps.push(Step::OnlyThere(their_index));
+                their_index += 1;
             }
             None => {
-                steps.push(Step::OnlyHere(there, here));
-                here += 1;
+                steps.push(Step::OnlyHere(their_index, our_index));
+                our_index += 1;
             }
         }
     }

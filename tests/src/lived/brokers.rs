@@ -44,31 +44,34 @@ type State = BTreeMap<String, String>;
 /// partitions of the `ignored` brokers are left out.
 fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> State {
     let set = |ids: &[i32]| ids.iter().copied().collect::<BTreeSet<i32>>();
-    let brokers = image.cluster().brokers().map(|one| {
-        let earlier = before.cluster().broker(NodeId(one.broker_id));
-        let is_new = earlier.is_none_or(|earlier| earlier.broker_epoch != one.broker_epoch);
-        let features = one.features.iter().map(|one| (&one.name, (one.min_supported_version, one.max_supported_version)));
+    let brokers = image.cluster().brokers().map(|broker| {
+        let earlier = before.cluster().broker(NodeId(broker.broker_id));
+        let is_new = earlier.is_none_or(|earlier| earlier.broker_epoch != broker.broker_epoch);
+        let features = broker.features.iter().map(|feature| (&feature.name, (feature.min_supported_version, feature.max_supported_version)));
         let features: BTreeMap<_, _> = features.collect();
         let text = format!(
             "newly registered {is_new}, fenced {}, shutting down {}, {} log directories, {features:?}",
-            one.fenced, one.in_controlled_shutdown, one.log_dirs.len()
+            broker.fenced, broker.in_controlled_shutdown, broker.log_dirs.len()
         );
-        (format!("broker {}", one.broker_id), text)
+        (format!("broker {}", broker.broker_id), text)
     });
     let partitions = image.topics().iter().flat_map(|topic| {
         let compared = topic
             .partitions()
-            .filter(|one| !ignored.iter().any(|id| one.replicas.contains(&id.0)));
-        compared.map(move |one| {
+            .filter(|partition| !ignored.iter().any(|id| partition.replicas.contains(&id.0)));
+        compared.map(move |partition| {
             let text = format!(
                 "replicas {:?}, leader {} in epoch {}, ISR {:?}, ELR {:?}",
-                one.replicas,
-                one.leader,
-                one.leader_epoch,
-                set(&one.isr),
-                set(one.eligible_leader_replicas.as_deref().unwrap_or_default())
+                partition.replicas,
+                partition.leader,
+                partition.leader_epoch,
+                set(&partition.isr),
+                set(partition
+                    .eligible_leader_replicas
+                    .as_deref()
+                    .unwrap_or_default())
             );
-            (format!("{}-{}", topic.name(), one.partition_id), text)
+            (format!("{}-{}", topic.name(), partition.partition_id), text)
         })
     });
     let version = format!("{:?}", image.features().metadata_version());
@@ -261,9 +264,9 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    fn nodes(&self, which: &Nodes) -> Vec<NodeId> {
+    fn nodes(&self, selector: &Nodes) -> Vec<NodeId> {
         let all = [self.recording.controllers(), self.recording.brokers()].concat();
-        match which {
+        match selector {
             Nodes::Ids(ids) => ids.iter().copied().map(NodeId).collect(),
             Nodes::Named(word) => match word.as_str() {
                 "controllers" => self.recording.voters(),
@@ -289,17 +292,19 @@ impl Replay<'_, '_, '_> {
         *made += own
             .filter(|record| is_of_broker(record) || changes_partition(record))
             .count();
-        let on = |word: &str, release: &Option<String>| {
+        let release_suffix = |word: &str, release: &Option<String>| {
             release
                 .as_ref()
                 .map_or(String::new(), |release| format!(" {word} {release}"))
         };
         match &done.action.deed {
-            Deed::Format(action) => self.format(action, &on("with", &action.version))?,
+            Deed::Format(action) => {
+                self.format(action, &release_suffix("with", &action.version))?
+            }
             Deed::Start(action) => self.say(&format!(
                 "start {}{}",
                 ids(&self.nodes(&action.start)),
-                on("on", &action.version)
+                release_suffix("on", &action.version)
             ))?,
             Deed::Stop(action) => {
                 self.last_stopped = action.stopped.iter().copied().map(NodeId).collect();
@@ -353,7 +358,7 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    fn format(&mut self, action: &FormatNodes, with: &str) -> Said<()> {
+    fn format(&mut self, action: &FormatNodes, tool_suffix: &str) -> Said<()> {
         let nodes = self.nodes(&action.format);
         let quorum = action
             .quorum
@@ -366,7 +371,10 @@ impl Replay<'_, '_, '_> {
             .map_or(String::new(), |version| {
                 format!("metadata-version {version}")
             });
-        self.say(&format!("format {}{with} {quorum} {version}", ids(&nodes)))?;
+        self.say(&format!(
+            "format {}{tool_suffix} {quorum} {version}",
+            ids(&nodes)
+        ))?;
         for id in self.recording.brokers() {
             let machine = self.session.world().machine(id).expect("it is declared");
             for (path, suffix) in machine.config().server().log_dirs.iter().zip(["", ".2"]) {

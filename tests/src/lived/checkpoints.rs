@@ -100,7 +100,7 @@ impl Checkpoints {
     }
 
     fn found(&self, names: &Names, ours: &Log) -> Found {
-        let each = self.seen.iter().filter_map(|((node, name), bytes)| {
+        let checkpoints = self.seen.iter().filter_map(|((node, name), bytes)| {
             let (offset, epoch) = id_of(name)?;
             let rank = ours.rank(epoch).unwrap_or(0);
             let offset = ours.place(offset);
@@ -108,7 +108,7 @@ impl Checkpoints {
             let found = batches.flat_map(|batch| simulated_batch(names, &batch).records);
             Some(((*node, offset, rank), records(found)))
         });
-        each.collect()
+        checkpoints.collect()
     }
 }
 
@@ -148,7 +148,10 @@ fn decoded(recording: &Recording, label: &str, volatile: &Volatile) -> Vec<Value
 
 fn first_unlike(expected: &[Value], found: &[Value]) -> String {
     let pairs = expected.iter().zip(found);
-    match pairs.into_iter().find(|(one, other)| one != other) {
+    match pairs
+        .into_iter()
+        .find(|(recorded, other)| recorded != other)
+    {
         Some((expected, found)) => format!("{expected} there, {found} here"),
         None => format!("{} records there, {} here", expected.len(), found.len()),
     }
@@ -156,7 +159,7 @@ fn first_unlike(expected: &[Value], found: &[Value]) -> String {
 
 fn recorded(recording: &Recording, theirs: &Log) -> Found {
     let shared = shared(recording);
-    let each = recording
+    let checkpoints = recording
         .outcome
         .checkpoints_seen
         .iter()
@@ -166,7 +169,7 @@ fn recorded(recording: &Recording, theirs: &Log) -> Found {
             let key = (seen.node(), theirs.place(offset), rank);
             Some((key, decoded(recording, &seen.decoded, &shared)))
         });
-    each.collect()
+    checkpoints.collect()
 }
 
 /// The records of a checkpoint in a comparable form. Incarnation ids are random, so only their presence counts. Kafka
@@ -181,9 +184,9 @@ fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
     let is_control =
         |record: &Record| record.kind.starts_with("Snapshot") || record.kind.starts_with("KRaft");
     let (kept, metadata): (Vec<Record>, Vec<Record>) = records.partition(is_control);
-    let told = |records: Vec<Record>| records.into_iter().map(|record| plain(&json!(record)));
-    let mut kept: Vec<Value> = told(kept).collect();
-    let mut metadata: Vec<Value> = told(metadata).collect();
+    let comparable = |records: Vec<Record>| records.into_iter().map(|record| plain(&json!(record)));
+    let mut kept: Vec<Value> = comparable(kept).collect();
+    let mut metadata: Vec<Value> = comparable(metadata).collect();
     metadata.sort_by_key(Value::to_string);
     kept.extend(metadata);
     kept

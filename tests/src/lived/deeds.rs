@@ -68,9 +68,9 @@ impl Player<'_, '_, '_> {
     }
 
     /// The controllers that an action names.
-    fn nodes(&self, which: &Nodes) -> Vec<NodeId> {
+    fn nodes(&self, selector: &Nodes) -> Vec<NodeId> {
         let all = self.recording.controllers();
-        let word = match which {
+        let word = match selector {
             Nodes::Ids(ids) => {
                 let ids = ids.iter().copied().map(NodeId);
                 return ids.filter(|id| all.contains(id)).collect();
@@ -310,15 +310,15 @@ impl Player<'_, '_, '_> {
     /// Waits for the logs that were already cleaned when the recorder saved the directories.
     fn save(&mut self, label: &str) -> Said<()> {
         let mut cleaned = Vec::new();
-        let there = self.recording.outcome.directories.get(label);
-        for (node, files) in there.into_iter().flatten() {
+        let saved = self.recording.outcome.directories.get(label);
+        for (node, files) in saved.into_iter().flatten() {
             let first = format!("data/__cluster_metadata-0/{:020}.log", 0);
-            let there = files.iter().any(|file| file.name == first);
+            let has_first_segment = files.iter().any(|file| file.name == first);
             let id = NodeId(node.parse().unwrap_or(-1));
             let ours = self.session.world().machine(id);
             let ours =
                 ours.and_then(|machine| machine.disk().look(&format!("{PARTITION}/{:020}.log", 0)));
-            if !there && ours.is_some() && self.session.node(id).is_some() {
+            if !has_first_segment && ours.is_some() && self.session.node(id).is_some() {
                 cleaned.push(id);
             }
         }
@@ -332,7 +332,7 @@ impl Player<'_, '_, '_> {
         };
         let end = leader.replica().log_end_offset();
         for id in self.running() {
-            let there = self.until(
+            let has_caught_up = self.until(
                 &format!("committed at-least {end} on {id}"),
                 30,
                 move |world| {
@@ -340,7 +340,7 @@ impl Player<'_, '_, '_> {
                     node.and_then(|node| node.replica().high_watermark()) >= Some(end)
                 },
             )?;
-            if !there {
+            if !has_caught_up {
                 self.differ(format!("node {id} does not catch up"));
             }
         }
@@ -372,10 +372,10 @@ impl Player<'_, '_, '_> {
     }
 
     /// Gives the recorded records to the active controller.
-    pub(super) fn write(&mut self, path: &str, how: &str) -> Said<()> {
+    pub(super) fn write(&mut self, path: &str, options: &str) -> Said<()> {
         let id = self.recording.id();
         // Batches that stay uncommitted are written by an isolated leader.
-        let state = if how.is_empty() {
+        let state = if options.is_empty() {
             "active"
         } else {
             "active and no writable"
@@ -385,7 +385,7 @@ impl Player<'_, '_, '_> {
                 .and_then(|id| world.machine(id)?.node())
                 .is_some_and(node::Node::is_active)
         })?;
-        let command = format!("write ../../tests/lived/{id}/result.json/{path}{how}");
+        let command = format!("write ../../tests/lived/{id}/result.json/{path}{options}");
         for line in self.say(&command)? {
             if line.starts_with("not written") || line.starts_with("warning") {
                 self.differ(line);

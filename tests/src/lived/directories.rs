@@ -46,23 +46,23 @@ impl Files {
 
     /// All parts as text, by name.
     fn told(&self) -> BTreeMap<String, String> {
-        let mut told = self.small.clone();
+        let mut parts = self.small.clone();
         for base in &self.segments {
-            told.insert(format!("segment from {base}"), String::new());
+            parts.insert(format!("segment from {base}"), String::new());
         }
         for (offset, epoch) in &self.checkpoints {
-            told.insert(
+            parts.insert(
                 format!("checkpoint of offset {offset}, {epoch}"),
                 String::new(),
             );
         }
         let epochs = self.epochs.iter();
         let epochs = epochs.map(|(epoch, from)| format!("{epoch} from {from}"));
-        told.insert(
+        parts.insert(
             "leader-epoch-checkpoint".to_owned(),
             epochs.collect::<Vec<_>>().join(", "),
         );
-        told
+        parts
     }
 }
 
@@ -118,9 +118,9 @@ impl Player<'_, '_, '_> {
                     files.segments.clear();
                 }
             }
-            let unlike = unlike(&theirs.told(), &ours.told());
+            let mismatches = unlike(&theirs.told(), &ours.told());
             differences.extend(
-                unlike
+                mismatches
                     .into_iter()
                     .map(|what| format!("{label}, node {node}: {what}")),
             );
@@ -143,21 +143,24 @@ impl Player<'_, '_, '_> {
 /// The differences between two directories, including missing parts.
 fn unlike(theirs: &BTreeMap<String, String>, ours: &BTreeMap<String, String>) -> Vec<String> {
     let names: BTreeSet<&String> = theirs.keys().chain(ours.keys()).collect();
-    let each = names
-        .into_iter()
-        .filter_map(|name| match (theirs.get(name), ours.get(name)) {
-            (Some(theirs), Some(ours)) if theirs == ours => None,
-            // It is random whether there was an election that nobody won.
-            (Some(theirs), Some(ours))
-                if [theirs, ours].iter().any(|said| said.contains(NO_LEADER)) =>
-            {
-                None
-            }
-            (Some(theirs), Some(ours)) => Some(format!("{name} says {theirs} there, {ours} here")),
-            (Some(_), None) => Some(format!("no {name} here")),
-            (None, _) => Some(format!("{name} only here")),
-        });
-    each.collect()
+    let differences =
+        names
+            .into_iter()
+            .filter_map(|name| match (theirs.get(name), ours.get(name)) {
+                (Some(theirs), Some(ours)) if theirs == ours => None,
+                // It is random whether there was an election that nobody won.
+                (Some(theirs), Some(ours))
+                    if [theirs, ours].iter().any(|text| text.contains(NO_LEADER)) =>
+                {
+                    None
+                }
+                (Some(theirs), Some(ours)) => {
+                    Some(format!("{name} says {theirs} there, {ours} here"))
+                }
+                (Some(_), None) => Some(format!("no {name} here")),
+                (None, _) => Some(format!("{name} only here")),
+            });
+    differences.collect()
 }
 
 fn recorded(files: &[SavedFile], log: &Log) -> Files {
@@ -175,7 +178,7 @@ const NO_LEADER: &str = "an epoch without a leader";
 /// not count. Segments are compared by name, and checkpoints by offset and epoch.
 fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
     let file = name.rsplit('/').next().unwrap_or(name);
-    let said = match file {
+    let content = match file {
         "quorum-state" => quorum_state(lines, log),
         "leader-epoch-checkpoint" => {
             files.epochs = leader_epochs(lines, log);
@@ -195,7 +198,7 @@ fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
             return;
         }
     };
-    files.small.insert(file.to_owned(), said);
+    files.small.insert(file.to_owned(), content);
 }
 
 /// The number of an epoch among the epochs that began in the log.
@@ -226,12 +229,12 @@ fn quorum_state(lines: &[String], log: &Log) -> String {
 }
 
 fn leader_epochs(lines: &[String], log: &Log) -> Vec<(String, i64)> {
-    let each = lines.iter().skip(2).filter_map(|line| {
+    let entries = lines.iter().skip(2).filter_map(|line| {
         let (epoch, offset) = line.split_once(' ')?;
         let epoch = epoch_word(log, epoch.parse().ok()?);
         Some((epoch, log.place(offset.parse().ok()?)))
     });
-    each.collect()
+    entries.collect()
 }
 
 fn properties(lines: &[String]) -> String {

@@ -49,10 +49,13 @@ impl Player<'_, '_, '_> {
                 self.led(batch)?;
             }
             self.heal()?;
-            let back = rest.iter().position(|item| registers(item, killed));
-            let (rest, last) = rest.split_at(back.unwrap_or(rest.len()));
+            let return_index = rest.iter().position(|item| registers(item, killed));
+            let (rest, last) = rest.split_at(return_index.unwrap_or(rest.len()));
             self.come_about(rest)?;
-            self.back(killed, back.is_none() && self.is_held_back(n, killed))?;
+            self.back(
+                killed,
+                return_index.is_none() && self.is_held_back(n, killed),
+            )?;
             self.come_about(last)?;
         } else {
             self.back(killed, self.is_held_back(n, killed))?;
@@ -140,5 +143,5 @@ impl Player<'_, '_, '_> {
 /// Whether there are records of the epoch that a batch begins, truncated or not.
 fn has_data_of(entry: &Done, batch: &Batch) -> bool {
     let mut all = entry.records.iter().chain(&entry.truncated);
-    all.any(|one| !one.control && one.epoch == batch.epoch)
+    all.any(|other| !other.control && other.epoch == batch.epoch)
 }

@@ -96,7 +96,7 @@ mod tests {
 
     #[test]
     fn what_the_tool_was_told() {
-        let told = |args: &str| command(&args.split(' ').collect::<Vec<_>>());
+        let translate = |args: &str| command(&args.split(' ').collect::<Vec<_>>());
         for (args, expected) in [
             (
                 "upgrade --release-version 4.1 --dry-run",
@@ -116,7 +116,7 @@ mod tests {
             ),
             ("upgrade", None),
         ] {
-            assert_eq!(told(args).as_deref(), expected, "{args}");
+            assert_eq!(translate(args).as_deref(), expected, "{args}");
         }
     }
 }

@@ -37,9 +37,9 @@ pub(super) fn checkpoint_of(recording: &Recording, offset: i64) -> Option<Vec<Re
     let version = image.features().metadata_version();
     let version = version.unwrap_or(dialect.features.minimum_supported);
     let records = image.snapshot_records(version, &dialect).ok()?;
-    for one in &records {
-        let told = json::record(one, Secrets::Shown);
-        control.push(serde_json::from_value(told).ok()?);
+    for record in &records {
+        let as_json = json::record(record, Secrets::Shown);
+        control.push(serde_json::from_value(as_json).ok()?);
     }
     Some(control)
 }

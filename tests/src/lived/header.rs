@@ -106,14 +106,14 @@ pub(crate) fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum)
     let voters = recording.voters();
     match quorum {
         Quorum::Static => {
-            let each = voters.iter().map(|id| format!("{id}@{}", address(id)));
-            let each = each.collect::<Vec<_>>().join(",");
-            vec![format!("set {id} controller.quorum.voters {each}")]
+            let addresses = voters.iter().map(|id| format!("{id}@{}", address(id)));
+            let addresses = addresses.collect::<Vec<_>>().join(",");
+            vec![format!("set {id} controller.quorum.voters {addresses}")]
         }
         Quorum::Dynamic => {
-            let each = voters.iter().map(address).collect::<Vec<_>>().join(",");
+            let addresses = voters.iter().map(address).collect::<Vec<_>>().join(",");
             vec![format!(
-                "set {id} controller.quorum.bootstrap.servers {each}"
+                "set {id} controller.quorum.bootstrap.servers {addresses}"
             )]
         }
     }
@@ -121,8 +121,8 @@ pub(crate) fn quorum_settings(recording: &Recording, id: NodeId, quorum: Quorum)
 
 /// Node numbers in the form of a scenario.
 pub(crate) fn ids(nodes: &[NodeId]) -> String {
-    let each = nodes.iter().map(ToString::to_string);
-    each.collect::<Vec<_>>().join(" ")
+    let ids = nodes.iter().map(ToString::to_string);
+    ids.collect::<Vec<_>>().join(" ")
 }
 
 /// A value as one word of a scenario.

@@ -50,15 +50,18 @@ pub struct LivedVerdict {
 impl LivedVerdict {
     /// Number of actions without differences.
     pub fn agreeing(&self) -> usize {
-        let agree = self.actions.iter().filter(|one| one.differences.is_empty());
+        let agree = self
+            .actions
+            .iter()
+            .filter(|action| action.differences.is_empty());
         agree.count()
     }
 
     /// All differences.
     pub fn differences(&self) -> Vec<String> {
         let actions = self.actions.iter().flat_map(|action| {
-            let each = action.differences.iter();
-            each.map(|what| format!("action {}: {what}", action.number))
+            let differences = action.differences.iter();
+            differences.map(|what| format!("action {}: {what}", action.number))
         });
         actions.chain(self.whole.iter().cloned()).collect()
     }
@@ -227,7 +230,7 @@ fn compare_logs(
     verdicts: &mut [ActionVerdict],
     whole: &mut Vec<String>,
 ) {
-    let mut say = |place: usize, what: String| {
+    let mut report = |place: usize, what: String| {
         let action = ends.iter().position(|end| place < *end);
         match action.and_then(|action| verdicts.get_mut(action)) {
             Some(verdict) => verdict.differences.push(what),
@@ -236,43 +239,43 @@ fn compare_logs(
     };
     // The difference of the offsets, and the part of it that additional records of one side explain.
     let (mut apart, mut explained) = (0, 0);
-    let (mut there, mut here) = (Vec::new(), Vec::new());
+    let (mut only_theirs, mut only_ours) = (Vec::new(), Vec::new());
     for step in align(&theirs.entries, &ours.entries) {
         match step {
             Step::Both(place, found) => {
                 let (expected, found) = (&theirs.entries[place], &ours.entries[found]);
                 if !same(expected, found) {
-                    say(
+                    report(
                         place,
                         format!("{} there, {} here", told(expected), told(found)),
                     );
                 }
                 let now = found.offset - expected.offset - explained;
                 if now != apart {
-                    say(place, format!("offsets differ by {now} from here on"));
+                    report(place, format!("offsets differ by {now} from here on"));
                     apart = now;
                 }
             }
             Step::OnlyThere(place) => {
                 explained -= 1;
-                there.push(theirs.entries[place].at);
-                say(
+                only_theirs.push(theirs.entries[place].at);
+                report(
                     place,
                     format!("only there: {}", told(&theirs.entries[place])),
                 );
             }
             Step::OnlyHere(place, found) => {
                 explained += 1;
-                here.push(ours.entries[found].at);
-                say(place, format!("only here: {}", told(&ours.entries[found])));
+                only_ours.push(ours.entries[found].at);
+                report(place, format!("only here: {}", told(&ours.entries[found])));
             }
         }
     }
     // A record that only one side has is reported once. It must cause no other difference.
-    for at in there {
+    for at in only_theirs {
         theirs.leave_out(at);
     }
-    for at in here {
+    for at in only_ours {
         ours.leave_out(at);
     }
     compare_registrations(theirs, ours, whole);
@@ -287,15 +290,18 @@ fn told(entry: &Entry) -> String {
 
 /// Checks that the processes of each controller registered equally often, with the same endpoints and features.
 fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
-    let nothing = Vec::new();
+    let empty = Vec::new();
     let names = theirs.registrations.keys().chain(ours.registrations.keys());
     let names: std::collections::BTreeSet<&String> = names.collect();
     for name in names {
-        let said = |log: &Log| -> Vec<Record> {
-            let some = log.registrations.get(name).unwrap_or(&nothing);
-            some.iter().map(|(_, said)| said.clone()).collect()
+        let records_of = |log: &Log| -> Vec<Record> {
+            let registrations = log.registrations.get(name).unwrap_or(&empty);
+            registrations
+                .iter()
+                .map(|(_, registration)| registration.clone())
+                .collect()
         };
-        let (expected, found) = (said(theirs), said(ours));
+        let (expected, found) = (records_of(theirs), records_of(ours));
         if expected.len() != found.len() {
             whole.push(format!(
                 "controller {name} registers {} times there, {} here",
@@ -304,8 +310,10 @@ fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
             ));
         } else if expected != found {
             let mut pairs = expected.iter().zip(&found);
-            let unlike = pairs.find(|(one, other)| one != other);
-            whole.push(format!("controller {name} registers otherwise: {unlike:?}"));
+            let mismatch = pairs.find(|(recorded, other)| recorded != other);
+            whole.push(format!(
+                "controller {name} registers otherwise: {mismatch:?}"
+            ));
         }
     }
 }

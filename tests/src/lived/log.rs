@@ -87,11 +87,13 @@ impl Log {
             known.push(incarnation.clone());
             known.len() - 1
         });
-        let mut said = record.clone();
+        let mut registration = record.clone();
         let process = json!(format!("process {}", place + 1));
-        said.data.insert("incarnationId".to_owned(), process);
+        registration
+            .data
+            .insert("incarnationId".to_owned(), process);
         let registrations = self.registrations.entry(controller).or_default();
-        registrations.push((self.entries.len(), plain_record(&said)));
+        registrations.push((self.entries.len(), plain_record(&registration)));
     }
 
     fn said_before(&self, controller: &str, features: &Value) -> bool {
@@ -99,7 +101,7 @@ impl Log {
             .registrations
             .get(controller)
             .and_then(|all| all.last());
-        last.is_some_and(|(_, said)| *said.field("features") == plain(features))
+        last.is_some_and(|(_, registration)| *registration.field("features") == plain(features))
     }
 
     /// The offset without repeated registrations.
@@ -115,7 +117,7 @@ impl Log {
 
     /// The number of an epoch among the epochs that begin in this log, counted from 1.
     pub(crate) fn rank(&self, epoch: i64) -> Option<usize> {
-        let place = self.epochs.iter().position(|one| *one == epoch);
+        let place = self.epochs.iter().position(|known| *known == epoch);
         place.map(|place| place + 1)
     }
 }
@@ -131,7 +133,7 @@ pub(crate) fn plain(value: &Value) -> Value {
                 .map(|(name, value)| (name.clone(), plain(value)))
                 .filter(|(_, value)| !says_nothing(value));
             let mut kept: Vec<(String, Value)> = kept.collect();
-            kept.sort_by(|one, other| one.0.cmp(&other.0));
+            kept.sort_by(|field, other| field.0.cmp(&other.0));
             kept.into_iter().collect::<Map<_, _>>().into()
         }
         Value::Array(items) => {
@@ -196,6 +198,6 @@ pub fn batches_on(disk: &SimDisk) -> Vec<Batch> {
 
 /// A batch of a simulated log or checkpoint in the format of the recorder, with names instead of ids.
 pub(crate) fn simulated_batch(names: &Names, batch: &Batch) -> RecordedBatch {
-    let told = names.in_value(&json::batch(batch, Secrets::Shown));
-    serde_json::from_value(told).expect("kraftsim writes batches in the recorder's form")
+    let as_json = names.in_value(&json::batch(batch, Secrets::Shown));
+    serde_json::from_value(as_json).expect("kraftsim writes batches in the recorder's form")
 }

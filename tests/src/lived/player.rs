@@ -129,13 +129,13 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
                 leader(world) != Some(wanted)
             })?;
         }
-        let came = self.until(&format!("leader {wanted}"), 120, |world| {
+        let is_elected = self.until(&format!("leader {wanted}"), 120, |world| {
             leader(world) == Some(wanted)
         })?;
-        if !came {
+        if !is_elected {
             self.differ(format!("node {wanted} does not come to lead"));
         }
-        Ok(came)
+        Ok(is_elected)
     }
 
     /// Causes another election, which this node wins.

@@ -142,9 +142,9 @@ pub(super) fn differences(theirs: &Processes, ours: &Processes) -> Vec<String> {
                 None => "did not end by itself".to_owned(),
             };
             if expected.fault.is_some() != found.fault.is_some() {
-                let (there, here) = (ended(expected), ended(found));
+                let (recorded, simulated) = (ended(expected), ended(found));
                 differences.push(format!(
-                    "process {number} of node {id}: {there} there, {here} here"
+                    "process {number} of node {id}: {recorded} there, {simulated} here"
                 ));
             }
             if expected.bootstraps != found.bootstraps {
@@ -175,10 +175,10 @@ mod tests {
             fault: fault.map(str::to_owned),
             bootstraps: Vec::new(),
         };
-        let of = |process: Process| Processes::from([(NodeId(1), vec![process])]);
-        assert!(differences(&of(process(None)), &of(process(None))).is_empty());
+        let processes = |process: Process| Processes::from([(NodeId(1), vec![process])]);
+        assert!(differences(&processes(process(None)), &processes(process(None))).is_empty());
         assert_eq!(
-            differences(&of(process(Some("x"))), &of(process(None))).len(),
+            differences(&processes(process(Some("x"))), &processes(process(None))).len(),
             1
         );
     }

@@ -177,7 +177,10 @@ pub(super) fn is_given(batch: &Batch, updates_features: bool) -> bool {
     if batch.control {
         return false;
     }
-    let others = batch.records.iter().filter(|one| !one.is_registration());
+    let others = batch
+        .records
+        .iter()
+        .filter(|record| !record.is_registration());
     let others: Vec<&str> = others.map(|record| record.kind.as_str()).collect();
     let own = match others.first() {
         None => return false,

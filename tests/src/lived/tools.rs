@@ -26,35 +26,35 @@ impl Player<'_, '_, '_> {
     /// Sends the same request as a tool.
     pub(super) fn tool(&mut self, entry: &Done, tool: &Tool, left: &mut Vec<Item<'_>>) -> Said<()> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
-        let has = |word: &str| args.contains(&word);
+        let has_arg = |word: &str| args.contains(&word);
         match tool.tool.as_str() {
-            "metadata-quorum" if has("describe") => {
+            "metadata-quorum" if has_arg("describe") => {
                 self.all_come_about(entry, left)?;
-                self.describe(entry, has("--replication"))
+                self.describe(entry, has_arg("--replication"))
             }
-            "metadata-quorum" if has("add-controller") => {
+            "metadata-quorum" if has_arg("add-controller") => {
                 let Some(id) = node_of_config(&args) else {
                     self.differ("it is not known which controller is added");
                     return Ok(());
                 };
                 self.ask(entry, &format!("add-voter {id}"), left)
             }
-            "metadata-quorum" if has("remove-controller") => {
+            "metadata-quorum" if has_arg("remove-controller") => {
                 let Some(command) = self.removal(&args) else {
                     self.differ("it is not known which controller is removed");
                     return Ok(());
                 };
                 self.ask(entry, &command, left)
             }
-            "features" if has("describe") => {
+            "features" if has_arg("describe") => {
                 self.all_come_about(entry, left)?;
                 self.features(entry);
                 Ok(())
             }
-            "features" if has("upgrade") || has("downgrade") || has("disable") => {
+            "features" if has_arg("upgrade") || has_arg("downgrade") || has_arg("disable") => {
                 self.update_features(entry, &args, left)
             }
-            "cluster" if has("unregister-controller") => {
+            "cluster" if has_arg("unregister-controller") => {
                 let id = after(&args, "--id").unwrap_or_default();
                 self.ask(entry, &format!("unregister-controller {id}"), left)
             }
@@ -181,7 +181,7 @@ impl Player<'_, '_, '_> {
         let Some(ours) = &quorum.partition else {
             return;
         };
-        let said = |name: &str| {
+        let printed = |name: &str| {
             let mut lines = entry.said.iter().filter_map(|line| line.strip_prefix(name));
             lines.next().unwrap_or_default().trim().to_owned()
         };
@@ -203,7 +203,7 @@ impl Player<'_, '_, '_> {
             ("HighWatermark:", (ours.high_watermark + shift).to_string()),
             ("MaxFollowerLag:", lag.to_string()),
         ] {
-            let theirs = said(name);
+            let theirs = printed(name);
             if theirs != ours {
                 self.differ(format!("{name} {theirs} there, {ours} here"));
             }
@@ -213,8 +213,14 @@ impl Player<'_, '_, '_> {
             let listed: Vec<Listed> = serde_json::from_str(text).unwrap_or_default();
             let known = listed
                 .into_iter()
-                .filter(|one| controllers.contains(&NodeId(one.id)));
-            sorted(known.map(|one| (one.id, one.directory_id.unwrap_or_default(), one.endpoints)))
+                .filter(|replica| controllers.contains(&NodeId(replica.id)));
+            sorted(known.map(|replica| {
+                (
+                    replica.id,
+                    replica.directory_id.unwrap_or_default(),
+                    replica.endpoints,
+                )
+            }))
         };
         let rows = |states: &[ReplicaStateInfo]| {
             let row = |state: &ReplicaStateInfo| {
@@ -227,7 +233,7 @@ impl Player<'_, '_, '_> {
             sorted(states.iter().map(row))
         };
         let shared = super::log::shared(self.recording);
-        let theirs = |name: &str| listed(&with_ports(&said(name), &shared));
+        let theirs = |name: &str| listed(&with_ports(&printed(name), &shared));
         let pairs = [
             (
                 "voters",
@@ -267,12 +273,12 @@ impl Player<'_, '_, '_> {
             };
             let end = state.log_end_offset;
             let lag = leader_end - end;
-            let told = [
+            let columns = [
                 (end + shift).to_string(),
                 lag.to_string(),
                 status.to_owned(),
             ];
-            (state.replica.id.0, self.directory(state), told.to_vec())
+            (state.replica.id.0, self.directory(state), columns.to_vec())
         };
         let voters = ours
             .current_voters
@@ -284,10 +290,10 @@ impl Player<'_, '_, '_> {
             let cells: Vec<&str> = line.split('\t').map(str::trim).collect();
             let id = cells.first()?.parse().ok()?;
             let directory = directory_text(cells.get(1)?);
-            let told = [2, 3, 6].map(|at| cells.get(at).copied().unwrap_or_default().to_owned());
+            let columns = [2, 3, 6].map(|at| cells.get(at).copied().unwrap_or_default().to_owned());
             controllers
                 .contains(&NodeId(id))
-                .then_some((id, directory, told.to_vec()))
+                .then_some((id, directory, columns.to_vec()))
         });
         let expected = sorted(rows);
         if expected != found {
@@ -359,8 +365,8 @@ pub(super) fn code_of(answer: &AdminResponse) -> String {
             }
             other => other.top_level_error(),
         },
-        AdminResponse::Features(Ok(ControllerResponse::Features(each))) => {
-            let mut refused = each.values().filter_map(|one| one.as_ref().err());
+        AdminResponse::Features(Ok(ControllerResponse::Features(results))) => {
+            let mut refused = results.values().filter_map(|result| result.as_ref().err());
             refused.next().map_or(Errors::NONE, node::error_code)
         }
         AdminResponse::Features(Ok(_))

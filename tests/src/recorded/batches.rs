@@ -56,7 +56,10 @@ impl Batch {
 
     /// The controllers whose registrations are in this batch.
     pub fn registered(&self) -> Vec<NodeId> {
-        let registrations = self.records.iter().filter(|one| one.is_registration());
+        let registrations = self
+            .records
+            .iter()
+            .filter(|record| record.is_registration());
         registrations
             .filter_map(|record| record.id("controllerId"))
             .collect()

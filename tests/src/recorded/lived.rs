@@ -275,9 +275,13 @@ impl<'de> Deserialize<'de> for Action {
         let words = words(&fields);
         fields.remove("note");
         let quiet = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
-        let deed = Deed::deserialize(Value::Object(fields))
+        let kind = Deed::deserialize(Value::Object(fields))
             .map_err(|error| D::Error::custom(format!("{words}: {error}")))?;
-        Ok(Action { deed, quiet, words })
+        Ok(Action {
+            deed: kind,
+            quiet,
+            words,
+        })
     }
 }
 
@@ -288,7 +292,7 @@ fn words(action: &Map<String, Value>) -> String {
             .as_str()
             .map_or_else(|| value.to_string(), str::to_owned)
     };
-    let each = action.iter().map(|(key, value)| {
+    let fields = action.iter().map(|(key, value)| {
         let value = match value {
             Value::Array(items) => items.iter().map(text).collect::<Vec<_>>().join(" "),
             other => text(other),
@@ -298,7 +302,7 @@ fn words(action: &Map<String, Value>) -> String {
             key => format!("{key} {value}"),
         }
     });
-    each.collect::<Vec<_>>().join(", ")
+    fields.collect::<Vec<_>>().join(", ")
 }
 
 /// A checkpoint file on the disk of a controller.
@@ -360,7 +364,11 @@ impl Volatile {
         let known = serde_json::json!(self);
         let filled = |value: &Value| kraftsim::recorded::filled_in(value, &known);
         Batch {
-            records: batch.records.iter().map(|one| one.map(filled)).collect(),
+            records: batch
+                .records
+                .iter()
+                .map(|record| record.map(filled))
+                .collect(),
             ..batch.clone()
         }
     }

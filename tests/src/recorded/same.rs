@@ -49,17 +49,17 @@ pub fn first_unlike(
     measure: &impl Measure,
     path: &str,
     expected: &Value,
-    got: &Value,
+    actual: &Value,
 ) -> Option<Unlike> {
-    let unlike = || Unlike {
+    let mismatch = || Unlike {
         path: path.to_owned(),
         expected: expected.clone(),
-        got: got.clone(),
+        got: actual.clone(),
     };
-    if let Some(same) = measure.at_once(path, expected, got) {
-        return (!same).then(unlike);
+    if let Some(same) = measure.at_once(path, expected, actual) {
+        return (!same).then(mismatch);
     }
-    match (expected, got) {
+    match (expected, actual) {
         (Value::Object(fields), Value::Object(found)) => {
             unlike_fields(measure, path, fields, found)
         }
@@ -67,11 +67,11 @@ pub fn first_unlike(
             let order = measure.order(path, items);
             let (items, found) = (ordered(items, order), ordered(found, order));
             let mut pairs = items.into_iter().zip(found).enumerate();
-            pairs.find_map(|(at, (expected, got))| {
-                first_unlike(measure, &format!("{path}[{at}]"), expected, got)
+            pairs.find_map(|(at, (expected, actual))| {
+                first_unlike(measure, &format!("{path}[{at}]"), expected, actual)
             })
         }
-        _ => (expected != got).then(unlike),
+        _ => (expected != actual).then(mismatch),
     }
 }
 
@@ -79,13 +79,13 @@ fn unlike_fields(
     measure: &impl Measure,
     path: &str,
     expected: &Map<String, Value>,
-    got: &Map<String, Value>,
+    actual: &Map<String, Value>,
 ) -> Option<Unlike> {
     let within = |field: &str| format!("{path}.{field}");
     let mut fields = expected
         .iter()
         .filter(|(field, _)| measure.counts(path, expected, field));
-    let unlike = fields.find_map(|(field, value)| match got.get(field) {
+    let mismatch = fields.find_map(|(field, value)| match actual.get(field) {
         Some(found) => first_unlike(measure, &within(field), value, found),
         None if measure.may_be_missing(value) => None,
         None => Some(Unlike {
@@ -94,8 +94,8 @@ fn unlike_fields(
             got: Value::Null,
         }),
     });
-    unlike.or_else(|| {
-        let mut added = got.iter().filter(|(field, _)| {
+    mismatch.or_else(|| {
+        let mut added = actual.iter().filter(|(field, _)| {
             !expected.contains_key(*field) && measure.counts(path, expected, field)
         });
         let (field, found) = added.find(|(_, found)| !measure.may_be_added(found))?;

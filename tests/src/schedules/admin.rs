@@ -213,7 +213,10 @@ impl Generator {
         let count = self.usually(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
         let assignments = if self.rng.chance(1, 2) {
             let replicas = self.one_of(&[1, 2, 2]);
-            self.some(2, |this| json!({ "brokerIds": this.assigned(replicas) }))
+            self.some(
+                2,
+                |generator| json!({ "brokerIds": generator.assigned(replicas) }),
+            )
         } else {
             Value::Null
         };
@@ -231,16 +234,16 @@ impl Generator {
             ),
             _ => (2, self.known_topic(), &TOPIC_KEYS[..]),
         };
-        let configs = self.some(3, |this| {
-            let operation = this.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
+        let configs = self.some(3, |generator| {
+            let operation = generator.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
             // The lists are at the beginning of the tables.
             let lists = if kind == 2 { 3 } else { 6 };
             let keys = if operation >= 2 {
-                this.usually(&[&keys[..lists]], &[keys])
+                generator.usually(&[&keys[..lists]], &[keys])
             } else {
                 keys
             };
-            let mut config = this.config(keys);
+            let mut config = generator.config(keys);
             config["configOperation"] = operation.into();
             config
         });
@@ -294,13 +297,15 @@ impl Generator {
 
     fn credentials(&mut self) -> Value {
         let deletions: Value = (0..self.rng.below(3)).map(|_| self.credential()).collect();
-        let upsertions = self.some(3, |this| {
-            let mut upsertion = this.credential();
-            upsertion["iterations"] = this
+        let upsertions = self.some(3, |generator| {
+            let mut upsertion = generator.credential();
+            upsertion["iterations"] = generator
                 .usually(&[4096, 8192, 16_384], &[4095, 16_385, -1])
                 .into();
-            upsertion["salt"] = this.usually(&["c2FsdA==", "cGVwcGVy"], &[""]).into();
-            upsertion["saltedPassword"] = this.usually(&["ZXhhbXBsZQ==", "b3RoZXI="], &[""]).into();
+            upsertion["salt"] = generator.usually(&["c2FsdA==", "cGVwcGVy"], &[""]).into();
+            upsertion["saltedPassword"] = generator
+                .usually(&["ZXhhbXBsZQ==", "b3RoZXI="], &[""])
+                .into();
             upsertion
         });
         json!({ "deletions": deletions, "upsertions": upsertions })
@@ -344,11 +349,11 @@ impl Generator {
         } else {
             (3, &of_clients[..], &of_ips[..])
         };
-        let ops = self.some(most, |this| {
+        let ops = self.some(most, |generator| {
             json!({
-                "key": this.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
-                "value": this.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),
-                "remove": this.rng.chance(1, 3),
+                "key": generator.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
+                "value": generator.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),
+                "remove": generator.rng.chance(1, 3),
             })
         });
         json!({ "entity": entity, "ops": ops })

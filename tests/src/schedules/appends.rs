@@ -100,8 +100,9 @@ impl Generator {
                 return;
             };
             let epoch = self.view.of(node).epoch;
-            let good = self.rng.below(4) as usize;
-            let mut records: Vec<Value> = (0..good).map(|at| config_record("n", "v", at)).collect();
+            let valid = self.rng.below(4) as usize;
+            let mut records: Vec<Value> =
+                (0..valid).map(|at| config_record("n", "v", at)).collect();
             let at = self.rng.below(records.len() as u64 + 1) as usize;
             records.insert(at, config_record("n", &"z".repeat(TOO_LONG), 9));
             if self.profile.has_controllers {

@@ -228,7 +228,7 @@ impl Generator {
         };
         let partitions = self.partitions().into_iter();
         let partitions: Vec<Value> = partitions
-            .map(|of| json!({ "partitionIndex": of }))
+            .map(|index| json!({ "partitionIndex": index }))
             .collect();
         let topics = json!([{ "topicId": self.topic_id(), "partitions": partitions }]);
         json!({

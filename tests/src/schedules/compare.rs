@@ -39,8 +39,11 @@ pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
         if is_endless(kafka) && is_endless(ours) {
             return None;
         }
-        let unlike = first_unlike(&ByAnswer, "", kafka, ours)?;
-        Some(Difference { index, unlike })
+        let mismatch = first_unlike(&ByAnswer, "", kafka, ours)?;
+        Some(Difference {
+            index,
+            unlike: mismatch,
+        })
     });
     found.or_else(|| {
         (kafka.len() != ours.len()).then(|| Difference {

@@ -90,11 +90,11 @@ impl Crafted<'_> {
         }
     }
 
-    fn directory(&mut self, of: i32) -> String {
+    fn directory(&mut self, node_id: i32) -> String {
         match self.rng.below(8) {
             0 => "AAAAAAAAAAAAAAAAAAAAAA".to_owned(),
-            1 => directory_id(of + 50),
-            _ => directory_id(of),
+            1 => directory_id(node_id + 50),
+            _ => directory_id(node_id),
         }
     }
 
@@ -112,14 +112,14 @@ impl Crafted<'_> {
         self.around(epoch)
     }
 
-    fn endpoints(&mut self, of: i32) -> Value {
+    fn endpoints(&mut self, node_id: i32) -> Value {
         let name = if self.rng.chance(1, 10) {
             "OTHER"
         } else {
             "CONTROLLER"
         };
-        let port = if self.nodes.contains(&of) {
-            9000 + of
+        let port = if self.nodes.contains(&node_id) {
+            9000 + node_id
         } else {
             9000 + self.nodes[0]
         };
@@ -134,7 +134,7 @@ impl Crafted<'_> {
     }
 
     fn vote(&mut self, node: i32, version: i16) -> Value {
-        let of = if self.rules.features.line <= Line::V3_9 {
+        let prefix = if self.rules.features.line <= Line::V3_9 {
             "candidate"
         } else {
             "replica"
@@ -154,11 +154,11 @@ impl Crafted<'_> {
             "lastOffset": self.around(log_end),
         });
         let epoch = self.epoch(node) + i64::from(self.rng.chance(1, 2));
-        partition[format!("{of}Epoch")] = epoch.into();
-        partition[format!("{of}Id")] = candidate.into();
+        partition[format!("{prefix}Epoch")] = epoch.into();
+        partition[format!("{prefix}Id")] = candidate.into();
         let mut body = json!({ "clusterId": self.cluster() });
         if version >= 1 {
-            partition[format!("{of}DirectoryId")] = self.directory(candidate).into();
+            partition[format!("{prefix}DirectoryId")] = self.directory(candidate).into();
             partition["voterDirectoryId"] = self.directory(receiver).into();
             body["voterId"] = receiver.into();
         }
@@ -218,11 +218,11 @@ impl Crafted<'_> {
     fn fetch(&mut self, node: i32, version: i16) -> Value {
         let replica = self.someone();
         let (log_end, last_epoch) = (self.view.of(node).log_end, self.view.last_epoch(node));
-        let back = self.rng.below(4) as i64;
+        let lag = self.rng.below(4) as i64;
         let mut partition = json!({
             "partition": 0,
             "currentLeaderEpoch": self.epoch(node),
-            "fetchOffset": if self.rng.chance(1, 4) { self.rng.below(4) as i64 } else { log_end - back },
+            "fetchOffset": if self.rng.chance(1, 4) { self.rng.below(4) as i64 } else { log_end - lag },
             "lastFetchedEpoch": self.around(last_epoch),
             "logStartOffset": -1,
             "partitionMaxBytes": 0,

@@ -100,8 +100,8 @@ impl Generator {
 
     fn say(&mut self, command: Value) {
         let answer = self.session.obey(&command);
-        let told = self.view.absorb(&command, &answer);
-        self.late.absorb(&told);
+        let parsed = self.view.absorb(&command, &answer);
+        self.late.absorb(&parsed);
         self.schedule.push(command);
         self.answers.push(answer);
     }
@@ -126,12 +126,12 @@ impl Generator {
         self.cut = Vec::new();
         if self.rng.chance(4, 10) {
             let all = self.profile.all();
-            let some = if all.len() > 4 && self.rng.chance(1, 2) {
+            let count = if all.len() > 4 && self.rng.chance(1, 2) {
                 2
             } else {
                 1
             };
-            for _ in 0..some {
+            for _ in 0..count {
                 let node = self.one_of(&all);
                 self.cut.push(node);
             }
@@ -139,8 +139,8 @@ impl Generator {
     }
 
     fn step(&mut self) {
-        let happens = if self.calm { 20 } else { 30 };
-        if self.rng.chance(happens, 100) {
+        let percent = if self.calm { 20 } else { 30 };
+        if self.rng.chance(percent, 100) {
             return self.let_something_happen();
         }
         match self.profile.pace {

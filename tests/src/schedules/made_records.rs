@@ -22,13 +22,13 @@ pub(super) fn any(line: Line, rng: &mut Rng) -> Value {
 }
 
 fn structure(schema: &StructSchema, version: i16, rng: &mut Rng) -> Value {
-    let mut told = Map::new();
+    let mut data = Map::new();
     for field in schema.fields.iter().filter(|field| version >= field.since) {
         if field.tag.is_none() || rng.chance(1, 2) {
-            told.insert(field.name.to_owned(), value(field.kind, version, rng));
+            data.insert(field.name.to_owned(), value(field.kind, version, rng));
         }
     }
-    Value::Object(told)
+    Value::Object(data)
 }
 
 fn value(kind: FieldKind, version: i16, rng: &mut Rng) -> Value {

@@ -14,8 +14,8 @@ impl Generator {
             return self.bring_up();
         }
         let leaders = self.view.leaders();
-        let whom = if self.rng.chance(1, 2) { leaders } else { up };
-        if let Some(node) = self.pick(&whom) {
+        let candidates = if self.rng.chance(1, 2) { leaders } else { up };
+        if let Some(node) = self.pick(&candidates) {
             self.end(node);
         }
     }
@@ -23,10 +23,11 @@ impl Generator {
     /// Ends a process. With a probability of one half, it restarts immediately. It may have lost the end of its log,
     /// or all its data.
     pub(super) fn end(&mut self, node: i32) {
-        let back = self.rng.chance(1, 2);
-        let mut command = json!({ "cmd": if back { "restart" } else { "crash" }, "node": node });
+        let restarts = self.rng.chance(1, 2);
+        let mut command =
+            json!({ "cmd": if restarts { "restart" } else { "crash" }, "node": node });
         match self.rng.below(12) {
-            0 if back => command["wipe"] = true.into(),
+            0 if restarts => command["wipe"] = true.into(),
             1..4 => {
                 let end = self.view.of(node).log_end;
                 command["keep_below"] = (end - self.rng.below(5) as i64).max(0).into();

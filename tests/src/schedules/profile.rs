@@ -128,11 +128,11 @@ impl Profile {
         } else {
             only.to_vec()
         };
-        let has = |family: Family| families.contains(&family);
-        let has_brokers = has(Family::Brokers) || has(Family::Admin);
-        let upgrades = has(Family::KraftVersion);
+        let includes = |family: Family| families.contains(&family);
+        let has_brokers = includes(Family::Brokers) || includes(Family::Admin);
+        let upgrades = includes(Family::KraftVersion);
         let is_dynamic =
-            !upgrades && (has(Family::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
+            !upgrades && (includes(Family::Voters) || rng.chance(1, 2)) || rng.chance(1, 20);
         let counts: &[i32] = match (has_brokers, rng.chance(1, 4)) {
             // Brokers need a controller that stays active.
             (true, false) => &[1, 1, 2, 3, 3],

@@ -10,8 +10,8 @@ use super::profile::{Family, Profile};
 pub(super) fn plain(profile: &Profile, rng: &mut Rng) -> Value {
     let mut props =
         json!({ "metadata.max.idle.interval.ms": if rng.chance(1, 6) { "500" } else { "0" } });
-    let mut set = |chance: u64, of: u64, key: &str, values: &[&str], rng: &mut Rng| {
-        if rng.chance(chance, of) {
+    let mut set = |chance: u64, out_of: u64, key: &str, values: &[&str], rng: &mut Rng| {
+        if rng.chance(chance, out_of) {
             props[key] = (*rng.pick(values).unwrap_or(&"1")).into();
         }
     };

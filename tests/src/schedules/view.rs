@@ -115,7 +115,12 @@ impl View {
 
     /// The nodes with active controllers.
     pub(super) fn active(&self) -> Vec<i32> {
-        self.of_up(|state| state.controller.as_ref().is_some_and(|of| of.active))
+        self.of_up(|state| {
+            state
+                .controller
+                .as_ref()
+                .is_some_and(|controller| controller.active)
+        })
     }
 
     /// The nodes that know a high watermark.
@@ -125,8 +130,8 @@ impl View {
 
     /// The nodes whose processes ended by a fault and were not removed.
     pub(super) fn doomed(&self) -> Vec<i32> {
-        let lies_there = |state: &NodeState| !state.up && state.role.is_some();
-        let doomed = self.states.iter().filter(|(_, state)| lies_there(state));
+        let has_failed = |state: &NodeState| !state.up && state.role.is_some();
+        let doomed = self.states.iter().filter(|(_, state)| has_failed(state));
         doomed.map(|(node, _)| *node).collect()
     }
 

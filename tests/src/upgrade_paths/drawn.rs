@@ -66,22 +66,23 @@ pub fn drawn(number: u64) -> Path {
 fn is_answered(path: &Path) -> bool {
     let table = path.tool.rules().features;
     let answers = |version| table.supports(version, Capability::ControllerRegistration);
-    let asks = |step: &Step| {
+    let is_request = |step: &Step| {
         matches!(
             step,
             Step::UpdateFeature { .. } | Step::AddVoter(_) | Step::RemoveVoter(_)
         )
     };
-    path.metadata_version.is_none_or(answers) || !path.legs.iter().any(|leg| asks(&leg.step))
+    path.metadata_version.is_none_or(answers) || !path.legs.iter().any(|leg| is_request(&leg.step))
 }
 
 pub(super) fn legs(steps: Vec<Step>) -> Vec<Leg> {
-    let each = steps.into_iter();
-    each.map(|step| Leg {
-        step,
-        trouble: None,
-    })
-    .collect()
+    let steps = steps.into_iter();
+    steps
+        .map(|step| Leg {
+            step,
+            trouble: None,
+        })
+        .collect()
 }
 
 /// All nodes are stopped, and started on a release.
@@ -112,6 +113,8 @@ fn common(exchange: &Exchange) -> Release {
 /// The release of the same line that real servers run.
 fn fetched(release: Release) -> Release {
     let line = |release: Release| release.rule_set().line();
-    let same = RELEASES.into_iter().find(|one| line(*one) == line(release));
+    let same = RELEASES
+        .into_iter()
+        .find(|candidate| line(*candidate) == line(release));
     same.expect("every line has one")
 }

@@ -37,12 +37,12 @@ impl PathOutcome {
     pub fn recorded(recording: &Recording, phases: &[&[Done]]) -> Self {
         let (steps, looks) = phases.split_at(phases.len().saturating_sub(1));
         let last_of_each = steps.iter().filter_map(|phase| phase.last());
-        let mut said = looks.iter().copied().flatten().flat_map(|done| &done.said);
-        let levels = said.clone().filter_map(|line| {
+        let mut output = looks.iter().copied().flatten().flat_map(|done| &done.said);
+        let levels = output.clone().filter_map(|line| {
             let level = field(line, "FinalizedVersionLevel:")?;
             Some((field(line, "Feature:")?.to_owned(), level.to_owned()))
         });
-        let voters = said.find_map(|line| line.strip_prefix("CurrentVoters:"));
+        let voters = output.find_map(|line| line.strip_prefix("CurrentVoters:"));
         let voters: Vec<Voter> = voters
             .and_then(|text| serde_json::from_str(text.trim()).ok())
             .unwrap_or_default();
@@ -101,14 +101,18 @@ impl PathOutcome {
     pub fn unlike(&self, foreseen: &PathOutcome) -> Vec<String> {
         let mut foreseen = foreseen.clone();
         let mut differences = Vec::new();
-        for (number, (there, here)) in self.phases.iter().zip(&foreseen.phases).enumerate() {
-            if there != here {
-                differences.push(format!("phase {}: {there} there, {here} here", number + 1));
+        for (number, (recorded, simulated)) in self.phases.iter().zip(&foreseen.phases).enumerate()
+        {
+            if recorded != simulated {
+                differences.push(format!(
+                    "phase {}: {recorded} there, {simulated} here",
+                    number + 1
+                ));
             }
         }
-        let mut differ = |what: &str, there: String, here: String| {
-            if there != here {
-                differences.push(format!("{what}: {there} there, {here} here"));
+        let mut differ = |what: &str, recorded: String, simulated: String| {
+            if recorded != simulated {
+                differences.push(format!("{what}: {recorded} there, {simulated} here"));
             }
         };
         differ(
@@ -132,7 +136,9 @@ impl PathOutcome {
             format!("{:?}", foreseen.voters),
         );
         let same = self.log.iter().zip(&foreseen.log);
-        let same = same.take_while(|(there, here)| there == here).count();
+        let same = same
+            .take_while(|(recorded, simulated)| recorded == simulated)
+            .count();
         let next = |log: &[String]| log.get(same).cloned().unwrap_or("nothing more".to_owned());
         let place = format!("record {} of the log", same + 1);
         differ(&place, next(&self.log), next(&foreseen.log));
@@ -145,10 +151,10 @@ fn recorded_phase(last: &Done) -> String {
     phase(last.leader.is_some(), asked.then_some(last.ok))
 }
 
-fn rehearsed_phase(of: &PhaseOutcome) -> String {
-    let granted = of.answers.last();
+fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
+    let granted = outcome.answers.last();
     phase(
-        of.leader.is_some(),
+        outcome.leader.is_some(),
         granted.map(|(_, answer)| answer == "NONE"),
     )
 }

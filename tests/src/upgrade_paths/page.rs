@@ -13,7 +13,7 @@ pub fn known_differences() -> KnownDifferences {
 
 /// The verdicts as a page: `docs/generated/agreement-paths.md`.
 pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> String {
-    let agree = verdicts.iter().filter(|(_, it)| it.agrees());
+    let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
     let agree = agree.count();
     let mut text = String::from(OPENING);
     let _ = writeln!(text, "**{agree} of {} paths agree.**\n", verdicts.len());
@@ -32,7 +32,7 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
         );
     }
     let differing = verdicts.iter();
-    let differing = differing.filter(|(_, it)| !it.agrees());
+    let differing = differing.filter(|(_, verdict)| !verdict.agrees());
     for (place, (id, verdict)) in differing.enumerate() {
         if place == 0 {
             text.push_str("\n## Differences\n");

@@ -79,8 +79,9 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
             start("controllers", exchange.releases.values().next().copied()),
         ],
         Step::Roll(exchange, _) => {
-            let each = exchange.releases.iter();
-            each.flat_map(|(id, release)| [stop(*id, "term"), start(vec![id.0], Some(*release))])
+            let releases = exchange.releases.iter();
+            releases
+                .flat_map(|(id, release)| [stop(*id, "term"), start(vec![id.0], Some(*release))])
                 .collect()
         }
         Step::Kill(id) => vec![stop(*id, "kill9"), start(vec![id.0], None)],
@@ -138,8 +139,8 @@ fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) ->
     }
 }
 
-fn stop(id: NodeId, how: &str) -> Value {
-    json!({"stop": [id.0], "how": how})
+fn stop(id: NodeId, signal: &str) -> Value {
+    json!({"stop": [id.0], "how": signal})
 }
 
 fn start(nodes: impl Into<Value>, release: Option<Release>) -> Value {
@@ -198,8 +199,8 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
 
 /// The next step, and how many actions it is.
 fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
-    let deed = |at: usize| actions.get(at).map(|done| &done.action.deed);
-    Some(match (deed(0)?, deed(1)) {
+    let kind_at = |at: usize| actions.get(at).map(|done| &done.action.deed);
+    Some(match (kind_at(0)?, kind_at(1)) {
         (Deed::Stop(stopped), Some(Deed::Wipe(_))) => (Step::Reformat(only(stopped)?), 4),
         (Deed::Stop(stopped), Some(Deed::Start(started))) => {
             let again = match (only(stopped), started.version.is_some()) {
@@ -232,13 +233,13 @@ fn version_named(name: &str, tool: Release) -> Option<MetadataVersion> {
 
 fn asked(tool: &Tool) -> Option<Step> {
     let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
-    let has = |word: &str| args.contains(&word);
-    if has("add-controller") {
+    let has_arg = |word: &str| args.contains(&word);
+    if has_arg("add-controller") {
         let config = after(&args, "--command-config")?;
         let id = config.strip_prefix("@WORK@/node-")?.split('/').next()?;
         return Some(Step::AddVoter(NodeId(id.parse().ok()?)));
     }
-    if has("remove-controller") {
+    if has_arg("remove-controller") {
         let id = after(&args, "--controller-id")?.parse().ok()?;
         return Some(Step::RemoveVoter(NodeId(id)));
     }
@@ -246,7 +247,7 @@ fn asked(tool: &Tool) -> Option<Step> {
     Some(Step::UpdateFeature {
         feature: feature.to_owned(),
         level: level.parse().ok()?,
-        change: match (has("upgrade"), has("--unsafe")) {
+        change: match (has_arg("upgrade"), has_arg("--unsafe")) {
             (true, _) => Change::Upgrade,
             (false, true) => Change::UnsafeDowngrade,
             (false, false) => Change::Downgrade,

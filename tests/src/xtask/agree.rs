@@ -108,22 +108,26 @@ fn report_causes(request: &Request, explained: &[Explained]) -> io::Result<()> {
     if request.table {
         return out.write_all(causes_page(explained).as_bytes());
     }
-    for one in explained {
-        let ways = &one.diagnosis.ways_out;
-        if !request.verbose && one.has_cause() && !ways.is_empty() {
+    for outage in explained {
+        let procedures = &outage.diagnosis.ways_out;
+        if !request.verbose && outage.has_cause() && !procedures.is_empty() {
             continue;
         }
-        writeln!(out, "{}, {}: {}", one.cell, one.moment, one.outcome)?;
-        for found in &one.diagnosis.findings {
+        writeln!(
+            out,
+            "{}, {}: {}",
+            outage.cell, outage.moment, outage.outcome
+        )?;
+        for found in &outage.diagnosis.findings {
             writeln!(out, "  why: {} ({})", found.sentence, found.cause)?;
         }
-        for way in ways {
-            writeln!(out, "  helps: {}", way.words)?;
+        for procedure in procedures {
+            writeln!(out, "  helps: {}", procedure.words)?;
         }
     }
-    let caused = explained.iter().filter(|one| one.has_cause());
+    let caused = explained.iter().filter(|outage| outage.has_cause());
     let helped = explained.iter();
-    let helped = helped.filter(|one| !one.diagnosis.ways_out.is_empty());
+    let helped = helped.filter(|outage| !outage.diagnosis.ways_out.is_empty());
     writeln!(
         out,
         "{} of {} moments have a cause, {} a way out",
@@ -172,11 +176,14 @@ fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::R
             writeln!(out, "  {what}")?;
         }
     }
-    let exits: Exits = verdicts.iter().map(|(_, one)| one.exits).sum();
+    let exits: Exits = verdicts.iter().map(|(_, verdict)| verdict.exits).sum();
     writeln!(out, "{exits}")?;
     let agree = verdicts.iter().filter(|(_, verdict)| verdict.agrees());
-    let actions: usize = verdicts.iter().map(|(_, one)| one.actions.len()).sum();
-    let agreeing: usize = verdicts.iter().map(|(_, one)| one.agreeing()).sum();
+    let actions: usize = verdicts
+        .iter()
+        .map(|(_, verdict)| verdict.actions.len())
+        .sum();
+    let agreeing: usize = verdicts.iter().map(|(_, verdict)| verdict.agreeing()).sum();
     writeln!(
         out,
         "{} of {} clusters agree in everything, {agreeing} of {actions} actions",

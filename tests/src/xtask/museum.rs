@@ -27,7 +27,7 @@ pub(super) fn run(
     }: Request,
 ) -> Outcome {
     if let Some(seeds) = seeds {
-        let asked = |id: &str| only.is_empty() || only.iter().any(|one| one == id);
+        let asked = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
         let bugs: Vec<_> = QUIRKS
             .iter()
             .filter(|bug| asked(bug.id) && !bug.is_outside_the_contract())

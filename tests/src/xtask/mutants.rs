@@ -31,11 +31,11 @@ pub(super) fn run(
         alone,
     }: Request,
 ) -> Outcome {
-    let asked = |one: &Mutant| {
+    let asked = |mutant: &Mutant| {
         only.is_empty()
             || only
                 .iter()
-                .any(|word| one.name().contains(&word.to_uppercase()))
+                .any(|word| mutant.name().contains(&word.to_uppercase()))
     };
     let asked: Vec<Mutant> = searched().into_iter().filter(asked).collect();
     if let Some(seeds) = seeds {

@@ -109,7 +109,10 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
             writeln!(out, "  {what}")?;
         }
     }
-    let agree = verdicts.iter().filter(|(_, it)| it.agrees()).count();
+    let agree = verdicts
+        .iter()
+        .filter(|(_, verdict)| verdict.agrees())
+        .count();
     writeln!(out, "{agree} of {} paths agree", verdicts.len())
 }
 
@@ -123,5 +126,5 @@ pub(super) fn run(request: &Request) -> Outcome {
     };
     Ok(verdicts
         .iter()
-        .all(|(id, it)| it.agrees() == known.reason(id).is_none()))
+        .all(|(id, verdict)| verdict.agrees() == known.reason(id).is_none()))
 }

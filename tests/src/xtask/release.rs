@@ -91,7 +91,7 @@ pub(super) fn run(request: &Request) -> Outcome {
 fn record(request: &Request, out: &Path) -> Result<(), Failure> {
     let mut oracle = Command::new(repository::root().join("oracle/kafka-oracle"));
     oracle.arg("release").arg(&request.version).arg(out);
-    oracle.args(request.like.map(|like| format!("--like={like}")));
+    oracle.args(request.like.map(|model| format!("--like={model}")));
     oracle.args(request.cases.map(|cases| format!("--cases={cases}")));
     oracle.args(request.case.iter().map(|id| format!("--case={id}")));
     let status = oracle

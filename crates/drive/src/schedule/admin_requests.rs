@@ -100,11 +100,15 @@ fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
                 .any(is_filter)
                 .then_some("only a filter can have the codes of ANY and MATCH");
         }
-        ControllerRequest::CreateConfiguredTopics(it) => {
-            repeats(it.topics.iter().map(|it| &it.topic.name))
+        ControllerRequest::CreateConfiguredTopics(request) => {
+            repeats(request.topics.iter().map(|topic| &topic.topic.name))
         }
-        ControllerRequest::CreatePartitions(it) => repeats(it.topics.iter().map(|it| &it.topic)),
-        ControllerRequest::AlterConfigs(it) => repeats(it.resources.iter().map(|it| &it.0)),
+        ControllerRequest::CreatePartitions(request) => {
+            repeats(request.topics.iter().map(|topic| &topic.topic))
+        }
+        ControllerRequest::AlterConfigs(request) => {
+            repeats(request.resources.iter().map(|resource| &resource.0))
+        }
         _ => false,
     };
     has_duplicates.then_some("the request names a topic or resource twice; a server removes it before it calls the controller")

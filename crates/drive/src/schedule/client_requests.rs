@@ -175,7 +175,7 @@ impl<'a> Fields<'a> {
 }
 
 fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> {
-    let of = match rules.raft.pre_vote {
+    let prefix = match rules.raft.pre_vote {
         PreVote::Absent => "candidate",
         PreVote::Asked => "replica",
     };
@@ -191,9 +191,10 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
     Ok(Some(Request::Vote(VoteRequest {
         cluster_id,
         voter_id,
-        replica_epoch: partition.int(&format!("{of}Epoch"))?,
-        replica_id: partition.int(&format!("{of}Id"))?,
-        replica_directory_id: partition.since(1, || partition.uuid(&format!("{of}DirectoryId")))?,
+        replica_epoch: partition.int(&format!("{prefix}Epoch"))?,
+        replica_id: partition.int(&format!("{prefix}Id"))?,
+        replica_directory_id: partition
+            .since(1, || partition.uuid(&format!("{prefix}DirectoryId")))?,
         voter_directory_id: partition.since(1, || partition.uuid("voterDirectoryId"))?,
         last_offset_epoch: partition.int("lastOffsetEpoch")?,
         last_offset: partition.integer("lastOffset")?,

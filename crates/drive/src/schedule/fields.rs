@@ -161,8 +161,8 @@ impl<'a> Fields<'a> {
         let Some(given) = self.text(name)? else {
             return Ok(None);
         };
-        if let Some((_, meant)) = words.iter().find(|(word, _)| *word == given) {
-            return Ok(Some(*meant));
+        if let Some((_, value)) = words.iter().find(|(word, _)| *word == given) {
+            return Ok(Some(*value));
         }
         let hint = hint(given, words.iter().map(|(word, _)| *word));
         Err(Exception::malformed(format!(

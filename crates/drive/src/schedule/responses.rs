@@ -70,13 +70,15 @@ fn fill_detail(line: &mut Map<String, Value>, detail: &AnswerDetail, context: &S
                 .map(|node| states::state(node, context))
                 .collect();
             put("nodes", nodes.into());
-            let briefs = in_flight.iter().map(|of| Value::Object(brief(of)));
+            let briefs = in_flight
+                .iter()
+                .map(|message| Value::Object(brief(message)));
             put("in_flight", briefs.collect());
         }
         AnswerDetail::Log { batches, bytes } => {
             put(
                 "batches",
-                batches.iter().map(|of| batch(of, *bytes)).collect(),
+                batches.iter().map(|entry| batch(entry, *bytes)).collect(),
             );
         }
         AnswerDetail::Operation(number) => put("op", (*number).into()),

@@ -51,8 +51,8 @@ fn plain_and_compressed_archives_have_the_same_content() {
     let packed = gzip(&plain);
     assert_eq!(packing(&packed), Some(Packing::Gzip));
     assert_eq!(reading(&packed), reading(&plain));
-    let two = [gzip(&plain[..700]), gzip(&plain[700..])].concat();
-    assert_eq!(reading(&two), reading(&plain));
+    let concatenated = [gzip(&plain[..700]), gzip(&plain[700..])].concat();
+    assert_eq!(reading(&concatenated), reading(&plain));
     assert_eq!(packing(b"quorum-state"), None);
 }
 
@@ -78,12 +78,12 @@ fn an_archive_truncated_anywhere_is_incomplete() {
 
 #[test]
 fn data_after_the_end_marker_is_reported() {
-    let one = tar_of(&[("a", b"first")]);
-    let two = [one.clone(), tar_of(&[("b", b"second")])].concat();
-    let (files, not_read) = parts(&two);
+    let archive = tar_of(&[("a", b"first")]);
+    let concatenated = [archive.clone(), tar_of(&[("b", b"second")])].concat();
+    let (files, not_read) = parts(&concatenated);
     assert_eq!(files, ["a"]);
     assert_eq!(not_read, ["data follows the end-of-archive marker"]);
-    let padded = [one, vec![0; 20_000]].concat();
+    let padded = [archive, vec![0; 20_000]].concat();
     assert!(reading(&padded).whole().is_ok());
 }
 
@@ -125,11 +125,14 @@ fn members_that_are_not_regular_files_are_reported() {
     let (files, not_read) = parts(&builder.into_inner().unwrap());
     assert_eq!(files, ["plain"]);
     for (_, name, why) in kinds {
-        let found = not_read.iter().find(|one| one.starts_with(name));
-        assert!(found.is_some_and(|one| one.contains(why)), "{not_read:?}");
+        let found = not_read.iter().find(|entry| entry.starts_with(name));
+        assert!(
+            found.is_some_and(|entry| entry.contains(why)),
+            "{not_read:?}"
+        );
     }
     assert!(
-        not_read.iter().any(|one| one.contains("a sparse file")),
+        not_read.iter().any(|entry| entry.contains("a sparse file")),
         "{not_read:?}"
     );
     assert_eq!(not_read.len(), kinds.len() + 1);
@@ -157,7 +160,7 @@ fn escaping_and_duplicate_names_are_reported() {
         "both: it is a file and a directory",
     ] {
         assert!(
-            not_read.iter().any(|one| one.starts_with(why)),
+            not_read.iter().any(|entry| entry.starts_with(why)),
             "{why}: {not_read:?}"
         );
     }
@@ -197,10 +200,10 @@ fn a_small_archive_does_not_grow_without_bound() {
     assert!(
         not_read
             .iter()
-            .any(|one| one.contains("the limit of one file"))
+            .any(|entry| entry.contains("the limit of one file"))
             && not_read
                 .iter()
-                .any(|one| one.contains("unpacks to more than 268435456")),
+                .any(|entry| entry.contains("unpacks to more than 268435456")),
         "{not_read:?}"
     );
 }

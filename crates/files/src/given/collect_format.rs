@@ -47,13 +47,13 @@ pub(super) struct Manifest {
 impl Manifest {
     /// The unread files of all directories, with their paths on the host.
     pub(super) fn unread(&self) -> Vec<NotRead> {
-        let each = self.directories.iter().flat_map(|directory| {
+        let unread = self.directories.iter().flat_map(|directory| {
             directory.unread.iter().map(|(file, why)| NotRead {
                 path: path::join(&directory.path, file),
                 why: why.clone(),
             })
         });
-        each.collect()
+        unread.collect()
     }
 }
 

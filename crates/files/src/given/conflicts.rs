@@ -127,7 +127,7 @@ fn host_of<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
     let listener = to.1.controller_listeners().next()?;
     let mut advertised = to.1.advertised_listeners.iter().flatten();
     let listener = advertised
-        .find(|one| one.name == listener.name)
+        .find(|candidate| candidate.name == listener.name)
         .unwrap_or(listener);
     let host = listener
         .host
@@ -148,7 +148,7 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     };
     let mut listeners = to.1.controller_listeners();
     if to.1.has_role(ProcessRole::Controller)
-        && listeners.all(|one| one.host.as_deref().is_some_and(is_loopback))
+        && listeners.all(|listener| listener.host.as_deref().is_some_and(is_loopback))
     {
         let error =
             error("its controller listener is bound to the loopback interface of its container");
@@ -170,8 +170,8 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     let mut neighbours = nodes
         .iter()
         .filter_map(isolated)
-        .filter(|one| one.file == client.file);
-    let reached = neighbours.find(|one| one.is_reached(client, host));
+        .filter(|service| service.file == client.file);
+    let reached = neighbours.find(|service| service.is_reached(client, host));
     if let Some(reached) = is_loopback(host).then_some(client).or(reached) {
         let error = error(&format!(
             "{host} leads to service {}",
@@ -236,10 +236,10 @@ fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
         servers.first()?.host.clone(),
         controllers.clone().next()?.name.clone()?,
     );
-    let is_found = controllers.any(|one| {
+    let is_found = controllers.any(|service| {
         servers
             .iter()
-            .any(|server| one.is_reached(client, &server.host))
+            .any(|server| service.is_reached(client, &server.host))
     });
     (!is_found).then_some(NotChecked::HostName { host, service })
 }

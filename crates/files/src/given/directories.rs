@@ -64,8 +64,8 @@ impl Directories {
                 .place(&dirs)
                 .or_else(|error| copy.place(&on_host).map_err(|_| error))?;
             placed.extend(copy.other_logs(&placed, config.node_id));
-            for (one, dir) in placed.iter_mut().zip(dirs) {
-                one.dir = dir;
+            for (directory, dir) in placed.iter_mut().zip(dirs) {
+                directory.dir = dir;
             }
             return Ok(Directories::Copied(copy, placed));
         }
@@ -112,7 +112,10 @@ impl Directories {
         match self {
             Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
             Directories::Collected(_, paths) => paths.clone(),
-            Directories::Copied(_, placed) => placed.iter().map(|one| one.dir.clone()).collect(),
+            Directories::Copied(_, placed) => placed
+                .iter()
+                .map(|directory| directory.dir.clone())
+                .collect(),
         }
     }
 
@@ -125,9 +128,10 @@ impl Directories {
         match self {
             Directories::InPlace(places) => places.iter().map(real).collect(),
             Directories::Collected(_, paths) => vec![None; paths.len()],
-            Directories::Copied(copy, placed) => {
-                placed.iter().map(|one| copy.real_path(one)).collect()
-            }
+            Directories::Copied(copy, placed) => placed
+                .iter()
+                .map(|directory| copy.real_path(directory))
+                .collect(),
         }
     }
 
@@ -135,15 +139,16 @@ impl Directories {
     pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
         let files: Vec<(String, u64)> = match self {
             Directories::Collected(collected, _) => collected.sizes(),
-            Directories::Copied(copy, placed) => {
-                placed.iter().flat_map(|one| copy.log_files(one)).collect()
-            }
+            Directories::Copied(copy, placed) => placed
+                .iter()
+                .flat_map(|directory| copy.log_files(directory))
+                .collect(),
             Directories::InPlace(places) => {
-                let of = |(_, mount): &(String, Mount)| match mount {
+                let log_files = |(_, mount): &(String, Mount)| match mount {
                     Mount::Bind(place) => metadata_logs::files(place),
                     _ => Vec::new(),
                 };
-                places.iter().flat_map(of).collect()
+                places.iter().flat_map(log_files).collect()
             }
         };
         let excess = |(path, size)| {

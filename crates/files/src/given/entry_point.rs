@@ -141,15 +141,16 @@ fn required_files(service: &Service) -> &'static [&'static str] {
         "KAFKA_SSL_TRUSTSTORE_FILENAME",
         "KAFKA_SSL_TRUSTSTORE_CREDENTIALS",
     ];
-    let has = |name, part| {
+    let contains = |name, part| {
         service
             .environment
             .get(name)
             .is_some_and(|value| value.contains(part))
     };
-    if !has(ADVERTISED, "SSL://") {
+    if !contains(ADVERTISED, "SSL://") {
         &[]
-    } else if has("KAFKA_SSL_CLIENT_AUTH", "required") || has("KAFKA_SSL_CLIENT_AUTH", "requested")
+    } else if contains("KAFKA_SSL_CLIENT_AUTH", "required")
+        || contains("KAFKA_SSL_CLIENT_AUTH", "requested")
     {
         FILES
     } else {

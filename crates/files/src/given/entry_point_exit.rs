@@ -116,7 +116,7 @@ impl fmt::Display for EntryPointExit {
             } => {
                 let name = setting
                     .as_ref()
-                    .map_or("the id for `kafka-storage format`", |one| &one.name);
+                    .map_or("the id for `kafka-storage format`", |setting| &setting.name);
                 write!(
                     f,
                     "{name} is {given}, but meta.properties has the cluster id {stored}"

@@ -162,18 +162,18 @@ fn services(
         let replicas = service.replicas.unwrap_or(1);
         let is_stopped = replicas == 0 || service.is_disabled && selected.is_none();
         let mut node = NodeSource::of_service(service, image)?;
-        let has = |key| node.lines.get(key).is_some();
+        let has_key = |key| node.lines.get(key).is_some();
         let is_custom = node
             .container
             .as_ref()
-            .is_some_and(|one| one.service.start(one.image) == Start::Custom);
+            .is_some_and(|container| container.service.start(container.image) == Start::Custom);
         node.presence = match node.lines.get("process.roles").map(str::trim) {
             // A client that uses Kafka's image for its tools.
-            None if !has("node.id") && !has("listeners") && is_custom => {
+            None if !has_key("node.id") && !has_key("listeners") && is_custom => {
                 others.push(name);
                 continue;
             }
-            None | Some("") if has("zookeeper.connect") => {
+            None | Some("") if has_key("zookeeper.connect") => {
                 with_zookeeper.push(name);
                 continue;
             }
@@ -249,7 +249,7 @@ pub(super) fn select(
 
 fn name_of(node: &NodeSource) -> &str {
     node.service()
-        .and_then(|one| one.name.as_deref())
+        .and_then(|service| service.name.as_deref())
         .unwrap_or_default()
 }
 
@@ -293,7 +293,7 @@ fn no_controller(
         .at(file)
         .expected("a service whose process.roles contains controller")
         .advice("if other files complete this one, give the output of `docker compose config`; if a command writes the server.properties, give that file");
-    let with = |presence| {
+    let names_with = |presence| {
         nodes
             .iter()
             .filter(move |node| node.presence == presence)
@@ -301,8 +301,11 @@ fn no_controller(
             .collect()
     };
     for (what, names) in [
-        ("brokers", with(Presence::OnRequest)),
-        ("services without a container", with(Presence::NoContainer)),
+        ("brokers", names_with(Presence::OnRequest)),
+        (
+            "services without a container",
+            names_with(Presence::NoContainer),
+        ),
         (
             "other services",
             others.iter().map(String::as_str).collect::<Vec<_>>(),

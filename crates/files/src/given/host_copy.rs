@@ -141,13 +141,17 @@ impl HostCopy {
             };
             let placed: Vec<Placed> = dirs.iter().zip(&names).map(place).collect();
             // An empty directory could be any directory, unless it has the correct name.
-            let inner = placed.iter().filter(|one| !one.below.is_empty());
+            let inner = placed
+                .iter()
+                .filter(|directory| !directory.below.is_empty());
             let found = (
                 placed
                     .iter()
-                    .filter(|one| one.dir_kind == DirKind::LogDirectory)
+                    .filter(|directory| directory.dir_kind == DirKind::LogDirectory)
                     .count(),
-                inner.filter(|one| one.dir_kind != DirKind::Missing).count(),
+                inner
+                    .filter(|directory| directory.dir_kind != DirKind::Missing)
+                    .count(),
             );
             if found > best_score {
                 (best, best_score) = (Some(placed), found);
@@ -164,7 +168,8 @@ impl HostCopy {
         let host_path = path::without_dots(&first.dir);
         let root = host_path.strip_suffix(&first.below).unwrap_or_default();
         let others = self.logs.iter().filter(|(below, owner)| {
-            owner.is_none_or(|owner| owner == node) && placed.iter().all(|one| one.below != **below)
+            owner.is_none_or(|owner| owner == node)
+                && placed.iter().all(|directory| directory.below != **below)
         });
         let others = others.map(|(below, _)| Placed {
             dir: path::clean(&path::join(root, below)),
@@ -200,7 +205,7 @@ impl HostCopy {
             CopyKind::Directory => links,
             CopyKind::Archive { not_read, .. } => not_read.as_slice(),
         };
-        if let Some(whole) = not_read.iter().find(|one| one.path.is_empty()) {
+        if let Some(whole) = not_read.iter().find(|unread| unread.path.is_empty()) {
             return Diagnosis::new(format!("the archive cannot be read: {}", whole.why))
                 .at(self.path.as_str())
                 .advice("pack it again with tar and gzip, or name an unpacked copy");
@@ -252,8 +257,8 @@ impl HostCopy {
                 read_archive(file, within, placed, budget, want)
             }
         };
-        let found = placed.iter().zip(readings).map(|(one, reading)| {
-            let place = path::join(&self.path, &one.below)
+        let found = placed.iter().zip(readings).map(|(directory, reading)| {
+            let place = path::join(&self.path, &directory.below)
                 .trim_end_matches('/')
                 .to_owned();
             let missing = DiskError::NotFound {
@@ -261,9 +266,9 @@ impl HostCopy {
                 path: place.clone(),
             };
             FoundDirectory {
-                dir: one.dir.clone(),
+                dir: directory.dir.clone(),
                 place,
-                reading: match one.dir_kind {
+                reading: match directory.dir_kind {
                     DirKind::Missing => Err(missing),
                     DirKind::Directory | DirKind::LogDirectory => reading,
                 },
@@ -279,13 +284,13 @@ impl HostCopy {
         want: &mut WantIn,
     ) -> Vec<Result<Reading, DiskError>> {
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let read = |one: &Placed| {
-            if one.dir_kind == DirKind::Missing {
+        let read = |directory: &Placed| {
+            if directory.dir_kind == DirKind::Missing {
                 return Ok(Reading::default());
             }
-            let place = path::join(&self.path, &one.below);
+            let place = path::join(&self.path, &directory.below);
             read_tree(&mut disk, &place, budget, &mut |found| match (
-                want(&one.dir, found),
+                want(&directory.dir, found),
                 found.via,
             ) {
                 (Want::Nothing, _) => Want::Nothing,
@@ -332,17 +337,17 @@ fn read_archive(
             readings[at].add(ReadFile { path, ..file });
         }
     }
-    for one in not_read {
-        let Ok(path) = path::below(&one.path) else {
+    for unread in not_read {
+        let Ok(path) = path::below(&unread.path) else {
             // The error concerns the archive itself, or a name that may belong to any directory.
-            readings[0].leave_out(one.path, one.why);
+            readings[0].leave_out(unread.path, unread.why);
             continue;
         };
         let as_file = wanted(&path, EntryKind::File { size: 0 });
         if let (Want::Whole | Want::File, Some((at, path))) =
             (as_file, containing_directory(&path, within, placed))
         {
-            readings[at].leave_out(path, one.why);
+            readings[at].leave_out(path, unread.why);
         }
     }
     readings.into_iter().map(Ok).collect()
@@ -357,8 +362,8 @@ fn containing_directory<'a>(
 ) -> Option<(usize, &'a str)> {
     let path = archive::inside(member, within)?;
     let candidates = placed.iter().enumerate();
-    let candidates =
-        candidates.filter_map(|(at, one)| Some((at, archive::inside(path, &one.below)?)));
+    let candidates = candidates
+        .filter_map(|(at, directory)| Some((at, archive::inside(path, &directory.below)?)));
     candidates.min_by_key(|(_, rest)| rest.len())
 }
 

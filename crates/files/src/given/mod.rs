@@ -183,10 +183,10 @@ impl NodesArgs {
         leave_out_incomplete(&mut nodes);
         conflicts::check(&mut nodes)?;
         if self.new_cluster {
-            let each = nodes
+            let sources = nodes
                 .iter_mut()
                 .map(|(source, config, _)| (source, &*config));
-            storage::plan_new_cluster(&mut each.collect::<Vec<_>>());
+            storage::plan_new_cluster(&mut sources.collect::<Vec<_>>());
         }
         let may_format: Vec<bool> = nodes
             .iter()
@@ -199,7 +199,7 @@ impl NodesArgs {
         let mut subjects: Vec<Subject> = nodes.into_iter().map(read).collect();
         let not_read = subjects
             .iter()
-            .map(|one| (one.node(), one.loaded.not_read.as_slice()));
+            .map(|subject| (subject.node(), subject.loaded.not_read.as_slice()));
         check_fully_read(&not_read.collect::<Vec<_>>())?;
         if !self.new_cluster {
             check_directories_exist(&self.unformatted, &subjects)?;
@@ -222,19 +222,21 @@ impl NodesArgs {
             all.extend(formats::read(path, self.image)?);
             check_count(
                 all.iter()
-                    .filter(|one| one.presence == Presence::Runs)
+                    .filter(|source| source.presence == Presence::Runs)
                     .count(),
             )?;
         }
         let id = |source: &NodeSource| source.lines.get("node.id")?.trim().parse().ok().map(NodeId);
         let stopped = all
             .iter()
-            .filter(|one| one.presence == Presence::NoContainer);
+            .filter(|source| source.presence == Presence::NoContainer);
         let stopped = stopped.filter_map(id).collect();
         // A broker that another file describes is not read twice.
         let running: Vec<_> = all
             .iter()
-            .filter(|one| one.presence == Presence::Runs && one.compose_service().is_none())
+            .filter(|source| {
+                source.presence == Presence::Runs && source.compose_service().is_none()
+            })
             .map(id)
             .collect();
         let is_named = |id: NodeId| {
@@ -312,8 +314,10 @@ fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Direc
 }
 
 /// An unreadable file is not a missing file, so the command cannot continue.
-fn check_fully_read(each: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
-    let incomplete = each.iter().filter(|(_, not_read)| !not_read.is_empty());
+fn check_fully_read(unread_by_node: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
+    let incomplete = unread_by_node
+        .iter()
+        .filter(|(_, not_read)| !not_read.is_empty());
     let nodes: Vec<String> = incomplete
         .clone()
         .map(|(node, _)| node.to_string())
@@ -325,7 +329,7 @@ fn check_fully_read(each: &[(NodeId, &[NotRead])]) -> Result<(), Diagnosis> {
         return Ok(());
     }
     let which_nodes = match nodes.as_slice() {
-        [one] => format!("node {one}"),
+        [id] => format!("node {id}"),
         several => format!("nodes {}", several.join(", ")),
     };
     Err(Diagnosis::new(format!(

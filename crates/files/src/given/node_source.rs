@@ -225,7 +225,7 @@ impl NodeSource {
 
     /// Reports the log directories that may be lost when the container is replaced.
     pub(super) fn transient(&self, dirs: &[String]) -> Vec<NotChecked> {
-        let of = |dir: &String| match (self.place(dir), dir.clone()) {
+        let unchecked_part = |dir: &String| match (self.place(dir), dir.clone()) {
             (Mount::Container | Mount::Tmpfs, dir) => Some(NotChecked::NoVolume { dir }),
             (Mount::Anonymous, dir) => Some(NotChecked::AnonymousVolume { dir }),
             _ => None,
@@ -235,16 +235,21 @@ impl NodeSource {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });
         // Of the images, only Apache's is known to start in the root directory.
-        let is_unsure = self.container.as_ref().is_some_and(|one| {
-            let service = &one.service;
-            one.image != Image::Apache && service.name.is_some() && service.working_dir.is_none()
+        let is_unsure = self.container.as_ref().is_some_and(|container| {
+            let service = &container.service;
+            container.image != Image::Apache
+                && service.name.is_some()
+                && service.working_dir.is_none()
         });
         let relative = dirs.iter().filter(|dir| is_unsure && !dir.starts_with('/'));
         let relative = relative.map(|dir| NotChecked::ComposeParts {
             parts: vec![format!("the `working_dir` to which {dir} is relative")],
         });
         let unverified = in_memory.chain(relative);
-        dirs.iter().filter_map(of).chain(unverified).collect()
+        dirs.iter()
+            .filter_map(unchecked_part)
+            .chain(unverified)
+            .collect()
     }
 
     pub(super) fn host_path(&self, path: &str) -> String {

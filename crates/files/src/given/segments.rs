@@ -25,11 +25,11 @@ pub(super) struct Summaries {
 impl Summaries {
     /// A folder without segments counts as empty only if the node has segments, indexes or producer snapshots at all.
     fn of(
-        each: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
+        folders: impl Iterator<Item = (String, Result<SegmentOffsets, Unread>)>,
         has_segments: bool,
     ) -> Self {
         let mut all = Summaries::default();
-        for (folder, summary) in each {
+        for (folder, summary) in folders {
             let folder = path::clean(&folder);
             match summary {
                 Ok(offsets) => all.known.extend(has_segments.then_some((folder, offsets))),
@@ -103,8 +103,8 @@ impl SeenSegments {
     /// Reads the ends of the segments.
     pub(super) fn summaries(mut self, directories: &Directories) -> Summaries {
         if let Directories::Collected(collected, _) = directories {
-            let each = collected.logs().map(|(folder, log)| (folder, log.into()));
-            return Summaries::of(each, collected.has_segments());
+            let folders = collected.logs().map(|(folder, log)| (folder, log.into()));
+            return Summaries::of(folders, collected.has_segments());
         }
         let (mut members, mut archive) = (BTreeMap::new(), None);
         for ((dir, folder), seen) in &mut self.0 {
@@ -134,11 +134,11 @@ impl SeenSegments {
                 },
             );
         }
-        let each = self
+        let folders = self
             .0
             .iter()
             .filter_map(|((dir, folder), seen)| Some((path::join(dir, folder), seen.summary()?)));
-        Summaries::of(each, self.0.values().any(Seen::has_segments))
+        Summaries::of(folders, self.0.values().any(Seen::has_segments))
     }
 }
 
@@ -258,7 +258,7 @@ fn location<'a>(directories: &'a Directories, dir: &str) -> Option<(Option<&'a P
     match directories {
         Directories::Collected(..) => None,
         Directories::Copied(copy, placed) => {
-            Some(copy.location(placed.iter().find(|one| one.dir == dir)?))
+            Some(copy.location(placed.iter().find(|directory| directory.dir == dir)?))
         }
         Directories::InPlace(places) => match places.iter().find(|(own, _)| own == dir)? {
             (_, Mount::Bind(place)) => Some((None, place.clone())),

@@ -24,7 +24,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         let container = source.container.as_ref()?;
         let default = source
             .entry_point()
-            .and_then(|one| one.image.default_cluster_id());
+            .and_then(|container| container.image.default_cluster_id());
         Some(
             container
                 .cluster_id()
@@ -67,7 +67,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
         let own = source
             .container
             .as_ref()
-            .and_then(|one| Some(one.cluster_id()?.1.to_owned()));
+            .and_then(|container| Some(container.cluster_id()?.1.to_owned()));
         source
             .cluster_id
             .get_or_insert_with(|| own.unwrap_or_else(|| cluster_id.clone()));
@@ -124,22 +124,22 @@ pub(super) fn format(
         .map_err(|error| fails(&error))?;
     disk.settle();
     if source.initial_controllers.is_some() {
-        let with = if flag.is_empty() {
+        let voters_note = if flag.is_empty() {
             ""
         } else {
             ", with all given controllers as the initial voters"
         };
         source.notes.push(format!(
-            "--new-cluster formats in memory with {release}{with}"
+            "--new-cluster formats in memory with {release}{voters_note}"
         ));
         return Ok(());
     }
-    let who = image.map_or("the start script".to_owned(), |image| {
+    let formatter = image.map_or("the start script".to_owned(), |image| {
         format!("the entry point of {}", image.name())
     });
     source.notes.extend(plan.directories.iter().map(|directory| {
         let (id, path) = (config.node_id, &directory.path);
-        format!("node {id}: {path} is not formatted, so {who} formats it as a new directory of {release}{flag}")
+        format!("node {id}: {path} is not formatted, so {formatter} formats it as a new directory of {release}{flag}")
     }));
     Ok(())
 }
@@ -183,9 +183,9 @@ fn cluster_id(
     if let Some((_, id)) = ids.clone().find(|(dir, _)| is_adopted(dir)) {
         return Ok(Some(id));
     }
-    let of_file = container.and_then(|one| {
-        let (name, id) = one.cluster_id()?;
-        Some((Some(one.service.setting(name)), id.to_owned()))
+    let of_file = container.and_then(|container| {
+        let (name, id) = container.cluster_id()?;
+        Some((Some(container.service.setting(name)), id.to_owned()))
     });
     if let (Some(option), Some((Some(setting), id))) = (&source.cluster_id, &of_file)
         && option != id

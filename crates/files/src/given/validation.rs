@@ -57,14 +57,15 @@ impl Sources for &NodeSource {
                 .variable(name)
                 .filter(|_| self.compose_service().is_none() && self.collected.is_none())
         };
-        own.map(|one| one.value.clone()).or_else(inherited)
+        own.map(|variable| variable.value.clone())
+            .or_else(inherited)
     }
 }
 
 /// The error for a node or a service with `zookeeper.connect`, and without roles.
-pub(super) fn zookeeper_mode(who: &str) -> Diagnosis {
+pub(super) fn zookeeper_mode(subject: &str) -> Diagnosis {
     Diagnosis::new(format!(
-        "{who} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"
+        "{subject} is configured for ZooKeeper, which Kafka 4.0 and later do not support, and which is not modelled"
     ))
     .advice("to keep its data, migrate to KRaft on Kafka 3.9; for a new cluster, set process.roles, node.id and the controller quorum")
 }
@@ -103,7 +104,7 @@ pub(super) fn accepted(
         let has_unset = source
             .service()
             .is_some_and(|service| !service.environment.unset.is_empty());
-        keys.iter().any(|one| one == key)
+        keys.iter().any(|known| known == key)
             || has_unset
                 && source
                     .lines
@@ -198,14 +199,14 @@ fn replace_unknown_broker_hosts(lines: &mut BTreeMap<String, String>) {
         let (host, port) = address.rsplit_once(':')?;
         let is_controller = controllers
             .split(',')
-            .any(|one| one.trim().eq_ignore_ascii_case(name.trim()));
+            .any(|controller| controller.trim().eq_ignore_ascii_case(name.trim()));
         (host.contains("${") && !port.contains('}') && !is_controller)
             .then(|| format!("{name}://unresolved.invalid:{port}"))
     };
     if let Some(value) = lines.get_mut("advertised.listeners") {
         let listeners = value
             .split(',')
-            .map(|one| replaced(one).unwrap_or_else(|| one.to_owned()));
+            .map(|listener| replaced(listener).unwrap_or_else(|| listener.to_owned()));
         *value = listeners.collect::<Vec<_>>().join(",");
     }
 }

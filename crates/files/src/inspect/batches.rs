@@ -81,12 +81,12 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
     if let Some(first) = damage.first() {
         let valid = valid_bytes(&batches);
         let lost = content.len() as u64 - valid;
-        let how = match first.damage {
+        let problem = match first.damage {
             Damage::Torn => "ends inside a batch",
             Damage::Invalid => "contains an invalid batch",
         };
         report.notes.push(format!(
-            "{how}: the next start keeps the first {valid} bytes, truncates {lost}, and deletes all later segments"
+            "{problem}: the next start keeps the first {valid} bytes, truncates {lost}, and deletes all later segments"
         ));
     }
     report.damage.extend(damage);

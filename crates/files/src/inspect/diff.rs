@@ -113,8 +113,8 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     for file in &right.files {
         pairs.entry(&file.path).or_default().1 = Some(file);
     }
-    for one in left.source.not_read.iter().chain(&right.source.not_read) {
-        pairs.entry(&one.path).or_default();
+    for unread in left.source.not_read.iter().chain(&right.source.not_read) {
+        pairs.entry(&unread.path).or_default();
     }
     let only = |path: &str, status| FileDiff::without_differences(path, status);
     let compared = pairs.into_iter().map(|(path, pair)| match pair {
@@ -133,11 +133,11 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
 /// Whether the source may contain the file, although the report does not have it, or not completely.
 fn may_be_unread(report: &InspectReport, path: &str) -> bool {
     let missing = !report.files.iter().any(|file| file.path == path);
-    report.source.not_read.iter().any(|one| {
-        let inside = path.strip_prefix(one.path.as_str());
-        one.path == path
+    report.source.not_read.iter().any(|unread| {
+        let inside = path.strip_prefix(unread.path.as_str());
+        unread.path == path
             || (missing
-                && (one.path.is_empty() || inside.is_some_and(|rest| rest.starts_with('/'))))
+                && (unread.path.is_empty() || inside.is_some_and(|rest| rest.starts_with('/'))))
     })
 }
 
@@ -184,8 +184,8 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
                 continue;
             }
             let value = |secrets| {
-                let one = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
-                (one(a), one(b))
+                let to_json = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
+                (to_json(a), to_json(b))
             };
             let (unredacted, shown) = (value(Secrets::Shown), value(secrets));
             let at = format!("batches[{at}]");

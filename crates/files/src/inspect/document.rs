@@ -57,8 +57,9 @@ impl Serialize for Document<'_> {
 
 /// The entries that were not read, with the reasons. The path is empty if the source itself ends too early.
 pub fn not_read(report: &InspectReport) -> Value {
-    let each = report.source.not_read.iter();
-    each.map(|one| json!({ "path": one.path, "why": one.why }))
+    let entries = report.source.not_read.iter();
+    entries
+        .map(|unread| json!({ "path": unread.path, "why": unread.why }))
         .collect()
 }
 
@@ -76,8 +77,8 @@ impl Serialize for FileDocument<'_> {
         map.serialize_entry("size", &file.size)?;
         match &file.content {
             Content::Batches(batches) => {
-                let each = Each(batches.as_slice(), |found| reported_batch(found, *secrets));
-                map.serialize_entry("batches", &each)?;
+                let batches = Each(batches.as_slice(), |found| reported_batch(found, *secrets));
+                map.serialize_entry("batches", &batches)?;
             }
             other => {
                 if let Some((name, value)) = content(other, *secrets) {

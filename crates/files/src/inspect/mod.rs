@@ -49,13 +49,13 @@ impl InspectReport {
 pub fn inspect(path: &str, budget: &mut Budget) -> Result<InspectReport, Diagnosis> {
     let source = source::open(path, budget)?;
     let files: Vec<FileReport> = source.files.iter().map(read::read).collect();
-    let nothing = files.iter().all(|file| file.kind == FileKind::Unknown);
-    if nothing && !source.not_read.is_empty() {
+    let are_all_unknown = files.iter().all(|file| file.kind == FileKind::Unknown);
+    if are_all_unknown && !source.not_read.is_empty() {
         return Err(Diagnosis::new("none of it could be read")
             .at(path)
             .found_each(&source.not_read));
     }
-    if nothing {
+    if are_all_unknown {
         return Err(Diagnosis::new("nothing in it is a file of a Kafka controller")
             .at(path)
             .expected(

@@ -180,7 +180,7 @@ fn no_op_run(batches: &[BatchAt]) -> usize {
                     !records.is_empty()
                         && records
                             .iter()
-                            .all(|one| matches!(one.record, MetadataRecord::NoOp(_)))
+                            .all(|versioned| matches!(versioned.record, MetadataRecord::NoOp(_)))
                 })
         },
     );

@@ -126,12 +126,12 @@ impl Visitor for Fields {
     fn field(&mut self, name: &'static str, secrecy: Secrecy) {
         if let Some(Open::Struct {
             name: current,
-            secrecy: how,
+            secrecy: current_secrecy,
             ..
         }) = self.open.last_mut()
         {
             *current = name;
-            *how = secrecy;
+            *current_secrecy = secrecy;
         }
     }
 

@@ -193,15 +193,15 @@ fn write_value(
             let id: Uuid = text.parse().map_err(|_| mismatch(Expected::Id))?;
             out.extend(id.as_bytes());
         }
-        FieldKind::Array(of) => {
+        FieldKind::Array(element) => {
             let items = value.as_array().ok_or_else(|| mismatch(Expected::List))?;
             write_uvarint(out, items.len() as u32 + 1);
             for item in items {
-                write_value(field, of, item, version, out)?;
+                write_value(field, element, item, version, out)?;
             }
         }
         FieldKind::Nullable(_) if value.is_null() => out.push(0),
-        FieldKind::Nullable(of) => write_value(field, of, value, version, out)?,
+        FieldKind::Nullable(inner) => write_value(field, inner, value, version, out)?,
         FieldKind::Struct(schema) => write_struct(schema, value, version, out)?,
     }
     Ok(())

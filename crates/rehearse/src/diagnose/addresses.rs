@@ -45,7 +45,7 @@ fn at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
             .collect();
     };
     let name = server.controller_listener_names.first();
-    let each = voters.iter().filter_map(|voter| {
+    let addresses = voters.iter().filter_map(|voter| {
         let mut endpoints = voter.endpoints.iter();
         let at =
             endpoints.find(|at| name.is_some_and(|name| name.eq_ignore_ascii_case(&at.name)))?;
@@ -54,7 +54,7 @@ fn at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
             Address::new(at.host.as_str(), at.port),
         ))
     });
-    each.collect()
+    addresses.collect()
 }
 
 fn ip(host: &str) -> Option<IpAddr> {
@@ -70,7 +70,7 @@ fn ip(host: &str) -> Option<IpAddr> {
 /// Whether a controller listener is bound to an address or advertises it. An entry in the voter set does not prove either.
 fn has_address(config: &NodeConfig, address: &Address) -> bool {
     let server = config.server();
-    let is_there = |listener: &Listener| {
+    let matches_address = |listener: &Listener| {
         let is_host = |host: &str| {
             *host == *address.host || ip(host).is_some_and(|own| Some(own) == ip(&address.host))
         };
@@ -82,7 +82,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
         .listeners
         .iter()
         .chain(server.advertised_listeners.iter().flatten())
-        .any(is_there)
+        .any(matches_address)
 }
 
 /// How well an address matches the configuration of its voter.
@@ -124,7 +124,7 @@ fn is_closed(own: &NodeConfig, address: &Address, voters: usize) -> bool {
         .server()
         .listeners
         .iter()
-        .any(|one| one.port == i32::from(address.port));
+        .any(|listener| listener.port == i32::from(address.port));
     own.server().has_role(ProcessRole::Controller)
         && own.reached_at(address) == Reach::No
         && (voters > 1 || is_taken)
@@ -157,11 +157,11 @@ pub(super) fn before_start<'a>(
         let fit_of = |(id, address): &(NodeId, Address)| {
             config(*id).map_or(Fit::Own, |config| fit(config, address))
         };
-        let sure = voters
+        let verified = voters
             .iter()
             .filter(|voter| fit_of(voter) == Fit::Own)
             .count();
-        let decides = voters.len() > 1 && sure <= voters.len() / 2;
+        let decides = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
             let is_wrong = fit_of(voter) == Fit::Wrong && (decides || facts.kraft_version == 0);
@@ -218,13 +218,13 @@ fn finding(
     let finding = Finding::new(Cause::OtherAddress, description).about(Some(voter.0), "");
     if quorum.is_static(source.node) && source.kraft_version == 0 {
         // If the list has an unknown id, the node that listens at that address is probably meant.
-        let meant = voters.iter().map(|voter| {
+        let intended = voters.iter().map(|voter| {
             let other =
                 other_owner(quorum, voter).filter(|_| quorum.world.machine(voter.0).is_none());
             other.map_or(voter.0, Machine::id)
         });
-        let meant: BTreeSet<NodeId> = meant.collect();
-        return finding.with_procedures(list(quorum, voters, &Vec::from_iter(meant)));
+        let intended: BTreeSet<NodeId> = intended.collect();
+        return finding.with_procedures(list(quorum, voters, &Vec::from_iter(intended)));
     }
     let place = source.voters.as_ref().map(|(place, _)| place.clone());
     finding
@@ -252,8 +252,8 @@ pub(super) fn list(
             given.map(|(_, at)| at).or(listed_address)?
         ))
     };
-    let each: Option<Vec<String>> = voters.iter().map(address).collect();
-    let value = each.filter(|each| !each.is_empty())?.join(",");
+    let entries: Option<Vec<String>> = voters.iter().map(address).collect();
+    let value = entries.filter(|entries| !entries.is_empty())?.join(",");
     // A controller that is not in its own list exits, and with its old list it could join a second quorum.
     let is_listed = |machine: &&Machine| {
         voters.contains(&machine.id()) || !machine.has_role(ProcessRole::Controller)

@@ -98,7 +98,7 @@ impl fmt::Display for Assumption {
                 addresses,
                 decides_leader,
             } => {
-                let each: Vec<String> = addresses
+                let entries: Vec<String> = addresses
                     .iter()
                     .map(|(id, at)| format!("voter {id} at {at}"))
                     .collect();
@@ -110,7 +110,7 @@ impl fmt::Display for Assumption {
                 write!(
                     f,
                     "the nodes reach {}, although the listeners have other addresses{otherwise}",
-                    each.join(", ")
+                    entries.join(", ")
                 )
             }
             Assumption::MachineNames {
@@ -130,14 +130,14 @@ impl fmt::Display for Assumption {
                 keys.join(", ")
             ),
             Assumption::BrokerAddresses { addresses } => {
-                let each: Vec<String> = addresses
+                let entries: Vec<String> = addresses
                     .iter()
                     .map(|(id, at)| format!("broker {id} at {at}"))
                     .collect();
                 write!(
                     f,
                     "the brokers reach {}, although no given file shows that these addresses lead there",
-                    each.join(", ")
+                    entries.join(", ")
                 )
             }
         }

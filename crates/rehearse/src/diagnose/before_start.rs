@@ -109,7 +109,12 @@ fn other_cluster(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> O
 fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
     let (id, server) = (node.config.node_id(), node.config.server());
     let mut unread = inventory.partition_dirs(id);
-    unread.retain(|dir| server.log_dirs.iter().all(|one| path::clean(one) != *dir));
+    unread.retain(|dir| {
+        server
+            .log_dirs
+            .iter()
+            .all(|log_dir| path::clean(log_dir) != *dir)
+    });
     let first = unread
         .first()
         .filter(|_| server.has_role(ProcessRole::Broker))?;
@@ -149,16 +154,16 @@ fn leftover(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
 }
 
 fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Finding> {
-    let sound = inventory
+    let intact = inventory
         .configured()
         .filter(|other| !other.is_corrupt() && other.end > 0);
-    let best = sound
+    let best = intact
         .max_by_key(|other| other.position())
         .filter(|_| log.is_configured);
     let damage = log
         .damage
         .iter()
-        .filter(|one| one.kind == DamageKind::Corrupt);
+        .filter(|damage| damage.kind == DamageKind::Corrupt);
     let findings = damage.map(|damage| {
         let kind = FileKind::of_name(path::file_name(&damage.file));
         let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;

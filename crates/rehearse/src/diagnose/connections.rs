@@ -16,7 +16,7 @@ use super::finding::{Finding, RecoveryProcedure};
 
 /// The `isolated` nodes have a loopback interface of their own.
 pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
-    let each = all.iter().filter_map(|from| {
+    let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
         let fact = others.find_map(|to| {
             rejected(from, to)
@@ -25,11 +25,12 @@ pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding>
         })?;
         Some(Finding::of(Cause::Configuration, from.node_id, &fact))
     });
-    each.chain(
-        all.iter()
-            .filter_map(|server| advertised_loopback(server, all, isolated)),
-    )
-    .collect()
+    findings
+        .chain(
+            all.iter()
+                .filter_map(|server| advertised_loopback(server, all, isolated)),
+        )
+        .collect()
 }
 
 /// A leader announces its advertised address, and followers use that instead of the one in `controller.quorum.voters`.
@@ -127,7 +128,7 @@ fn is_bound_to_loopback(server: &ServerConfig, name: &str) -> bool {
     server
         .listeners
         .iter()
-        .any(|one| one.name == name && one.host.as_deref().is_some_and(is_loopback))
+        .any(|listener| listener.name == name && listener.host.as_deref().is_some_and(is_loopback))
 }
 
 fn has_local_quorum(server: &ServerConfig) -> bool {
@@ -137,15 +138,16 @@ fn has_local_quorum(server: &ServerConfig) -> bool {
 }
 
 /// Whether both are static voters at different IP addresses.
-fn are_apart(one: &ServerConfig, other: &ServerConfig) -> bool {
+fn are_apart(first: &ServerConfig, other: &ServerConfig) -> bool {
     let ip = |id| {
-        one.quorum_voter(id)?
+        first
+            .quorum_voter(id)?
             .host
             .parse()
             .ok()
             .filter(|ip: &IpAddr| !ip.is_loopback())
     };
-    ip(one.node_id)
+    ip(first.node_id)
         .zip(ip(other.node_id))
         .is_some_and(|(own, theirs)| own != theirs)
 }
@@ -154,13 +156,13 @@ fn are_apart(one: &ServerConfig, other: &ServerConfig) -> bool {
 pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
     let controllers = || {
         all.iter()
-            .filter(|one| one.server().has_role(ProcessRole::Controller))
+            .filter(|config| config.server().has_role(ProcessRole::Controller))
     };
     let is_reached = |at: &HostAndPort| {
         controllers()
-            .any(|one| one.reached_at(&Address::new(at.host.as_str(), at.port)) != Reach::No)
+            .any(|config| config.reached_at(&Address::new(at.host.as_str(), at.port)) != Reach::No)
     };
-    let servers = all.iter().map(|one| one.server()).filter(|server| {
+    let servers = all.iter().map(|config| config.server()).filter(|server| {
         let listed = &server.quorum_bootstrap_servers;
         server.quorum_voters.is_empty()
             && !listed.is_empty()
@@ -177,8 +179,9 @@ pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
 fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> Option<String> {
     let is_local =
         |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
-    let ip = |one: &Listener| {
-        one.host
+    let ip = |listener: &Listener| {
+        listener
+            .host
             .as_deref()?
             .replace("localhost", "127.0.0.1")
             .parse::<IpAddr>()
@@ -193,10 +196,13 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
                 || same.is_some_and(|ip| !ip.is_loopback()))
     };
     // The preflight check reports two controllers at one address.
-    let is_of_broker = |server: &ServerConfig, one: &Listener| {
-        !server.controller_listener_names.contains(&one.name)
+    let is_of_broker = |server: &ServerConfig, listener: &Listener| {
+        !server.controller_listener_names.contains(&listener.name)
     };
-    let mut own = from.listeners.iter().filter(|one| is_of_broker(from, one));
+    let mut own = from
+        .listeners
+        .iter()
+        .filter(|listener| is_of_broker(from, listener));
     let port = own
         .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
         .port;
@@ -251,13 +257,13 @@ pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()
         .filter(|server| server.has_role(ProcessRole::Broker));
-    let each = brokers.clone().filter_map(|server| {
+    let addresses = brokers.clone().filter_map(|server| {
         let advertised =
             server.advertised_broker_listener(&server.inter_broker_listener_name()?)?;
         let bound = server
             .listeners
             .iter()
-            .find(|one| one.name == advertised.name)?;
+            .find(|listener| listener.name == advertised.name)?;
         let is_local = is_loopback(advertised.host.as_deref()?);
         let is_doubtful = if is_local {
             !has_local_quorum(server)
@@ -267,7 +273,7 @@ pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
         (bound.port != advertised.port || is_doubtful)
             .then_some((server.node_id, address(advertised)?))
     });
-    let addresses: Vec<_> = each.collect();
+    let addresses: Vec<_> = addresses.collect();
     (brokers.count() > 1 && !addresses.is_empty())
         .then_some(Assumption::BrokerAddresses { addresses })
 }

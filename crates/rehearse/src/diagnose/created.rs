@@ -23,8 +23,8 @@ impl CreatedNode {
     /// The node before its first start, or `None` if the plan lacks the node whose configuration it copies.
     pub(super) fn planned(&self, plan: &Plan) -> Option<PlannedNode> {
         let mut nodes = plan.nodes.iter();
-        let like = nodes.find(|node| node.config.node_id() == self.like)?;
-        let server = like.config.server();
+        let template = nodes.find(|node| node.config.node_id() == self.like)?;
+        let server = template.config.server();
         let mut lines = server.lines.clone();
         lines.insert("node.id".to_owned(), self.node.to_string());
         lines.insert(
@@ -33,7 +33,7 @@ impl CreatedNode {
         );
         lines.remove("advertised.listeners");
         lines.remove("broker.id");
-        let config = ServerConfig::parse(&like.release.rules(), lines).ok()?;
+        let config = ServerConfig::parse(&template.release.rules(), lines).ok()?;
         let meta = MetaProperties::v1(&self.cluster_id, self.node, self.directory);
         let mut disk = SimDisk::default();
         disk.put(
@@ -44,7 +44,7 @@ impl CreatedNode {
         Some(PlannedNode {
             config: NodeConfig::new(config).with_advertised(Advertised::AlsoMapped),
             disk,
-            release: like.release,
+            release: template.release,
         })
     }
 }
@@ -54,7 +54,7 @@ pub(super) fn moved(server: &ServerConfig, key: &str, address: &str) -> Option<S
     let name = server.controller_listener_names.first()?;
     let own = server.lines.get(key)?.split(',');
     let moved = own.map(|listener| match listener.trim().split_once("://") {
-        Some((of, _)) if of == name => format!("{name}://{address}"),
+        Some((listener_name, _)) if listener_name == name => format!("{name}://{address}"),
         _ => listener.to_owned(),
     });
     Some(moved.collect::<Vec<_>>().join(","))

@@ -38,8 +38,8 @@ pub(crate) struct CrossCheck {
 }
 
 fn low_limits(plan: &Plan) -> Option<Assumption> {
-    let each = plan.all_configs().map(node::NodeConfig::server);
-    let mut keys: Vec<_> = each.flat_map(config::preflight::low_limits).collect();
+    let servers = plan.all_configs().map(node::NodeConfig::server);
+    let mut keys: Vec<_> = servers.flat_map(config::preflight::low_limits).collect();
     keys.sort_unstable();
     keys.dedup();
     (!keys.is_empty()).then_some(Assumption::LowLimits { keys })
@@ -137,7 +137,7 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
             }
         }
     }
-    let each = holders.into_iter().filter_map(|(id, mut holders)| {
+    let findings = holders.into_iter().filter_map(|(id, mut holders)| {
         holders.dedup_by_key(|(node, _)| *node);
         let ids: Vec<NodeId> = holders.iter().map(|(node, _)| *node).collect();
         let has_registered = |node| inventory.registered_directories.get(node).is_some_and(|dirs| dirs.contains(&id));
@@ -147,14 +147,14 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
             let as_voter = quorum.voter_directory(*node).filter(|_| facts.metadata_dir == **dir);
             meta_properties(*node, dir, facts.cluster_id.as_deref(), as_voter)
         });
-        let procedure = clones.reduce(|all, one| all.and(&one))?;
+        let procedure = clones.reduce(|all, next| all.and(&next))?;
         let description = format!(
             "{} have the same directory.id, {id}, as after cloning a disk: the controller registers only one of these brokers",
             nodes(&ids)
         );
         Some(Finding::new(Cause::DuplicateDirectoryId, description).about(Some(*owner), "").with_procedures([procedure]))
     });
-    each.collect()
+    findings.collect()
 }
 
 /// A node that was formatted with other voters than the others have.
@@ -247,7 +247,7 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
         quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids),
         inventory.brokers(),
     );
-    let each = quorum.world.machines().filter_map(|machine| {
+    let findings = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();
         if voters.contains(&id) && !machine.has_role(ProcessRole::Controller) {
             let fact = format!("is a voter, but process.roles does not contain controller: {}", role_advice(quorum, id));
@@ -257,5 +257,5 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
         let fact = "has partition folders, but process.roles does not contain broker: add that role and its listeners again";
         (was_broker && !machine.has_role(ProcessRole::Broker)).then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
     });
-    each.collect()
+    findings.collect()
 }

@@ -81,10 +81,13 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
             ));
         }
     }
-    let each = old
+    let changes = old
         .iter()
         .map(|(now, old)| format!("to {old} in the configuration that has {now}"));
-    let title = format!("set {NODE_ID} back {}", each.collect::<Vec<_>>().join(", "));
+    let title = format!(
+        "set {NODE_ID} back {}",
+        changes.collect::<Vec<_>>().join(", ")
+    );
     let with_lists = (!lists.is_empty()).then(|| {
         RecoveryProcedure::new(
             format!("{title}, also in {VOTERS}, where the brokers need the same list"),
@@ -107,7 +110,7 @@ pub(super) fn log_elsewhere(
     let place = server
         .log_dirs
         .iter()
-        .position(|one| path::clean(one) == dir);
+        .position(|log_dir| path::clean(log_dir) == dir);
     let undo = |key: &str, value: Option<&str>| {
         let title = match value {
             Some(value) => format!("set {key}={value} in the configuration of node {node}"),
@@ -236,9 +239,9 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
 }
 
 pub(super) fn meant_to_be_empty(dirs: &[String]) -> String {
-    let each = if dirs.len() > 1 { "each of " } else { "" };
+    let prefix = if dirs.len() > 1 { "each of " } else { "" };
     format!(
-        "{each}{} is meant to be empty, and is not a wrong path or a volume that failed to mount",
+        "{prefix}{} is meant to be empty, and is not a wrong path or a volume that failed to mount",
         dirs.join(", ")
     )
 }

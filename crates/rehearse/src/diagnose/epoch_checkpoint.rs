@@ -58,8 +58,8 @@ fn first_wrong(
     epochs.iter().find_map(|(epoch, offsets)| {
         let ends = [offsets.start.max(start), offsets.end - 1];
         let is_wrong = |offset: &i64| {
-            let entry = kept[..kept.partition_point(|it| it.start_offset <= *offset)].last();
-            entry.map(|it| it.epoch) != Some(*epoch)
+            let entry = kept[..kept.partition_point(|entry| entry.start_offset <= *offset)].last();
+            entry.map(|entry| entry.epoch) != Some(*epoch)
         };
         let is_needed = offsets.end > start && *epoch <= latest;
         Some((

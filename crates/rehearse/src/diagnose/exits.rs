@@ -163,7 +163,7 @@ fn misnamed_files(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure
             "its name has no offset",
         )
     });
-    let procedure = procedures.reduce(|all, one| all.and(&one))?;
+    let procedure = procedures.reduce(|all, next| all.and(&next))?;
     Some((
         Cause::DamagedFile,
         format!(

@@ -207,8 +207,10 @@ impl RecoveryProcedure {
         RecoveryProcedure {
             words: format!("{}; {}", self.words, other.words),
             only_if: match (&self.only_if, &other.only_if) {
-                (Some(one), Some(two)) if one != two => Some(format!("{one}, and {two}")),
-                (one, two) => one.clone().or_else(|| two.clone()),
+                (Some(first), Some(second)) if first != second => {
+                    Some(format!("{first}, and {second}"))
+                }
+                (first, second) => first.clone().or_else(|| second.clone()),
             },
             created: [self.created.as_slice(), &other.created].concat(),
             edits: [self.edits.as_slice(), &other.edits].concat(),

@@ -65,10 +65,10 @@ fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
             .iter()
             .filter_map(|voter| other_directory(quorum, voter)),
     );
-    let there = voters.iter().filter(|voter| quorum.is_there(voter)).count();
+    let running = voters.iter().filter(|voter| quorum.is_there(voter)).count();
     let (all, needed) = (voters.len(), voters.len() / 2 + 1);
-    if there < needed {
-        findings.push(too_few(quorum, node, (there, all, needed)));
+    if running < needed {
+        findings.push(too_few(quorum, node, (running, all, needed)));
     }
     findings
 }
@@ -77,8 +77,8 @@ fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
 fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let (id, own) = (node.id(), node.cluster_id());
     let others = quorum.live.iter();
-    let others = others.filter(|one| one.cluster_id() != own);
-    let others: Vec<NodeId> = others.map(|one| one.id()).collect();
+    let others = others.filter(|process| process.cluster_id() != own);
+    let others: Vec<NodeId> = others.map(|process| process.id()).collect();
     if others.is_empty() {
         return None;
     }
@@ -91,9 +91,9 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let finding = finding
         .about(Some(id), "")
         .seen_at(Some(facts.meta_properties()));
-    let is_the_odd_one = quorum.cluster_id() != Some(own);
+    let is_in_minority = quorum.cluster_id() != Some(own);
     let machine = quorum.world.machine(id)?;
-    let join = joining(machine, quorum.cluster_id()).filter(|_| is_the_odd_one);
+    let join = joining(machine, quorum.cluster_id()).filter(|_| is_in_minority);
     let procedures = join.map(|join| [join.clone(), join.and(&resync(machine))]);
     Some(finding.with_procedures(procedures.into_iter().flatten()))
 }
@@ -101,11 +101,11 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
 /// A procedure that rewrites the cluster id in all directories of a node.
 fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
-    let each = dirs.iter().filter_map(|dir| {
+    let procedures = dirs.iter().filter_map(|dir| {
         let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
         Some(meta_properties(machine.id(), dir, cluster, Some(directory)))
     });
-    each.reduce(|all, one| all.and(&one))
+    procedures.reduce(|all, next| all.and(&next))
 }
 
 fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
@@ -138,7 +138,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         voters = quorum.controllers();
     }
     let put_back = list(quorum, &known_by(node), &voters);
-    let procedures = put_back.map(|back| [back.clone(), raised(quorum, &back)]);
+    let procedures = put_back.map(|restore| [restore.clone(), raised(quorum, &restore)]);
     let finding = Finding::of(Cause::NoVoterKnown, id, &fact).seen_at(Some(log));
     finding.with_procedures(procedures.into_iter().flatten())
 }
@@ -180,7 +180,7 @@ fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedur
 
 fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let id = voter.voter_key.id;
-    let found = quorum.live.iter().find(|one| one.id() == id)?;
+    let found = quorum.live.iter().find(|process| process.id() == id)?;
     let found = key_of(*found);
     if voter.is_voter(found) {
         return None;
@@ -224,7 +224,7 @@ fn voter_count(quorum: &Quorum<'_>) -> usize {
 fn too_few(
     quorum: &Quorum<'_>,
     node: NodeView<'_>,
-    (there, all, needed): (usize, usize, usize),
+    (running, all, needed): (usize, usize, usize),
 ) -> Finding {
     let is = |count: usize| if count == 1 { "is" } else { "are" };
     let missing = node.voters().iter();
@@ -236,17 +236,17 @@ fn too_few(
         Some(_) => "running under another directory id",
     };
     let states: BTreeSet<&str> = missing.iter().map(state).collect();
-    let states = states.into_iter().map(|one| {
+    let states = states.into_iter().map(|wanted| {
         let ids: Vec<NodeId> = missing
             .iter()
             .copied()
-            .filter(|id| state(id) == one)
+            .filter(|id| state(id) == wanted)
             .collect();
-        format!("{} {} {one}", nodes(&ids), is(ids.len()))
+        format!("{} {} {wanted}", nodes(&ids), is(ids.len()))
     });
     let description = format!(
-        "{there} of {all} voters {} given and running, and {needed} are needed: {}",
-        is(there),
+        "{running} of {all} voters {} given and running, and {needed} are needed: {}",
+        is(running),
         states.collect::<Vec<_>>().join("; ")
     );
     let finding = Finding::new(Cause::TooFewVoters, description);
@@ -254,9 +254,9 @@ fn too_few(
         return finding.with_procedures(recreate_voters(quorum, node, &missing));
     }
     let voters = node.voters();
-    let there = voters.iter().filter(|voter| quorum.is_there(voter));
-    let there: Vec<NodeId> = there.map(|voter| voter.voter_key.id).collect();
-    let procedure = list(quorum, &known_by(node), &there);
+    let running = voters.iter().filter(|voter| quorum.is_there(voter));
+    let running: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
+    let procedure = list(quorum, &known_by(node), &running);
     let procedure = procedure.map(|procedure| {
         procedure.only_if(
             "the other voters never start with their present directories and configurations again",

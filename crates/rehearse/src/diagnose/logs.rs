@@ -41,12 +41,12 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
-    let mut sound: Vec<&Source> = inventory
+    let mut intact: Vec<&Source> = inventory
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
         .collect();
-    sound.sort_by_key(|log| !log.is_of_controller);
-    for from in sound {
+    intact.sort_by_key(|log| !log.is_of_controller);
+    for from in intact {
         // A broker fetches what it lacks.
         let lacks = |log: &&Source| {
             (log.is_of_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
@@ -105,7 +105,7 @@ pub(super) fn lasting_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Option
 /// The fork, if `log` has no newer epoch there than `other`, and both have the same epoch at that offset or a later one.
 fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
     let fork = Relation::of(log, other).fork?;
-    let meet = log.known_epochs().any(|(own, epoch)| {
+    let share_an_epoch = log.known_epochs().any(|(own, epoch)| {
         other.known_epochs().any(|(theirs, same)| {
             epoch == same && own.start.max(theirs.start).max(fork) < own.end.min(theirs.end)
         })
@@ -113,7 +113,7 @@ fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
     // Logs that differ from their first batch on are those of different clusters, which has its own finding.
     let epochs = log.epoch_at(fork).zip(other.epoch_at(fork));
     let is_older = epochs.is_none_or(|(own, theirs)| own < theirs || own == theirs && fork > 0);
-    (meet && is_older).then_some(fork)
+    (share_an_epoch && is_older).then_some(fork)
 }
 
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
@@ -199,7 +199,7 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
             .world
             .machine(facts.node)
             .into_iter()
-            .flat_map(|one| one.disk().files_in(one.partition_dir()));
+            .flat_map(|machine| machine.disk().files_in(machine.partition_dir()));
         files
             .filter_map(|file| raft_log::checkpoint::parse_name(file.name).ok()?)
             .any(|name| name.id.offset > 0)

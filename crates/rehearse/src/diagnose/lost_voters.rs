@@ -39,10 +39,10 @@ pub(super) fn recreate_voters(
     let created: Vec<CreatedNode> = created.collect::<Option<_>>()?;
     let (first, _) = created.split_first()?;
     let ids = created.iter();
-    let ids = ids.map(|one| {
+    let ids = ids.map(|node| {
         format!(
             "node.id={} and directory.id={} at {}",
-            one.node, one.directory, one.address
+            node.node, node.directory, node.address
         )
     });
     let title = format!(

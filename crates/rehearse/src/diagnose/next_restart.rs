@@ -27,10 +27,10 @@ pub(crate) struct NextRestart {
 }
 
 fn listed(configs: &BTreeSet<(String, String)>) -> String {
-    let each = configs
+    let names = configs
         .iter()
         .map(|(topic, key)| format!("{key} of {topic}"));
-    first_of(&each.collect::<Vec<_>>())
+    first_of(&names.collect::<Vec<_>>())
 }
 
 fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {

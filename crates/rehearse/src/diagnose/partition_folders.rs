@@ -21,7 +21,7 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
         .partitions
         .wrongly_electable(&Placement::of(plan))
         .into_iter();
-    let each = behind.map(|((id, candidacy), names)| {
+    let findings = behind.map(|((id, candidacy), names)| {
         let (role, condition) = match candidacy {
             Candidacy::InSync => ("in the ISR", ""),
             Candidacy::Eligible => ("an eligible leader replica", ""),
@@ -34,7 +34,7 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
         );
         Finding::of(Cause::ReplicaBehind, id, &fact).with_procedures([RecoveryProcedure::default()])
     });
-    each.collect()
+    findings.collect()
 }
 
 /// A broker takes the whole directory offline if it cannot read one of these (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
@@ -48,7 +48,7 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
             by_node.entry(*node).or_default().push((file, damage));
         }
     }
-    let each = by_node.into_iter().map(|(node, damaged)| {
+    let findings = by_node.into_iter().map(|(node, damaged)| {
         let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
         let fact = format!("cannot load a log directory because of {}", damaged[0].1);
         let title = format!("move {} of node {node} away", first_of(&files));
@@ -66,27 +66,28 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
         let fact = format!("has {bytes} invalid bytes at the end of {file}, so it can exit, or delete the segments after it: back the file up, and remove them with `truncate -s -{bytes}`");
         Finding::of(Cause::DamagedFile, *node, &fact)
     });
-    each.chain(padded).collect()
+    findings.chain(padded).collect()
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
-    let each = inventory
-        .partitions
-        .irregular
-        .renamed
-        .iter()
-        .cloned()
-        .map(|(node, from, to)| {
-            let fact = format!(
-                "has the partition {} under the name {}",
-                path::file_name(&to),
-                path::file_name(&from)
-            );
-            let title = format!("rename {from} of node {node} to {to}");
-            let procedure = RecoveryProcedure::new(title, vec![Edit::Move { node, from, to }]);
-            Finding::of(Cause::PartitionsElsewhere, node, &fact).with_procedures([procedure])
-        });
-    each.collect()
+    let findings =
+        inventory
+            .partitions
+            .irregular
+            .renamed
+            .iter()
+            .cloned()
+            .map(|(node, from, to)| {
+                let fact = format!(
+                    "has the partition {} under the name {}",
+                    path::file_name(&to),
+                    path::file_name(&from)
+                );
+                let title = format!("rename {from} of node {node} to {to}");
+                let procedure = RecoveryProcedure::new(title, vec![Edit::Move { node, from, to }]);
+                Finding::of(Cause::PartitionsElsewhere, node, &fact).with_procedures([procedure])
+            });
+    findings.collect()
 }
 
 pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
@@ -94,7 +95,7 @@ pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
     for (node, folder) in inventory.partitions.with_holes() {
         by_node.entry(node).or_default().push(folder);
     }
-    let each = by_node.into_iter().map(|(node, folders)| {
+    let findings = by_node.into_iter().map(|(node, folders)| {
         let names = first_of(&folders);
         let fact =
             format!("lacks older segments of {names}, which a follower does not fetch again");
@@ -104,7 +105,7 @@ pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
         Finding::of(Cause::ReplicaBehind, node, &fact)
             .with_procedures([RecoveryProcedure::new(title, edits.collect())])
     });
-    each.collect()
+    findings.collect()
 }
 
 pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
@@ -129,7 +130,7 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
             content,
         });
     }
-    let each = by_node.into_iter().map(|((node, is_doubtful), (names, edits))| {
+    let findings = by_node.into_iter().map(|((node, is_doubtful), (names, edits))| {
         let names = first_of(&names);
         let fact = format!(
             "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
@@ -142,5 +143,5 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
         let procedure = procedure.only_if("these folders are not left from deleted topics of the same names");
         Finding::of(Cause::PartitionWithoutTopicId, node, &fact).with_procedures([procedure])
     });
-    each.collect()
+    findings.collect()
 }

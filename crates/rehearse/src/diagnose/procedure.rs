@@ -180,7 +180,7 @@ impl RecoveryProcedure {
         let given = || plan.nodes.iter().map(|node| node.config.node_id());
         let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
         let stays = |id: &NodeId| {
-            given().any(|one| one == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
+            given().any(|node| node == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
         };
         ids.len() == plan.nodes.len()
             && (self.steps.is_empty() || given().all(|id| plan.renumbered(id) == id))

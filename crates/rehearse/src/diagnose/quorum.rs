@@ -117,7 +117,7 @@ pub(super) fn formatted_level(machine: &Machine) -> Option<i16> {
         let content = LegacyFile::parse(&file, &machine.disk().look(&file)?).ok()?;
         content
             .records()
-            .find_map(|one| Some(one.record.metadata_version()?.0))
+            .find_map(|versioned| Some(versioned.record.metadata_version()?.0))
     })
 }
 
@@ -126,8 +126,8 @@ pub fn voter_directory<'a>(
     nodes: impl IntoIterator<Item = &'a NodeFacts>,
     id: NodeId,
 ) -> Option<Uuid> {
-    let knowing = nodes.into_iter().filter(|facts| facts.voters.is_some());
-    let (_, voters) = knowing
+    let with_voters = nodes.into_iter().filter(|facts| facts.voters.is_some());
+    let (_, voters) = with_voters
         .max_by_key(|facts| (facts.last_epoch, facts.log.1))?
         .voters
         .as_ref()?;

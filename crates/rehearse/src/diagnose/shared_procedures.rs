@@ -63,11 +63,13 @@ pub(super) fn meta_properties(
 pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
 /// The oldest release after `on` that supports a level of metadata.version.
-pub(super) fn newer_release(on: Release, level: i16) -> Option<RecoveryProcedure> {
-    let mut newer = published().skip_while(|release| *release != on).skip(1);
+pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProcedure> {
+    let mut newer = published()
+        .skip_while(|release| *release != current)
+        .skip(1);
     let release = newer.find(|release| supports(*release, level))?;
     let title = format!(
-        "start all nodes on {release}, the oldest release after {on} that supports metadata.version {}",
+        "start all nodes on {release}, the oldest release after {current} that supports metadata.version {}",
         level_name(METADATA_VERSION, level)
     );
     Some(RecoveryProcedure::new(title, Vec::new()).on(release))
@@ -76,10 +78,10 @@ pub(super) fn newer_release(on: Release, level: i16) -> Option<RecoveryProcedure
 /// A procedure that starts an older release that still supports the level, raises the level, and returns to the requested release.
 pub(super) fn raise_before(
     quorum: &Quorum<'_>,
-    on: Release,
+    current: Release,
     level: i16,
 ) -> Option<RecoveryProcedure> {
-    let older = published().take_while(|release| *release != on);
+    let older = published().take_while(|release| *release != current);
     let last = older.filter(|release| supports(*release, level)).last()?;
     raised_on(quorum, last)
 }
@@ -90,7 +92,7 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let to = supported(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
     let mut edits: Vec<Edit> = quorum.facts.values().filter_map(without_legacy).collect();
-    let away = if edits.is_empty() {
+    let move_step = if edits.is_empty() {
         ""
     } else {
         "move bootstrap.checkpoint away, which counts for an empty log only; "
@@ -101,7 +103,7 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
         value: Some("1".to_owned()),
     }));
     let title = format!(
-        "{away}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
+        "{move_step}start all nodes on {older} with {SNAPSHOT_BYTES}=1, raise metadata.version with `kafka-features upgrade --metadata \
          {}`, wait for a new snapshot in __cluster_metadata-0, then start them on {} without that setting",
         level_name(METADATA_VERSION, to),
         releases.values().next()?
@@ -136,16 +138,16 @@ fn without_legacy(facts: &NodeFacts) -> Option<Edit> {
 /// other records. 3.9 assumes a default level if there is none, so the level can be raised there.
 pub(super) fn without_version(
     quorum: &Quorum<'_>,
-    on: Release,
+    current: Release,
 ) -> impl Iterator<Item = RecoveryProcedure> {
-    newest_release(on)
+    newest_release(current)
         .into_iter()
         .chain(raised_on(quorum, Release::V3_9_2))
 }
 
 /// A procedure that starts all nodes on the newest published release.
-pub(super) fn newest_release(on: Release) -> Option<RecoveryProcedure> {
-    let newest = published().last().filter(|newest| *newest != on)?;
+pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
+    let newest = published().last().filter(|newest| *newest != current)?;
     Some(RecoveryProcedure::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
 }
 

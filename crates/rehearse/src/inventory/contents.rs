@@ -101,7 +101,10 @@ impl Contents {
             }
         }
         for (broker, record) in std::mem::take(&mut self.registrations) {
-            let addresses = record.end_points.into_iter().map(|it| (it.host, it.port));
+            let addresses = record
+                .end_points
+                .into_iter()
+                .map(|endpoint| (endpoint.host, endpoint.port));
             metadata
                 .addresses
                 .entry(broker)
@@ -302,7 +305,10 @@ impl<'a> Lookup<'a> {
         let quotas = image.client_quotas().iter();
         let quotas =
             quotas.map(|(entity, key, value)| (quota(entity.iter(), key), value.to_bits() as i64));
-        let tokens = image.delegation_tokens().iter().map(|one| (token(one), 0));
+        let tokens = image
+            .delegation_tokens()
+            .iter()
+            .map(|record| (token(record), 0));
         let users = image.scram().iter().map(credential);
         let listed = users.chain(quotas).chain(tokens).collect();
         Lookup { image, listed }

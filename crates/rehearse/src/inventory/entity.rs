@@ -157,7 +157,7 @@ pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     let all: Vec<&Entity> = entities.iter().collect();
     let kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {
         let (_, singular, plural) = kind[0].nouns();
-        let mut names: Vec<String> = kind.iter().map(|one| one.name()).collect();
+        let mut names: Vec<String> = kind.iter().map(|entity| entity.name()).collect();
         names.dedup();
         match (kind[0], names.len()) {
             (Entity::Acl(_), 1) => format!("1 {singular}"),

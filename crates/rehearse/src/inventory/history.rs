@@ -108,14 +108,16 @@ impl History {
     }
 
     fn merge(&mut self, sources: &[Source]) {
-        let whole = self.snapshots(sources).filter(|(_, one)| one.is_whole);
+        let whole = self
+            .snapshots(sources)
+            .filter(|(_, snapshot)| snapshot.is_whole);
         self.base = whole.map(|(offset, _)| offset).max().unwrap_or(0);
         self.content = self
             .of(sources)
-            .flat_map(|one| one.content.clone())
+            .flat_map(|source| source.content.clone())
             .collect();
-        let end = self.of(sources).map(|one| one.end).max().unwrap_or(0);
-        let read = self.of(sources).flat_map(|one| &one.epochs);
+        let end = self.of(sources).map(|source| source.end).max().unwrap_or(0);
+        let read = self.of(sources).flat_map(|source| &source.epochs);
         let mut read: Vec<(i64, i64)> = read
             .map(|(offsets, _)| (offsets.start, offsets.end))
             .collect();
@@ -130,7 +132,7 @@ impl History {
         // Stray bytes after a log hold no committed record if most logs end right before them.
         let ending = self
             .of(sources)
-            .filter(|one| !one.is_corrupt() && one.end == end - 1);
+            .filter(|source| !source.is_corrupt() && source.end == end - 1);
         if ending.count() > sources.len() / 2 {
             self.holes.pop_if(|hole| hole.start == end - 1);
         }
@@ -145,14 +147,14 @@ impl History {
         }
         let base = self
             .snapshots(sources)
-            .find(|(offset, one)| one.is_whole && *offset == self.base);
+            .find(|(offset, snapshot)| snapshot.is_whole && *offset == self.base);
         // The remains of a damaged snapshot may be the only trace of the records in a hole.
         let damaged = self
             .snapshots(sources)
             .filter(|(offset, _)| *offset > self.base);
         let snapshots = base.into_iter().chain(damaged);
         let mut parts: Vec<(i64, Part)> = snapshots
-            .map(|(offset, one)| (offset, Part::Snapshot(one)))
+            .map(|(offset, snapshot)| (offset, Part::Snapshot(snapshot)))
             .collect();
         parts.extend(self.holes.iter().map(|hole| (hole.start, Part::Hole)));
         let batches = self

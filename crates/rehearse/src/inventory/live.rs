@@ -64,11 +64,11 @@ impl Inventory {
 
     /// The longest log, and those that can catch up with it batch by batch.
     fn lagging(&self) -> Option<(&Source, Vec<&Source>)> {
-        let sound = || {
+        let intact = || {
             self.configured()
                 .filter(|log| !log.is_corrupt() && !log.epochs.is_empty())
         };
-        let ahead = sound()
+        let ahead = intact()
             .max_by_key(|log| log.end)
             .filter(|_| self.histories.len() == 1)?;
         let lags = |log: &&Source| {
@@ -76,7 +76,7 @@ impl Inventory {
                 && ahead.has(log.end)
                 && Relation::of(log, ahead).is_prefix()
         };
-        Some((ahead, sound().filter(lags).collect()))
+        Some((ahead, intact().filter(lags).collect()))
     }
 }
 

@@ -130,7 +130,7 @@ impl Inventory {
         let histories = History::all(&sources);
         let mut contents: Vec<_> = histories
             .iter()
-            .map(|one| one.contents(&sources, has_broker))
+            .map(|history| history.contents(&sources, has_broker))
             .collect();
         let doubtful_folders = drop_deleted(&mut folders, &sources, &histories, &mut contents);
         let voters = obligation::voters(plan, &sources, &contents);
@@ -143,10 +143,10 @@ impl Inventory {
             held.add_to(&mut metadata, &deleted);
         }
         let registered_directories = metadata.directories.clone();
-        let sound = sources
+        let intact = sources
             .iter()
             .filter(|log| log.is_configured && !log.is_corrupt());
-        metadata.log_ends = sound.map(|log| (log.node, log.end)).collect();
+        metadata.log_ends = intact.map(|log| (log.node, log.end)).collect();
         let mut partitions = if has_broker {
             Partitions::read(metadata, &directories, copies)
         } else {

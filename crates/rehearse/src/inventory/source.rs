@@ -123,7 +123,7 @@ impl Source {
     pub(crate) fn is_corrupt(&self) -> bool {
         self.damage
             .iter()
-            .any(|one| one.kind == DamageKind::Corrupt)
+            .any(|damage| damage.kind == DamageKind::Corrupt)
     }
 
     /// The last epoch and the end offset, by which an election compares logs.

@@ -56,7 +56,7 @@ impl AtRisk<'_> {
 
 impl Partitions {
     fn at_risk<'a>(&'a self, placement: &Placement) -> Vec<AtRisk<'a>> {
-        let of = |partition: &'a Partition| {
+        let risk_of = |partition: &'a Partition| {
             let origins = partition
                 .replicas()
                 .map(|id| (id, self.origin(partition, id, placement)));
@@ -86,7 +86,7 @@ impl Partitions {
                 .any(|id| risk.is_eligible(*id))
                 .then_some(risk)
         };
-        self.all.iter().filter_map(of).collect()
+        self.all.iter().filter_map(risk_of).collect()
     }
 
     /// For each broker, the partitions that it can lead although it lacks committed records of another replica.

@@ -19,7 +19,7 @@ pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
 impl FirstImages {
     /// The brokers that have just got such a snapshot, each with the topic ids and partitions that it assigns to them.
     pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
-        let each = run.world().machines().filter_map(|machine| {
+        let brokers = run.world().machines().filter_map(|machine| {
             let (id, node) = (machine.id(), machine.process()?);
             let is_starting = node.broker()?.state() == BrokerState::Starting;
             let (process, is_at_risk) = self.0.entry(id).or_default();
@@ -33,14 +33,14 @@ impl FirstImages {
             let assigned = checkpoint_content(machine, snapshot)
                 .1
                 .into_iter()
-                .filter_map(|one| match one.record {
-                    MetadataRecord::Partition(it) if it.replicas.contains(&id.0) => {
-                        Some((it.topic_id, it.partition_id))
+                .filter_map(|versioned| match versioned.record {
+                    MetadataRecord::Partition(partition) if partition.replicas.contains(&id.0) => {
+                        Some((partition.topic_id, partition.partition_id))
                     }
                     _ => None,
                 });
             Some((id, assigned.collect()))
         });
-        each.collect()
+        brokers.collect()
     }
 }

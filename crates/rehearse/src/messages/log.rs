@@ -315,7 +315,7 @@ mod tests {
     #[test]
     fn deleted_segments_are_missed_and_unknown_ends_are_not_guessed() {
         let whole = summary(&[0; 10], 0);
-        let with = |segments: Option<Range<i64>>, high_watermark| {
+        let log_with = |segments: Option<Range<i64>>, high_watermark| {
             Log::new(
                 whole.epochs.clone(),
                 segments
@@ -327,11 +327,14 @@ mod tests {
         };
         let lacking =
             |own: &Log, leader: &Log| own.lacking_in(leader).into_iter().flatten().count();
-        assert_eq!(lacking(&whole, &with(Some(4..10), 10)), 4);
-        assert_eq!(lacking(&with(Some(0..0), 10), &with(Some(0..0), 10)), 10);
-        assert_eq!(lacking(&with(None, 7), &EMPTY), 7);
-        assert_eq!(with(None, 9).lacking_in(&with(None, 7)), []);
-        assert!(!with(None, 9).is_known() && whole.is_known());
+        assert_eq!(lacking(&whole, &log_with(Some(4..10), 10)), 4);
+        assert_eq!(
+            lacking(&log_with(Some(0..0), 10), &log_with(Some(0..0), 10)),
+            10
+        );
+        assert_eq!(lacking(&log_with(None, 7), &EMPTY), 7);
+        assert_eq!(log_with(None, 9).lacking_in(&log_with(None, 7)), []);
+        assert!(!log_with(None, 9).is_known() && whole.is_known());
         let starting_at = |start| Log::new(whole.epochs.clone(), Ok((0..10).into()), start, 10);
         assert_eq!(
             [0, 4, 10, 11].map(|start| starting_at(start).is_known()),
@@ -339,6 +342,6 @@ mod tests {
         );
         let after_delete_records = Log::new(summary(&[0; 10], 4).epochs, Ok((0..10).into()), 4, 10);
         assert!(after_delete_records.is_known());
-        assert_eq!(lacking(&with(None, 0), &EMPTY), 0);
+        assert_eq!(lacking(&log_with(None, 0), &EMPTY), 0);
     }
 }

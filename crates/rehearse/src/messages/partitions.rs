@@ -311,7 +311,7 @@ impl Partitions {
 
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
     pub(crate) fn without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
-        let each = self.all.iter().flat_map(|partition| {
+        let folders = self.all.iter().flat_map(|partition| {
             let traces = partition.traces.iter().filter(|trace| {
                 trace.folder == Folder::WithoutTopicId
                     && partition.record.replicas.contains(&trace.node.0)
@@ -324,19 +324,19 @@ impl Partitions {
                 )
             })
         });
-        each.collect()
+        folders.collect()
     }
 
     /// The folders of replicas with a hole whose records another replica has: node and path.
     pub(crate) fn with_holes(&self) -> Vec<(NodeId, String)> {
-        let each = self.all.iter().flat_map(|partition| {
+        let folders = self.all.iter().flat_map(|partition| {
             let is_held = move |hole| partition.traces.iter().any(|other| other.log.holds(&hole));
             let traces = partition.traces.iter().filter(move |trace| {
                 partition.record.replicas.contains(&trace.node.0) && trace.log.holes().any(is_held)
             });
             traces.map(|trace| (trace.node, path::join(&trace.dir, &partition.name())))
         });
-        each.collect()
+        folders.collect()
     }
 
     /// The brokers that have replicas, and start with none of them.
@@ -369,7 +369,9 @@ fn displaced(
                     .iter()
                     .flatten()
                     .chain(&server.listeners);
-                listeners.any(|it| it.port == i32::from(*port) && it.host.as_deref() == Some(host))
+                listeners.any(|listener| {
+                    listener.port == i32::from(*port) && listener.host.as_deref() == Some(host)
+                })
             })
     };
     let absent = addresses

@@ -20,7 +20,7 @@ impl Shutdown {
     /// `epoch` is that of the last registration. A complete copy lacks only the files that the node lacked.
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
         let dirs = || node.config.server().log_dirs.iter();
-        let has = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
+        let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
         let marked_epoch = |dir: &str| {
             let bytes = node.disk.look(&path::join(dir, MARKER))?;
             let (_, rest) = std::str::from_utf8(&bytes)
@@ -29,8 +29,9 @@ impl Shutdown {
             rest.split([',', '}']).next()?.trim().parse::<i64>().ok()
         };
         // A broker creates its checkpoints at startup, and deletes its locks in a clean shutdown.
-        let may_be_marked =
-            |dir: &String| has(dir, HIGH_WATERMARKS) && !has(dir, ".lock") && !has(dir, MARKER);
+        let may_be_marked = |dir: &String| {
+            has_file(dir, HIGH_WATERMARKS) && !has_file(dir, ".lock") && !has_file(dir, MARKER)
+        };
         if dirs().all(|dir| marked_epoch(dir) == Some(epoch)) {
             Shutdown::Clean
         } else if !is_complete && dirs().all(may_be_marked) {

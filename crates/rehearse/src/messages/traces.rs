@@ -98,7 +98,7 @@ pub(super) fn read_directory(
     for name in gone {
         if let Some(partition) = partitions
             .get_mut(&name)
-            .filter(|one| one.record.replicas.contains(&id.0))
+            .filter(|partition| partition.record.replicas.contains(&id.0))
         {
             directory.trace(partition, &name, Folder::Gone);
         }
@@ -117,9 +117,9 @@ fn original<'a>(
     {
         return None;
     }
-    let named = partitions
-        .iter_mut()
-        .filter(|(name, one)| one.record.topic_id == topic_id && folder.contains(name.as_str()));
+    let named = partitions.iter_mut().filter(|(name, partition)| {
+        partition.record.topic_id == topic_id && folder.contains(name.as_str())
+    });
     let (name, partition) = named.max_by_key(|(name, _)| name.len())?;
     (!seen.contains(name) && partition.record.replicas.contains(&node.0)).then_some(partition)
 }

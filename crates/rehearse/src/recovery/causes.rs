@@ -40,9 +40,11 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
         found.extend(diagnose::brokers_without_log(plan, inventory));
     }
     found.extend(lost_messages(now, &found));
-    found.extend(
-        stray_folders(now).filter(|_| found.iter().all(|one| one.cause == Cause::LogsApart)),
-    );
+    found.extend(stray_folders(now).filter(|_| {
+        found
+            .iter()
+            .all(|finding| finding.cause == Cause::LogsApart)
+    }));
     found.extend(
         inputs
             .next_restart
@@ -69,8 +71,8 @@ pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Ve
     }
     // If nodes exit one after the other, a different node is the last in each run.
     let is_count = |finding: &Finding| finding.cause == Cause::TooFewVoters;
-    if shown.iter().filter(|one| is_count(one)).count() > 1 && !shown.iter().all(is_count) {
-        shown.retain(|one| !is_count(one));
+    if shown.iter().filter(|finding| is_count(finding)).count() > 1 && !shown.iter().all(is_count) {
+        shown.retain(|finding| !is_count(finding));
     }
     shown.sort_by_key(|finding| match finding.cause {
         Cause::LogsApart if logs_matter => 1,
@@ -147,9 +149,9 @@ fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
         )
     };
     let mut findings = Vec::new();
-    let is_explained = known.iter().any(|one| {
+    let is_explained = known.iter().any(|finding| {
         matches!(
-            one.cause,
+            finding.cause,
             Cause::ReplicaBehind | Cause::PartitionWithoutTopicId
         )
     });

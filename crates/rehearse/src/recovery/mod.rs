@@ -287,7 +287,7 @@ fn leaders(trial: &Trial) -> String {
     let ids: Vec<String> = trial.led_by.keys().map(ToString::to_string).collect();
     match ids.split_last() {
         None => format!("no node leads in any of {all} seeds"),
-        Some((one, [])) => format!("node {one} leads in {led} of {all} seeds"),
+        Some((leader, [])) => format!("node {leader} leads in {led} of {all} seeds"),
         Some((last, others)) => format!(
             "node {} or {last} leads in {led} of {all} seeds",
             others.join(", ")

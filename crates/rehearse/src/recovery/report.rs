@@ -126,16 +126,16 @@ fn numbers<'a>(ids: impl IntoIterator<Item = &'a records::NodeId>) -> Vec<i32> {
     ids.into_iter().map(|id| id.0).collect()
 }
 
-fn procedure(one: &Procedure) -> ProcedureReport<'_> {
+fn procedure(procedure: &Procedure) -> ProcedureReport<'_> {
     ProcedureReport {
-        r#do: &one.title,
-        only_if: one.only_if.as_deref(),
-        then: trial(&one.trial),
-        kind: one.kind.name(),
-        lossless: one.is_lossless(),
-        metadata: MetadataReport::of(&one.claim),
-        lost_brokers: numbers(&one.lost_brokers),
-        commands: &one.commands,
+        r#do: &procedure.title,
+        only_if: procedure.only_if.as_deref(),
+        then: trial(&procedure.trial),
+        kind: procedure.kind.name(),
+        lossless: procedure.is_lossless(),
+        metadata: MetadataReport::of(&procedure.claim),
+        lost_brokers: numbers(&procedure.lost_brokers),
+        commands: &procedure.commands,
     }
 }
 

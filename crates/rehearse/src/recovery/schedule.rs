@@ -297,7 +297,7 @@ impl Schedule {
             let kept: Vec<&str> = old
                 .split(',')
                 .map(str::trim)
-                .filter(|one| *one == "controller" || is_of_controller(one))
+                .filter(|entry| *entry == "controller" || is_of_controller(entry))
                 .collect();
             let value = if with_broker {
                 old.clone()

@@ -125,28 +125,33 @@ impl Search<'_> {
             .collect::<BTreeSet<_>>()
         {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
-            let each = findings.iter().filter_map(|finding| {
+            let candidates = findings.iter().filter_map(|finding| {
                 finding
                     .ways_out
                     .iter()
                     .find(|procedure| procedure.kind() == kind)
             });
-            let each = distinct(each);
-            let touched: Vec<_> = each
+            let candidates = distinct(candidates);
+            let touched: Vec<_> = candidates
                 .iter()
                 .flat_map(|procedure| procedure.touched(self.plan()))
                 .collect();
             let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
-            let is_joined = each.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
-            if let Some(candidate) = is_joined.then(|| self.tried(&joined(&each))).flatten() {
+            let is_joined =
+                candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
+            if let Some(candidate) = is_joined
+                .then(|| self.tried(&joined(&candidates)))
+                .flatten()
+            {
                 verified.push(candidate);
             } else {
                 let own = singles.iter().filter(|procedure| procedure.kind() == kind);
                 verified.extend(own.filter_map(|procedure| self.tried(procedure)));
             }
         }
-        let is_mild = |one: &VerifiedProcedure| {
-            is_harmless(&one.trial) && one.procedure.kind() < ProcedureKind::ShrinkQuorum
+        let is_mild = |candidate: &VerifiedProcedure| {
+            is_harmless(&candidate.trial)
+                && candidate.procedure.kind() < ProcedureKind::ShrinkQuorum
         };
         if !singles.is_empty() && !verified.iter().any(is_mild) {
             // A rare fault can escape the few seeds, and then fail the whole procedure.
@@ -156,21 +161,23 @@ impl Search<'_> {
                 .chain(all_seeds)
                 .map_while(|seeds| self.step_by_step(findings, seeds));
             let new = procedures.find_map(|procedure| self.tried(&procedure));
-            verified.extend(
-                new.filter(|new| verified.iter().all(|one| one.procedure != new.procedure)),
-            );
+            verified.extend(new.filter(|new| {
+                verified
+                    .iter()
+                    .all(|candidate| candidate.procedure != new.procedure)
+            }));
         }
-        prefer(&mut verified, |one| is_harmless(&one.trial));
-        prefer(&mut verified, |one| {
-            one.procedure.kind() != ProcedureKind::Reformat
+        prefer(&mut verified, |candidate| is_harmless(&candidate.trial));
+        prefer(&mut verified, |candidate| {
+            candidate.procedure.kind() != ProcedureKind::Reformat
         });
-        prefer(&mut verified, |one| !one.trial.has_losses());
-        prefer(&mut verified, |one| one.trial.offline == 0);
-        verified.sort_by_key(|one| {
+        prefer(&mut verified, |candidate| !candidate.trial.has_losses());
+        prefer(&mut verified, |candidate| candidate.trial.offline == 0);
+        verified.sort_by_key(|candidate| {
             (
-                cost(&one.trial),
-                one.procedure.kind(),
-                one.procedure.edits.len(),
+                cost(&candidate.trial),
+                candidate.procedure.kind(),
+                candidate.procedure.edits.len(),
             )
         });
         let mut needed: Vec<VerifiedProcedure> = Vec::new();
@@ -386,7 +393,7 @@ impl Search<'_> {
         let (mut parts, mut open) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
             self.works(&joined(parts), seeds)
-                .map(|one| cost(&one.trial))
+                .map(|candidate| cost(&candidate.trial))
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;
         while parts.len() < MAX_PARTS
@@ -456,7 +463,7 @@ impl Search<'_> {
                 .edits
                 .iter()
                 .any(|edit| matches!(edit, Edit::StartLast(_)));
-            let is_gone = !left.iter().any(|one| one.is_same(finding))
+            let is_gone = !left.iter().any(|remaining| remaining.is_same(finding))
                 && (!waits || Trial::of(&results).always_leads());
             is_gone.then(|| (procedure.clone(), left))
         })

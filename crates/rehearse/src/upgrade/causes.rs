@@ -36,7 +36,9 @@ impl Outcome {
     fn failures(&self) -> Vec<(Failure, Time)> {
         if self.topology.is_audited {
             let violations = self.violations().iter();
-            return violations.map(|one| (Failure::of(one), one.at)).collect();
+            return violations
+                .map(|violation| (Failure::of(violation), violation.at))
+                .collect();
         }
         if self.is_as_asked() {
             return Vec::new();
@@ -67,7 +69,7 @@ impl Outcome {
         failures.retain(|(failure, _)| {
             failure.exit.is_none_or(|reason| {
                 !excuses().any(|beyond| beyond.may_exit(reason))
-                    || own.iter().all(|(one, _)| one.exit != Some(reason))
+                    || own.iter().all(|(failure, _)| failure.exit != Some(reason))
             })
         });
         let is_allowed = excuses().any(|beyond| beyond.may_end(self.ending))
@@ -180,14 +182,14 @@ impl Outcome {
         let mut all = Vec::new();
         for ((failure, _), mut found) in run.failures.iter().zip(causes(self, &run)) {
             // The rest of the path can fail for a reason that these bugs have hidden.
-            let hides_nothing = |bugs: &[&str]| {
+            let is_rest_explained = |bugs: &[&str]| {
                 depth > 0
                     && self
                         .without(bugs, self.rehearsal.seed)
                         .explained(depth - 1)
                         .is_some()
             };
-            if found.first().is_some_and(|id| is_bug(id)) && !hides_nothing(&found) {
+            if found.first().is_some_and(|id| is_bug(id)) && !is_rest_explained(&found) {
                 found.clear();
             }
             if found.is_empty() {
@@ -258,9 +260,9 @@ impl Subject for Outcome {
             .collect()
     }
 
-    fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
+    fn rerun(&self, fixed_bugs: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let seed = self.rehearsal.seed.wrapping_add(schedule.unwrap_or(0));
-        Some(self.without(without, seed).evidence())
+        Some(self.without(fixed_bugs, seed).evidence())
     }
 
     fn circumstances(&self) -> BTreeSet<Circumstance> {

@@ -39,7 +39,7 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
     let mut failures: Vec<_> = rehearsal
         .violations
         .iter()
-        .map(|one| (Failure::of(one), one.at))
+        .map(|violation| (Failure::of(violation), violation.at))
         .collect();
     let nodes = rehearsal
         .phases
@@ -83,7 +83,7 @@ impl Finding {
         row.is_some_and(|row| {
             failures
                 .iter()
-                .any(|(one, _)| row.matches(one.symptom, one.exit))
+                .any(|(failure, _)| row.matches(failure.symptom, failure.exit))
         })
     }
 }

@@ -77,7 +77,7 @@ impl Generator<'_> {
     fn path(&mut self) -> Option<Path> {
         self.has_unsupported_step = false;
         let mut rules = self.releases.iter().map(|release| release.rules());
-        let quorum = if rules.any(|one| one.raft.voter_records == VoterRecords::Unsupported) {
+        let quorum = if rules.any(|rules| rules.raft.voter_records == VoterRecords::Unsupported) {
             QuorumKind::Static
         } else {
             self.pick(&[QuorumKind::Static, QuorumKind::Dynamic])
@@ -207,7 +207,9 @@ impl Generator<'_> {
     fn version(&mut self, release: Release) -> MetadataVersion {
         let table = release.rules().features;
         let versions = table.metadata_versions.iter().map(|info| info.version);
-        let versions: Vec<_> = versions.filter(|one| table.is_production(*one)).collect();
+        let versions: Vec<_> = versions
+            .filter(|version| table.is_production(*version))
+            .collect();
         self.pick(&versions)
     }
 
@@ -222,8 +224,8 @@ impl Generator<'_> {
         self.version(tool).max(least)
     }
 
-    fn pick<T: Clone>(&mut self, among: &[T]) -> T {
-        let drawn = self.rng.pick(among).cloned();
+    fn pick<T: Clone>(&mut self, choices: &[T]) -> T {
+        let drawn = self.rng.pick(choices).cloned();
         drawn.expect("there is something to draw from")
     }
 }

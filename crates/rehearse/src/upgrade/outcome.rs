@@ -266,7 +266,7 @@ impl Outcome {
     /// The violations of the caller's invariants.
     pub(super) fn own_violations(&self) -> impl Iterator<Item = &Violation> {
         let all = self.violations().iter();
-        all.filter(|one| matches!(one.breach, Breach::Own { .. }))
+        all.filter(|violation| matches!(violation.breach, Breach::Own { .. }))
     }
 
     /// The faults of the path that did not happen, such as a crash at a disk operation that the node never performed. Each
@@ -289,8 +289,10 @@ impl Outcome {
     /// The run as a scenario, which has the same events and the same hash. Its comment names the faults that did not fire, and
     /// the violations that it cannot check.
     pub fn scenario(&self) -> Scenario {
-        let own = self.own_violations().map(|one| {
-            format!("this file does not check an invariant of the program that wrote it: {one}")
+        let own = self.own_violations().map(|violation| {
+            format!(
+                "this file does not check an invariant of the program that wrote it: {violation}"
+            )
         });
         let mut comment = vec![format!("{}{}", self.topology, self.path)];
         comment.extend(self.unfired_lines().chain(own));

@@ -132,8 +132,8 @@ impl Standing {
 
     fn exchange(&mut self, exchange: &Exchange) -> Result<(), Beyond> {
         let releases: BTreeSet<Release> = exchange.releases.values().copied().collect();
-        let each = releases.into_iter().map(|release| self.start(release));
-        each.fold(Ok(()), Result::and)
+        let results = releases.into_iter().map(|release| self.start(release));
+        results.fold(Ok(()), Result::and)
     }
 
     fn voter_change(&self, possible: bool) -> Result<(), Beyond> {

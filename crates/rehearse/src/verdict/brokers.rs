@@ -82,13 +82,13 @@ pub(super) fn by_text(all: &[(NodeId, String)]) -> Vec<String> {
 
 pub(super) fn old_brokers(feature: &str, group: &[OldBroker]) -> String {
     let ids: Vec<NodeId> = group.iter().map(|broker| broker.id).collect();
-    let (verb, they) = if ids.len() == 1 {
+    let (verb, pronoun) = if ids.len() == 1 {
         ("is", "it")
     } else {
         ("are", "they")
     };
     format!(
-        "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {they} {verb} upgraded or unregistered",
+        "{} {verb} registered with {feature} up to {}: Kafka refuses to raise it until {pronoun} {verb} upgraded or unregistered",
         named(&ids),
         level_name(feature, group[0].max_level)
     )

@@ -29,7 +29,7 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
     let assumed = check
         .assumptions
         .iter()
-        .filter(|one| !given.is_confirmed(one));
+        .filter(|assumption| !given.is_confirmed(assumption));
     let kinds = damage
         .cloned()
         .map(ProblemKind::Damage)
@@ -62,7 +62,7 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
 fn all_logs_torn(given: &Inputs, plan: &Plan) -> Option<ProblemKind> {
     let is_torn = |id: &NodeId| {
         let mut damage = given.inventory.damage().iter();
-        damage.any(|one| one.kind == DamageKind::TornTail && one.node == *id)
+        damage.any(|damage| damage.kind == DamageKind::TornTail && damage.node == *id)
     };
     let ids: BTreeSet<NodeId> = plan
         .nodes
@@ -131,7 +131,7 @@ pub(super) fn of_runs(plan: &Plan, results: &Timings) -> Vec<Problem> {
                 let (step, runs) = (Some(at), group.runs.len());
                 match problems
                     .iter_mut()
-                    .find(|one| one.step == step && one.kind == kind)
+                    .find(|problem| problem.step == step && problem.kind == kind)
                 {
                     Some(known) => *known.runs.get_or_insert(0) += runs,
                     None => problems.push(Problem {
@@ -145,9 +145,13 @@ pub(super) fn of_runs(plan: &Plan, results: &Timings) -> Vec<Problem> {
     }
     let endings = results.endings.iter().rev();
     let violations = endings.flat_map(|group| &group.example.violations);
-    let violations: BTreeMap<&str, &Violation> = violations.map(|one| (one.id, one)).collect();
+    let violations: BTreeMap<&str, &Violation> = violations
+        .map(|violation| (violation.id, violation))
+        .collect();
     problems.extend(violations.into_iter().map(|(id, violation)| Problem {
-        runs: Some(results.count_where(|run| run.violations.iter().any(|one| one.id == id))),
+        runs: Some(
+            results.count_where(|run| run.violations.iter().any(|violation| violation.id == id)),
+        ),
         ..ProblemKind::Violation(violation.clone()).into()
     }));
     problems
@@ -260,7 +264,7 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
                 phase
                     .findings
                     .first()
-                    .map(|one| ProblemKind::Degraded(one.cause)),
+                    .map(|finding| ProblemKind::Degraded(finding.cause)),
             );
         } else {
             kinds.push(ProblemKind::NodesDown(down));

@@ -210,8 +210,8 @@ impl Inputs {
             .any(|node| node.config.node_id() == id)
     }
 
-    pub(crate) fn nodes_with(&self, has: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
-        let found = self.nodes.iter().filter(|(_, node)| has(node));
+    pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
+        let found = self.nodes.iter().filter(|(_, node)| predicate(node));
         found.map(|(id, _)| *id).collect()
     }
 
@@ -238,9 +238,9 @@ impl Inputs {
                 .nodes
                 .iter()
                 .filter(|node| node.config.server().has_role(ProcessRole::Controller));
-            let (unsure, sure): (Vec<_>, Vec<_>) =
+            let (unsure, verified): (Vec<_>, Vec<_>) =
                 controllers.partition(|node| doubtful.contains(&node.config.node_id()));
-            let decides_leader = !unsure.is_empty() && sure.len() <= unsure.len();
+            let decides_leader = !unsure.is_empty() && verified.len() <= unsure.len();
             check.assumptions.push(Assumption::Deployment {
                 what,
                 decides_leader,

@@ -91,7 +91,7 @@ impl<'a> Verdict<'a> {
     pub fn add(&mut self, problems: impl IntoIterator<Item = Problem>) {
         self.problems.extend(problems);
         self.problems
-            .sort_by_key(|one| (Reverse(one.kind.status()), one.kind.rank()));
+            .sort_by_key(|problem| (Reverse(problem.kind.status()), problem.kind.rank()));
     }
 
     /// Adds a problem if the requirement is not met.
@@ -109,7 +109,7 @@ impl<'a> Verdict<'a> {
         let unproven = claim
             .unmet(requirement)
             .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
-        let breaks = |one: &&Problem| match (requirement, &one.kind) {
+        let breaks = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
             // The runs do not show what such a node does.
@@ -122,7 +122,7 @@ impl<'a> Verdict<'a> {
             (Requirement::Active, kind) => matches!(kind, Kind::NoController | Kind::RollStopped),
             // The claim decides, and the problem only explains it.
             (Requirement::NoLoss | Requirement::Messages | Requirement::Metadata, kind) => {
-                unproven.is_some() && (kind.is_loss() || self.hides_loss(one))
+                unproven.is_some() && (kind.is_loss() || self.hides_loss(problem))
             }
             (Requirement::Rollback, kind) => {
                 matches!(kind, Kind::NoRollback(_) | Kind::NoController)
@@ -137,9 +137,9 @@ impl<'a> Verdict<'a> {
             ),
             (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
         };
-        let unmet = self.problems.iter().find(breaks).map(|one| Problem {
-            kind: Kind::Unmet(requirement, one.headline(self.timings)),
-            ..*one
+        let unmet = self.problems.iter().find(breaks).map(|problem| Problem {
+            kind: Kind::Unmet(requirement, problem.headline(self.timings)),
+            ..*problem
         });
         self.add(unmet.or(unproven.map(|why| Kind::Unmet(requirement, why).into())));
     }
@@ -172,12 +172,12 @@ impl<'a> Verdict<'a> {
     pub fn status(&self) -> Status {
         self.problems
             .first()
-            .map_or(Status::Passed, |one| one.kind.status())
+            .map_or(Status::Passed, |problem| problem.kind.status())
     }
 
     /// Whether the kind of any problem satisfies a predicate.
     pub fn has(&self, is_meant: impl Fn(&ProblemKind) -> bool) -> bool {
-        self.problems.iter().any(|one| is_meant(&one.kind))
+        self.problems.iter().any(|problem| is_meant(&problem.kind))
     }
 
     /// Whether every run was made and compared with the input, and no loss was found. Messages may be unchecked.
@@ -198,10 +198,12 @@ impl<'a> Verdict<'a> {
 
     /// The assumptions that the user has not confirmed.
     pub fn assumptions(&self) -> impl Iterator<Item = &Assumption> {
-        self.problems.iter().filter_map(|one| match &one.kind {
-            ProblemKind::Assumption(assumption) => Some(assumption),
-            _ => None,
-        })
+        self.problems
+            .iter()
+            .filter_map(|problem| match &problem.kind {
+                ProblemKind::Assumption(assumption) => Some(assumption),
+                _ => None,
+            })
     }
 
     /// The problem that the first line names. An unmet requirement is explained by the problem behind it, and so is a violated
@@ -211,35 +213,35 @@ impl<'a> Verdict<'a> {
         let all = || {
             self.problems
                 .iter()
-                .filter(|one| !matches!(one.kind, Kind::Assumption(_)))
+                .filter(|problem| !matches!(problem.kind, Kind::Assumption(_)))
         };
-        let is_cause = |one: &&Problem| {
-            one.kind.status() >= Status::Unhealthy && !matches!(one.kind, Kind::Unmet(..))
+        let is_cause = |problem: &&Problem| {
+            problem.kind.status() >= Status::Unhealthy && !matches!(problem.kind, Kind::Unmet(..))
         };
         let worst = all().find(is_cause).or(all().next())?;
         let instead = match &worst.kind {
-            Kind::Violation(_) => all().find(|one| matches!(one.kind, Kind::Fault(_))),
+            Kind::Violation(_) => all().find(|problem| matches!(problem.kind, Kind::Fault(_))),
             kind if kind.status() == Status::Unhealthy && !kind.is_loss() => {
-                all().find(|one| self.hides_loss(one))
+                all().find(|problem| self.hides_loss(problem))
             }
             _ => None,
         };
-        Some(instead.unwrap_or(worst)).filter(|one| one.kind.status() > Status::Passed)
+        Some(instead.unwrap_or(worst)).filter(|problem| problem.kind.status() > Status::Passed)
     }
 
     /// The first line of `rehearse`.
     pub fn headline(&self) -> String {
         let times = text::times(self.timings.count(), self.timings);
         let claim = self.claim().text();
-        let well = format!("a controller is active at the end{times}, and {claim}");
+        let success = format!("a controller is active at the end{times}, and {claim}");
         let mut wordings = match self
             .worst()
             .map(|worst| (&worst.kind, worst.headline(self.timings)))
         {
-            None => vec![well, claim],
+            None => vec![success, claim],
             Some((ProblemKind::UnknownLogs(_), text)) => vec![text],
             Some((kind, text)) if kind.status() == Status::Warning => {
-                [&well, &claim, "no loss was found"]
+                [&success, &claim, "no loss was found"]
                     .map(|result| format!("{result}; but {text}"))
                     .into()
             }
@@ -335,8 +337,8 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
         .check
         .assumptions
         .iter()
-        .filter(|one| given.is_confirmed(one));
-    notes.extend(confirmed.map(|one| format!("you have confirmed that {one}")));
+        .filter(|assumption| given.is_confirmed(assumption));
+    notes.extend(confirmed.map(|assumption| format!("you have confirmed that {assumption}")));
     let forks = obligations.iter().filter_map(|log| match &log.standing {
         Standing::Lost(_, entities) if !entities.is_empty() => {
             Some(format!("the logs differ in {}", entity_list(entities)))

@@ -128,7 +128,7 @@ impl ProblemKind {
             ProblemKind::Fault(_) => ("fault", Status::Unhealthy, 4),
             ProblemKind::Irregularity(_) => ("irregularity", Status::Warning, 0),
             ProblemKind::Assumption(_) => ("assumption", Status::Warning, 4),
-            ProblemKind::Damage(one) if one.kind == DamageKind::TornTail => {
+            ProblemKind::Damage(damage) if damage.kind == DamageKind::TornTail => {
                 ("torn-tail", Status::Warning, 0)
             }
             ProblemKind::Damage(_) => ("damage", Status::Failed, 1),
@@ -142,7 +142,7 @@ impl ProblemKind {
             ProblemKind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             ProblemKind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
             ProblemKind::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
-            ProblemKind::Partitions(one) if one.when == When::Downtime => {
+            ProblemKind::Partitions(unavailable) if unavailable.when == When::Downtime => {
                 ("partitions-unavailable", Status::Passed, 0)
             }
             ProblemKind::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
@@ -247,16 +247,16 @@ impl ProblemKind {
                 groups.map(|group| old_brokers(feature, group)).collect()
             }
             ProblemKind::Outage(ids) => {
-                let who = if ids.len() == 1 { "" } else { "any one of " };
+                let prefix = if ids.len() == 1 { "" } else { "any one of " };
                 vec![format!(
-                    "there is no quorum while {who}{} is down: no majority of the voters is left",
+                    "there is no quorum while {prefix}{} is down: no majority of the voters is left",
                     nodes(ids)
                 )]
             }
             ProblemKind::BrokersDown(all) | ProblemKind::BrokerWarnings(all) => {
                 brokers::by_text(all)
             }
-            ProblemKind::Partitions(one) => one.details(),
+            ProblemKind::Partitions(unavailable) => unavailable.details(),
             ProblemKind::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
             ProblemKind::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
             ProblemKind::Leftover(leftover) => vec![leftover.explanation()],
@@ -300,8 +300,8 @@ fn times_of_loss(results: &Timings) -> String {
 
 fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
     let is_certain = losses.iter().any(|loss| loss.certain);
-    let meant = losses.iter().filter(|loss| loss.certain == is_certain);
-    let names: BTreeSet<&str> = meant.map(|loss| loss.partition.as_str()).collect();
+    let selected = losses.iter().filter(|loss| loss.certain == is_certain);
+    let names: BTreeSet<&str> = selected.map(|loss| loss.partition.as_str()).collect();
     let what = if is_certain {
         "LOSS of messages"
     } else {
@@ -335,12 +335,12 @@ fn all_torn(ids: &[NodeId]) -> String {
 }
 
 fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
-    let who = if exit.is_container {
+    let launcher = if exit.is_container {
         "container"
     } else {
         "start script"
     };
-    format!("the {who} of node {node} exits before Kafka starts")
+    format!("the {launcher} of node {node} exits before Kafka starts")
 }
 
 impl Problem {
@@ -361,11 +361,14 @@ impl Problem {
             Kind::Messages(losses) => format!("{}{times}", partitions_lost(losses)),
             Kind::NoVolume { node, .. } => without_volume(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),
-            Kind::Assumption(one) => format!("it is assumed that {one}"),
-            Kind::Damage(one) if one.kind == DamageKind::TornTail => {
-                format!("the log of node {} ends in an incomplete batch", one.node)
+            Kind::Assumption(assumption) => format!("it is assumed that {assumption}"),
+            Kind::Damage(damage) if damage.kind == DamageKind::TornTail => {
+                format!(
+                    "the log of node {} ends in an incomplete batch",
+                    damage.node
+                )
             }
-            Kind::Damage(one) => format!("DAMAGE in the files of node {}", one.node),
+            Kind::Damage(damage) => format!("DAMAGE in the files of node {}", damage.node),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::AllLogsTorn(ids) => all_torn(ids),
             Kind::EntryPoint(id, exit) => exits_early(*id, exit),
@@ -410,7 +413,7 @@ impl Problem {
                 brokers::named(&all.iter().map(|(id, _)| *id).collect::<Vec<_>>())
             ),
             Kind::BrokerWarnings(_) => format!("a broker logs an error in step {step}"),
-            Kind::Partitions(one) => one.headline(step),
+            Kind::Partitions(unavailable) => unavailable.headline(step),
             Kind::OldBrokers { .. } => format!("step {step} needs upgraded brokers"),
             Kind::Outage(_) | Kind::Downtime => {
                 format!("the quorum is unavailable during step {step}")

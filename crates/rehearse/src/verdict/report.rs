@@ -138,31 +138,34 @@ impl Verdict<'_> {
     }
 
     pub(crate) fn report_under(&self, headline: String) -> VerdictReport {
-        let problems = self.problems.iter().filter(|one| {
-            one.kind.status() > Status::Passed
-                || matches!(one.kind, ProblemKind::DynamicQuorum { .. })
+        let problems = self.problems.iter().filter(|problem| {
+            problem.kind.status() > Status::Passed
+                || matches!(problem.kind, ProblemKind::DynamicQuorum { .. })
         });
-        let problems = problems.map(|one| ProblemReport {
-            kind: one.kind.name(),
-            status: one.kind.status(),
-            step: one.step.map(|at| at + 1),
-            runs: one.runs,
-            text: one.headline(self.timings),
-            details: one.kind.details(),
-            remedy: one.kind.remedy(),
+        let problems = problems.map(|problem| ProblemReport {
+            kind: problem.kind.name(),
+            status: problem.kind.status(),
+            step: problem.step.map(|at| at + 1),
+            runs: problem.runs,
+            text: problem.headline(self.timings),
+            details: problem.kind.details(),
+            remedy: problem.kind.remedy(),
         });
-        let missing = self.problems.iter().filter_map(|one| match &one.kind {
-            ProblemKind::Loss { missing, .. } => Some(missing),
-            _ => None,
+        let missing = self
+            .problems
+            .iter()
+            .filter_map(|problem| match &problem.kind {
+                ProblemKind::Loss { missing, .. } => Some(missing),
+                _ => None,
+            });
+        let assumptions = self.assumptions().map(|assumption| AssumptionReport {
+            kind: assumption.name(),
+            text: assumption.to_string(),
+            decides_leader: assumption.decides_leader(),
         });
-        let assumptions = self.assumptions().map(|one| AssumptionReport {
-            kind: one.name(),
-            text: one.to_string(),
-            decides_leader: one.decides_leader(),
-        });
-        let not_checked = self.not_checked.iter().map(|one| UncheckedReport {
-            kind: one.name(),
-            text: one.to_string(),
+        let not_checked = self.not_checked.iter().map(|part| UncheckedReport {
+            kind: part.name(),
+            text: part.to_string(),
         });
         VerdictReport {
             status: self.status(),

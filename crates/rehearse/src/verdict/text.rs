@@ -16,12 +16,15 @@ const MAX_HEADLINE_CHARS: usize = 160;
 
 /// The first of the wordings that fits into the first line together with `suffix`. If none does, the last one is cut.
 pub(super) fn fitted(wordings: &[String], suffix: &str) -> String {
-    let room = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
-    if let Some(whole) = wordings.iter().find(|text| text.chars().count() <= room) {
+    let max_chars = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
+    if let Some(whole) = wordings
+        .iter()
+        .find(|text| text.chars().count() <= max_chars)
+    {
         return format!("{whole}{suffix}");
     }
     let last = wordings.last().map_or("", String::as_str);
-    let start: String = last.chars().take(room.saturating_sub(1)).collect();
+    let start: String = last.chars().take(max_chars.saturating_sub(1)).collect();
     let words = start
         .rsplit_once(' ')
         .map_or(start.as_str(), |(words, _)| words);
@@ -105,7 +108,7 @@ impl LostRange {
 impl fmt::Display for LostRange {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (from, to) = self.offsets;
-        let (offsets, verb, them) = if from == to {
+        let (offsets, verb, pronoun) = if from == to {
             (format!("offset {from}"), "is", "it")
         } else {
             (format!("offsets {from} to {to}"), "are", "them")
@@ -120,7 +123,7 @@ impl fmt::Display for LostRange {
             [] => f.write_str("the log was truncated, and there is no leader"),
             leaders => {
                 let names: Vec<String> = leaders.iter().map(ToString::to_string).collect();
-                write!(f, "node {} leads without {them}", names.join(" or "))
+                write!(f, "node {} leads without {pronoun}", names.join(" or "))
             }
         }
     }

@@ -66,8 +66,8 @@ pub(super) fn all(
     for config in given.plans[0].all_configs() {
         let all = config::preflight::not_checked(config.server()).into_iter();
         // A rehearsal simulates the broker, so that part is checked.
-        for one in all.filter(|one| *one != config::preflight::NotChecked::BrokerHalf) {
-            add(one.name(), one.to_string(), Some(config.node_id()));
+        for part in all.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
+            add(part.name(), part.to_string(), Some(config.node_id()));
         }
     }
     for (id, node) in &given.nodes {

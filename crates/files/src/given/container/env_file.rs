@@ -179,7 +179,12 @@ impl Parser<'_> {
     ) -> Result<(String, &'t str), String> {
         let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
         let mut end = line_end(0);
-        let own = |name: &str| self.into.variables.get(name).map(|one| one.value.clone());
+        let own = |name: &str| {
+            self.into
+                .variables
+                .get(name)
+                .map(|variable| variable.value.clone())
+        };
         let mut interpolation = Interpolation {
             dialect: Dialect::Shell,
             lookup: &|name| own(name).or_else(|| (self.outer)(name)),

@@ -44,15 +44,15 @@ impl Image {
 
     /// The image for which the variables were most likely written.
     pub(crate) fn of_environment(environment: &Environment) -> Image {
-        let has = |prefix: &str| {
+        let has_prefix = |prefix: &str| {
             environment
                 .variables
                 .keys()
                 .any(|name| name.starts_with(prefix))
         };
         // Every node needs this property, and Bitnami has no alias for it.
-        if has("BITNAMI_APP_NAME")
-            || has(bitnami::PREFIX) && !has("KAFKA_CONTROLLER_LISTENER_NAMES")
+        if has_prefix("BITNAMI_APP_NAME")
+            || has_prefix(bitnami::PREFIX) && !has_prefix("KAFKA_CONTROLLER_LISTENER_NAMES")
         {
             Image::Bitnami
         } else if [
@@ -62,7 +62,7 @@ impl Image {
             "UB_CLASSPATH",
         ]
         .into_iter()
-        .any(has)
+        .any(has_prefix)
         {
             Image::Confluent
         } else {

@@ -199,7 +199,7 @@ fn add_listeners(service: &Service, lines: &mut Lines) {
         };
         let listeners = advertised
             .split(',')
-            .map(|one| on_all_interfaces(one).unwrap_or_else(|| one.to_owned()));
+            .map(|listener| on_all_interfaces(listener).unwrap_or_else(|| listener.to_owned()));
         lines.set("listeners", &listeners.collect::<Vec<_>>().join(","), None);
     }
 }

@@ -59,8 +59,10 @@ impl Service {
         let variable = self.environment.variables.get(name);
         Setting {
             name: name.to_owned(),
-            file: variable.map_or(&self.file, |one| &one.file).clone(),
-            line: variable.map(|one| one.line),
+            file: variable
+                .map_or(&self.file, |variable| &variable.file)
+                .clone(),
+            line: variable.map(|variable| variable.line),
             service: self.name.clone(),
             is_property: false,
         }
@@ -69,8 +71,9 @@ impl Service {
     /// The words of `entrypoint` and `command`, including those of a script for `sh -c`.
     pub(crate) fn words(&self) -> Vec<&str> {
         let arguments = self.entrypoint.iter().flatten().chain(&self.command);
-        let words =
-            arguments.flat_map(|one| one.split(|ch: char| ch.is_whitespace() || ";&".contains(ch)));
+        let words = arguments.flat_map(|argument| {
+            argument.split(|ch: char| ch.is_whitespace() || ";&".contains(ch))
+        });
         let words = words.map(|word| word.trim_matches(['"', '\'']));
         words.filter(|word| !word.is_empty()).collect()
     }

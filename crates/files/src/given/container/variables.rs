@@ -57,8 +57,9 @@ impl Environment {
         let earlier = self
             .variables
             .get(name)
-            .filter(|one| one.file == file && one.value != value);
-        if let Some(earlier) = earlier.filter(|one| name.starts_with("KAFKA_") && one.line != line)
+            .filter(|variable| variable.file == file && variable.value != value);
+        if let Some(earlier) =
+            earlier.filter(|variable| name.starts_with("KAFKA_") && variable.line != line)
         {
             let name = shown_name(name);
             self.notes.push(format!(

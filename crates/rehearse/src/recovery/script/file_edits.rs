@@ -99,15 +99,15 @@ impl Script<'_> {
         let setting = self.deployment.setting(id, key);
         let (name, place) = setting
             .as_ref()
-            .map_or((key, key), |one| (&one.name, &one.location));
+            .map_or((key, key), |setting| (&setting.name, &setting.location));
         let text = match value {
             Some(value) if setting.is_none() => format!("set {name}={value}"),
             Some(value) => format!("set {name}={value} ({place})"),
             None => format!("remove {place}"),
         };
         let shell = setting
-            .filter(|one| one.syntax != Syntax::Other)
-            .map(|one| set_property(&one, key, value));
+            .filter(|setting| setting.syntax != Syntax::Other)
+            .map(|setting| set_property(&setting, key, value));
         self.add(Some(id), Action::Edit, text, shell);
     }
 

@@ -21,7 +21,7 @@ impl Script<'_> {
         let file = self
             .deployment
             .setting(id, "node.id")
-            .filter(|one| one.syntax != Syntax::Other);
+            .filter(|setting| setting.syntax != Syntax::Other);
         file.map_or_else(
             || PROPERTIES_VARIABLE.to_owned(),
             |setting| operand(&setting.file),
@@ -121,12 +121,12 @@ impl Script<'_> {
         let address = broker.and_then(|id| client_address(&self.server(id)));
         let address = address.map_or(BROKER_VARIABLE.to_owned(), |address| quoted(&address));
         // A legal topic name needs no escaping in JSON.
-        let each = partitions
+        let entries = partitions
             .iter()
             .map(|(topic, number)| format!(r#"{{"topic":{topic:?},"partition":{number}}}"#));
         let list = quoted(&format!(
             r#"{{"partitions":[{}]}}"#,
-            each.collect::<Vec<_>>().join(",")
+            entries.collect::<Vec<_>>().join(",")
         ));
         let file = format!("elect-{:08x}-{}.json", self.tag, self.instructions.len());
         let shell = format!(

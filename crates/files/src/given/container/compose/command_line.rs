@@ -10,7 +10,7 @@ pub(super) fn split(text: &str) -> Option<Vec<String>> {
             (None, ';' | '&' | '|' | '<' | '>') => {
                 // A word that begins with a digit counts as the descriptor of a redirection.
                 word.take_if(|word| {
-                    ch == '>' && word.starts_with(|one: char| one.is_ascii_digit())
+                    ch == '>' && word.starts_with(|first: char| first.is_ascii_digit())
                 });
                 break;
             }

@@ -79,7 +79,7 @@ fn raw_statement<'t>(line: &'t str, next: &'t str) -> Result<Statement<'t>, &'st
     let (name, value) = line.split_once('=').unzip();
     match name.unwrap_or(line) {
         name if name.is_empty() || name.contains([' ', '\t']) => Err("this is not an assignment"),
-        name => Ok((name, value.map(|one| RawValue::Literal(one.into())), next)),
+        name => Ok((name, value.map(|text| RawValue::Literal(text.into())), next)),
     }
 }
 
@@ -92,7 +92,7 @@ fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
     let name = name.trim_end();
     if !name
         .chars()
-        .all(|one| one.is_alphanumeric() || "_.-[]".contains(one))
+        .all(|ch| ch.is_alphanumeric() || "_.-[]".contains(ch))
     {
         return Err("this is not an assignment");
     }

@@ -81,12 +81,12 @@ impl<'a> Expansion<'a> {
             Value::Null => Value::Null,
             Value::Text(text) => return self.text(node, text, variable),
             Value::List(items) => {
-                Value::List(items.iter().map(|one| self.node(one, None)).collect())
+                Value::List(items.iter().map(|child| self.node(child, None)).collect())
             }
             Value::Map(map) => {
                 let entries = map
                     .iter()
-                    .map(|(key, one)| (key.clone(), self.node(one, None)));
+                    .map(|(key, child)| (key.clone(), self.node(child, None)));
                 Value::Map(Rc::new(entries.collect()))
             }
         })

@@ -34,7 +34,10 @@ pub(crate) fn read(file: &str, text: &str, outer: &Lookup) -> Result<Vec<ReadSer
 /// Reports host ports that several services publish, because only the first of their containers starts.
 fn report_shared_ports(services: &mut [ReadService]) {
     let mut owners = std::collections::BTreeMap::<String, Vec<String>>::new();
-    for (service, _) in services.iter().filter(|(one, _)| one.replicas != Some(0)) {
+    for (service, _) in services
+        .iter()
+        .filter(|(service, _)| service.replicas != Some(0))
+    {
         for port in &service.published_ports {
             let names = owners.entry(port.clone()).or_default();
             names.extend(service.name.clone());

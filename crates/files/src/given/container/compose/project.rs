@@ -137,7 +137,7 @@ impl<'a> Project<'a> {
         if let Some(list) = self.variable("COMPOSE_FILE") {
             let separator = self
                 .variable("COMPOSE_PATH_SEPARATOR")
-                .filter(|one| !one.is_empty());
+                .filter(|text| !text.is_empty());
             let mut files = list.split(separator.as_deref().unwrap_or(":")).map(beside);
             if files.next().as_ref().is_some_and(is_named) {
                 return files.collect();

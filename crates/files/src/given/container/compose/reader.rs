@@ -120,12 +120,12 @@ impl Reader<'_> {
                 "profiles" => self.profiles(node),
                 "ports" => node.items().iter().for_each(|port| self.port(port)),
                 "depends_on" => self.depends_on(node),
-                "volumes" => node.items().iter().for_each(|one| self.volume(one)),
-                "tmpfs" => node.items().iter().for_each(|one| self.tmpfs(one)),
+                "volumes" => node.items().iter().for_each(|item| self.volume(item)),
+                "tmpfs" => node.items().iter().for_each(|item| self.tmpfs(item)),
                 "configs" | "secrets" => node
                     .items()
                     .iter()
-                    .for_each(|one| self.mounted_file(key, one)),
+                    .for_each(|item| self.mounted_file(key, item)),
                 "user" if matches!(node.text(), Some("root" | "0" | "0:0" | "root:root")) => {}
                 "network_mode" if node.text() == Some("none") => {}
                 "network_mode" | "extra_hosts" | "links" | "external_links" | "dns" => {
@@ -179,8 +179,8 @@ impl Reader<'_> {
 
     /// Without `COMPOSE_PROFILES`, the profile is probably chosen on the command line.
     fn profiles(&mut self, node: &Node) {
-        let own: Vec<String> = node.items().iter().map(|one| self.text(one)).collect();
-        let is_own = |name: &str| name == "*" || own.iter().any(|one| one == name);
+        let own: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
+        let is_own = |name: &str| name == "*" || own.iter().any(|profile| profile == name);
         match self
             .project
             .variable("COMPOSE_PROFILES")
@@ -214,7 +214,9 @@ impl Reader<'_> {
             return;
         };
         let address = address.filter(|address| *address != "0.0.0.0");
-        let address = address.map(|one| format!("{one}:")).unwrap_or_default();
+        let address = address
+            .map(|address| format!("{address}:"))
+            .unwrap_or_default();
         let protocol = protocol.unwrap_or("tcp");
         let ports = (first..=last).take(MAX_PORTS_OF_RANGE);
         let ports = ports.map(|port| format!("{address}{port}/{protocol}"));
@@ -326,7 +328,7 @@ impl Reader<'_> {
         if environment
             .variables
             .values()
-            .any(|one| one.value.contains("${"))
+            .any(|variable| variable.value.contains("${"))
         {
             environment
                 .unset

@@ -40,7 +40,9 @@ enum Agreement {
 /// A service in the form that `tests/compose-sweep` records.
 fn described(service: &Service) -> Value {
     let variables = service.environment.variables.iter();
-    let variables: BTreeMap<_, _> = variables.map(|(name, one)| (name, &one.value)).collect();
+    let variables: BTreeMap<_, _> = variables
+        .map(|(name, variable)| (name, &variable.value))
+        .collect();
     let mounts = service.mounts.0.iter().map(|(target, mount)| {
         let source = match mount {
             Mount::Bind(path) => format!("bind {path}"),
@@ -72,7 +74,7 @@ fn is_equal_except_unset(ours: &Value, theirs: &Value) -> bool {
     match (ours, theirs) {
         (Value::String(text), _) if text.contains("${UNSET}") => true,
         (Value::Object(ours), Value::Object(theirs)) => {
-            let is_equal = |(key, one)| is_equal_except_unset(one, &theirs[key]);
+            let is_equal = |(key, value)| is_equal_except_unset(value, &theirs[key]);
             ours.keys().eq(theirs.keys()) && ours.iter().all(is_equal)
         }
         _ => ours == theirs,
@@ -90,11 +92,13 @@ fn compare(case: &Case) -> Result<Agreement, String> {
     let file = format!("{root}/{}", case.main);
     let outer = |name: &str| case.variables.get(name).cloned();
     let ours = super::read(&file, &case.files[&case.main], &outer).and_then(|all| {
-        let each = all.into_iter().map(|(one, result)| result.map(|()| one));
-        each.collect::<Result<Vec<_>, _>>()
+        let services = all
+            .into_iter()
+            .map(|(service, result)| result.map(|()| service));
+        services.collect::<Result<Vec<_>, _>>()
     });
-    let reports = |one: &Service, words| one.unread.iter().any(|part| part.contains(words));
-    let has_two_mounts = |one: &Service| reports(one, "several mounts");
+    let reports = |service: &Service, words| service.unread.iter().any(|part| part.contains(words));
+    let has_two_mounts = |service: &Service| reports(service, "several mounts");
     let (mut ours, theirs) = match (ours, &case.services) {
         (Err(_), None) => return Ok(Agreement::BothRefuse),
         (Err(error), Some(_)) => return Err(format!("only we refuse: {error}")),
@@ -107,8 +111,8 @@ fn compare(case: &Case) -> Result<Agreement, String> {
         (Ok(_), None) => return Err(format!("only Compose refuses: {}", case.error)),
         (Ok(ours), Some(theirs)) => (ours, theirs),
     };
-    ours.retain(|one| !one.is_disabled);
-    let names: BTreeSet<_> = ours.iter().flat_map(|one| &one.name).collect();
+    ours.retain(|service| !service.is_disabled);
+    let names: BTreeSet<_> = ours.iter().flat_map(|service| &service.name).collect();
     if !names.iter().copied().eq(theirs.keys()) {
         return Err(format!("services {names:?}, not {:?}", theirs.keys()));
     }

@@ -48,7 +48,10 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
         .to_owned(),
         source: source.map(str::to_owned),
         target: target.to_owned(),
-        is_read_only: options.split(',').rfind(|one| matches!(*one, "ro" | "rw")) == Some("ro"),
+        is_read_only: options
+            .split(',')
+            .rfind(|option| matches!(*option, "ro" | "rw"))
+            == Some("ro"),
     })
 }
 
@@ -158,7 +161,7 @@ impl Reader<'_> {
             "tmpfs",
             target,
             Mount::Tmpfs,
-            options.split(',').any(|one| one == "ro"),
+            options.split(',').any(|option| option == "ro"),
         );
     }
 
