@@ -1,15 +1,18 @@
-//! Reads the requests about topics, configs, ACLs, credentials and quotas. They pass through their wire form, so the
-//! comparison with Kafka also covers the names and types of its fields.
+//! Reads controller requests from the JSON of Kafka's converters. They pass through the wire format, so the comparison
+//! with Kafka also covers the names and types of its fields.
 
 use std::collections::BTreeSet;
 
+use files::json::{Fields, Secrets};
 use files::recorded::{EncodeError, message};
-use protocol::controller::{AclBinding, ControllerRequest};
-use protocol::wire::controller_rpc::ControllerApi;
+use protocol::controller::{AclBinding, AlterPartitionForm, ControllerRequest};
+use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::{self, Api, Message};
 use records::feature::Line;
+use records::{FieldKind, StructSchema};
+use releases::client::{ClientForms, FixedReplicationFactor, TopicNaming};
 use releases::controller_api_versions;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
 use crate::{CommandRefusal, ControllerOperation};
@@ -39,16 +42,14 @@ pub(super) fn api(operation: &str) -> Option<ControllerApi> {
     found.map(|(_, api)| api)
 }
 
-/// Reads a request in the newest version of its API.
-pub(super) fn read(
+fn decode(
     api: ControllerApi,
     request: &Value,
-    line: Line,
-) -> Result<ControllerOperation, Exception> {
+    version: i16,
+) -> Result<ControllerMessage, Exception> {
     let kind = Api::from(api).request();
     let malformed =
         |text: String| Exception::malformed(format!("`request` is not a {kind}: {text}"));
-    let version = controller_api_versions(line, api as i16).map_or(0, |all| *all.end());
     let bytes = message(wire::schema(kind), request, version).map_err(|error| match error {
         // The value may be a password.
         EncodeError::Value {
@@ -59,10 +60,80 @@ pub(super) fn read(
         other => malformed(other.to_string()),
     })?;
     let decoded = wire::decode(kind, version, &bytes.into());
-    let Message::Controller(form) = decoded.map_err(|error| malformed(error.to_string()))? else {
-        return Err(malformed("it belongs to raft".to_owned()));
+    match decoded.map_err(|error| malformed(error.to_string()))? {
+        Message::Controller(message) => Ok(*message),
+        _ => Err(malformed("it belongs to raft".to_owned())),
+    }
+}
+
+/// Reads a request whose missing fields take their defaults. `None` if the operation or its content is not supported.
+pub(super) fn read_partial(
+    operation: &str,
+    json: &Value,
+    line: Line,
+) -> Result<Option<ControllerRequest>, Exception> {
+    let forms = ClientForms::of(line);
+    let (api, version) = match operation {
+        "allocateProducerIds" => (ControllerApi::AllocateProducerIds, 0),
+        "alterPartition" => (ControllerApi::AlterPartition, 2),
+        "alterPartitionReassignments" => (
+            ControllerApi::AlterPartitionReassignments,
+            (forms.fixed_replication_factor == FixedReplicationFactor::Known).into(),
+        ),
+        "assignReplicasToDirs" => (ControllerApi::AssignReplicasToDirs, 0),
+        "electLeaders" if !json["electionType"].is_null() => (ControllerApi::ElectLeaders, 2),
+        "processBrokerHeartbeat" => (ControllerApi::BrokerHeartbeat, 2),
+        _ => return Ok(None),
     };
-    let request = match form.into_request() {
+    let complete = with_defaults(wire::schema(Api::from(api).request()), json);
+    let mut request = decode(api, &complete, version)?.into_request().ok();
+    // Kafka's driver passes every request as version 0, in which older releases identify topics by name.
+    if let Some(ControllerRequest::AlterPartition(request)) = &mut request
+        && forms.alter_partition_topics == TopicNaming::ByName
+    {
+        request.form = AlterPartitionForm::ByName;
+        for (index, topic) in request.topics.iter_mut().enumerate() {
+            let name = json["topics"][index]["topicName"].as_str();
+            topic.name = name.unwrap_or_default().into();
+        }
+    }
+    Ok(request)
+}
+
+fn with_defaults(schema: &StructSchema, json: &Value) -> Value {
+    let mut object = Map::new();
+    for field in schema.fields {
+        let value = match (&json[field.name], field.kind) {
+            (Value::Null, _) if field.tag.is_some() => continue,
+            (Value::Null, _) => {
+                let mut default = Fields::new(Secrets::Shown);
+                (field.visit_default)(&mut default);
+                default.finish()
+            }
+            (
+                Value::Array(items),
+                FieldKind::Array(FieldKind::Struct(inner))
+                | FieldKind::Nullable(FieldKind::Array(FieldKind::Struct(inner))),
+            ) => items
+                .iter()
+                .map(|item| with_defaults(inner, item))
+                .collect(),
+            (value, _) => value.clone(),
+        };
+        object.insert(field.name.to_owned(), value);
+    }
+    object.into()
+}
+
+/// Reads a request that has every field of the newest version of its API.
+pub(super) fn read(
+    api: ControllerApi,
+    request: &Value,
+    line: Line,
+) -> Result<ControllerOperation, Exception> {
+    let kind = Api::from(api).request();
+    let version = controller_api_versions(line, api as i16).map_or(0, |range| *range.end());
+    let request = match decode(api, request, version)?.into_request() {
         Ok(request) => request,
         Err(unmodelled) => {
             let what = format!("a {kind} with {}", unmodelled.0);
@@ -111,5 +182,8 @@ fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
         }
         _ => false,
     };
-    has_duplicates.then_some("the request names a topic or resource twice; a server removes it before it calls the controller")
+    has_duplicates.then_some(
+        "the request names a topic or resource twice; a server removes it \
+         before it calls the controller",
+    )
 }

@@ -14,7 +14,7 @@ use files::json::{ByteStrings, Fields, Secrets};
 pub(super) const TOPIC: &str = "__cluster_metadata";
 pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
-fn shown(message: &Message, version: i16) -> Value {
+pub(super) fn shown(message: &Message, version: i16) -> Value {
     let mut fields = Fields::new(Secrets::Shown).with_bytes(ByteStrings::Counted);
     wire::show(message, version, &mut fields);
     fields.finish()

@@ -1,7 +1,7 @@
 //! Schedules for [`Drive`](crate::Drive) as JSON lines, in the format of the driver of Kafka's own classes.
 //!
 //! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
-//! `admin_requests`, `requests_as_json`, `client_requests`, `given_records`), `exceptions` (errors), `responses` and `states` (write
+//! `admin_requests`, `client_requests`, `given_records`), `exceptions` (errors), `responses` and `states` (write
 //! the responses), `results` (results of controllers), `calls` (calls between replica and listener), `bodies` (messages in the format
 //! of Kafka's own JSON converters).
 
@@ -17,7 +17,6 @@ mod given_records;
 mod limits;
 mod lines;
 mod operations;
-mod requests_as_json;
 mod responses;
 mod results;
 mod session;

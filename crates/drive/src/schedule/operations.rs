@@ -1,7 +1,7 @@
 //! Reads the client requests to controllers.
 
 use crate::{CommandRefusal, ControllerOperation};
-use quorum_controller::request::{Execution, ResourceKind, UpgradeType};
+use quorum_controller::request::{BrokerWish, Execution, ResourceKind, UpgradeType};
 use quorum_controller::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, ControllerRegistration, ControllerRequest,
     Endpoint, FeatureUpdate, NewTopic, SetConfigs, UpdateFeatures,
@@ -10,10 +10,10 @@ use records::feature::VersionRange;
 use records::{NodeId, Uuid};
 use serde_json::Value;
 
+use super::admin_requests;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, expected, hint};
-use super::{admin_requests, requests_as_json};
 
 /// The operations with their own fields. All others contain a complete request.
 const OWN: [&str; 7] = [
@@ -133,7 +133,12 @@ fn heartbeat(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception
             broker_id: NodeId(id),
             broker_epoch,
             metadata_offset,
-            wish: requests_as_json::requested_state(fence == Some(true), shutdown == Some(true)),
+            wish: match (fence, shutdown) {
+                (Some(true), Some(true)) => BrokerWish::FenceAndShutDown,
+                (Some(true), _) => BrokerWish::Fence,
+                (_, Some(true)) => BrokerWish::ShutDown,
+                _ => BrokerWish::Serve,
+            },
             offline_log_dirs: Vec::new(),
             cordoned_log_dirs: None,
         })
@@ -202,7 +207,7 @@ fn given_whole(
     if let Some(api) = admin_requests::api(operation) {
         return admin_requests::read(api, request, line);
     }
-    if let Some(request) = requests_as_json::request(operation, request, line) {
+    if let Some(request) = admin_requests::read_partial(operation, request, line)? {
         return Ok(ControllerOperation::Request(request));
     }
     let what = format!("the controller's operation {operation}");

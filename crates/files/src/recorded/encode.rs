@@ -102,7 +102,10 @@ fn write_struct(
     let none = Map::new();
     let data = data.as_object().unwrap_or(&none);
     let mut tagged: Vec<(u32, Vec<u8>)> = Vec::new();
-    let known = schema.fields.iter().filter(|field| version >= field.since);
+    let known = schema
+        .fields
+        .iter()
+        .filter(|field| (field.since..=field.until).contains(&version));
     for field in known {
         match (data.get(field.name), field.tag) {
             (Some(value), None) => write_value(field, &field.kind, value, version, out)?,
