@@ -58,6 +58,7 @@ pub enum Call {
 
 /// A batch that a listener read.
 #[derive(Clone, Debug, PartialEq, Eq)]
+#[cfg_attr(feature = "schedule", derive(serde::Serialize))]
 pub struct ReadBatch {
     pub base: i64,
     /// Offset of the last record.

@@ -13,8 +13,9 @@ use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
 use serde::{Serialize, Serializer};
-use serde_json::{Value, json};
+use serde_json::Value;
 
+use crate::to_json::to_json;
 use terminal::{CommandError, Console};
 
 pub use fields::{ByteStrings, Fields, Secrets};
@@ -36,18 +37,56 @@ pub fn print(console: &mut Console, document: &impl Serialize) -> Result<(), Com
     Ok(())
 }
 
+#[derive(Serialize)]
+struct BatchJson {
+    #[serde(flatten)]
+    header: BatchHeader,
+    records: Vec<Value>,
+}
+
+#[derive(Serialize)]
+pub(crate) struct BatchHeader {
+    offset: i64,
+    epoch: i32,
+    control: bool,
+    size: usize,
+}
+
+#[derive(Serialize)]
+struct RecordJson {
+    r#type: &'static str,
+    version: i16,
+    data: Value,
+}
+
+#[derive(Serialize)]
+struct ViolationJson<'a> {
+    id: &'a str,
+    node: Option<i32>,
+    at_us: u64,
+    symptom: &'a str,
+    what: &'a str,
+    says: &'a str,
+}
+
+pub(crate) fn header(batch: &Batch) -> BatchHeader {
+    BatchHeader {
+        offset: batch.base_offset(),
+        epoch: batch.leader_epoch(),
+        control: batch.is_control(),
+        size: batch.size(),
+    }
+}
+
 /// A batch with its records.
 pub fn batch(batch: &Batch, secrets: Secrets) -> Value {
-    json!({
-        "offset": batch.base_offset(),
-        "epoch": batch.leader_epoch(),
-        "control": batch.is_control(),
-        "size": batch.size(),
-        "records": records(batch, secrets),
+    to_json(BatchJson {
+        header: header(batch),
+        records: records(batch, secrets),
     })
 }
 
-fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
+pub(crate) fn records(batch: &Batch, secrets: Secrets) -> Vec<Value> {
     let records = batch.records();
     records
         .map(|found| match found {
@@ -77,7 +116,11 @@ fn bytes_of(field: Option<&Bytes>) -> &[u8] {
 }
 
 fn unreadable(reason: &str) -> Value {
-    json!({ "type": "UNREADABLE", "version": 0, "data": { "reason": reason } })
+    to_json(RecordJson {
+        r#type: "UNREADABLE",
+        version: 0,
+        data: Value::from_iter([("reason", reason)]),
+    })
 }
 
 /// A metadata record.
@@ -92,7 +135,11 @@ pub fn record(record: &VersionedRecord, secrets: Secrets) -> Value {
     };
     let mut fields = Fields::new(secrets);
     record.accept(&mut fields);
-    json!({ "type": record.record.type_name(), "version": record.version, "data": fields.finish() })
+    to_json(RecordJson {
+        r#type: record.record.type_name(),
+        version: record.version,
+        data: fields.finish(),
+    })
 }
 
 /// A control record. Its version is next to the data, like that of a metadata record.
@@ -103,18 +150,22 @@ pub fn control_record(record: &ControlRecord, secrets: Secrets) -> Value {
     if let (Some(_), Some(data)) = (record.kind(), data.as_object_mut()) {
         data.shift_remove("version");
     }
-    json!({ "type": record.type_name(), "version": record.version().unwrap_or(0), "data": data })
+    to_json(RecordJson {
+        r#type: record.type_name(),
+        version: record.version().unwrap_or(0),
+        data,
+    })
 }
 
 /// A violated invariant.
 pub fn violation(violation: &Violation) -> Value {
-    json!({
-        "id": violation.id,
-        "node": violation.node.map(|node| node.0),
-        "at_us": violation.at.as_micros(),
-        "symptom": violation.breach.symptom().name(),
-        "what": violation.what,
-        "says": violation.sentence,
+    to_json(ViolationJson {
+        id: violation.id,
+        node: violation.node.map(|node| node.0),
+        at_us: violation.at.as_micros(),
+        symptom: violation.breach.symptom().name(),
+        what: &violation.what,
+        says: violation.sentence,
     })
 }
 
@@ -129,6 +180,7 @@ pub fn attributed(violated: &Violation, bugs: &[&str]) -> Value {
 mod tests {
     use records::control::LeaderChangeMessage;
     use records::metadata::{FeatureLevelRecord, UserScramCredentialRecord};
+    use serde_json::json;
 
     use super::*;
 

@@ -26,7 +26,10 @@ mod server_log;
 pub mod symptom;
 pub mod system_draws;
 pub mod text_file;
+mod to_json;
 mod topic_data;
+
+pub use to_json::to_json;
 
 /// Writes the archives of `kraftsim collect`, which [`given`] reads.
 pub mod collect {

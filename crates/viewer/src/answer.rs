@@ -7,8 +7,7 @@ use engine::playback::{Files, Options, run};
 use engine::run::Quirks;
 use releases::Release;
 use scenario::{Problem, parse};
-use serde::Deserialize;
-use serde_json::json;
+use serde::{Deserialize, Serialize};
 
 use crate::{Embedding, Recording, Report};
 
@@ -37,14 +36,23 @@ struct Request {
 pub fn answer(request: &str) -> String {
     let request = match serde_json::from_str::<Request>(request) {
         Ok(request) => request,
-        Err(error) => return json!({ "problem": error.to_string(), "line": null }).to_string(),
+        Err(error) => return failure(error.to_string(), None),
     };
     recorded(&request).unwrap_or_else(|problem| {
         let line = (problem.span.end > 0).then(|| problem.place(&request.text).line);
         let hint = problem.suggestion.map(|hint| format!(" ({hint})"));
         let text = problem.message + &hint.unwrap_or_default();
-        json!({ "problem": text, "line": line }).to_string()
+        failure(text, line)
     })
+}
+
+fn failure(problem: String, line: Option<usize>) -> String {
+    #[derive(Serialize)]
+    struct Failure {
+        problem: String,
+        line: Option<usize>,
+    }
+    serde_json::to_string(&Failure { problem, line }).expect("a failure is valid JSON")
 }
 
 fn recorded(request: &Request) -> Result<String, Problem> {

@@ -10,7 +10,7 @@ use raft_log::batch::{BATCH_OVERHEAD, Batch, Checksum, read_batches_with};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use serde::Serialize;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use crate::budget::{Budget, MAX_LISTED_BATCHES};
 use crate::embedded::Omission;
@@ -30,6 +30,39 @@ struct Listed {
     batch: Batch,
     /// Otherwise the page gets only the header.
     has_records: bool,
+}
+
+#[derive(Serialize)]
+#[serde(untagged, rename_all_fields = "camelCase")]
+enum Facts {
+    Control {
+        control: bool,
+        voters: Option<Vec<i32>>,
+    },
+    Data {
+        ends_transaction: bool,
+    },
+}
+
+impl Listed {
+    fn facts(&self) -> Option<Facts> {
+        let control = self.batch.is_control();
+        if control {
+            let records = self.batch.control_records().unwrap_or_default();
+            let voters = records.iter().rev().find_map(|record| match record {
+                ControlRecord::KRaftVoters(set) => {
+                    Some(set.voters.iter().map(|voter| voter.voter_id).collect())
+                }
+                _ => None,
+            });
+            return Some(Facts::Control { control, voters });
+        }
+        let records = self.batch.records().map_while(Result::ok);
+        let mut decoded = records.filter_map(|record| VersionedRecord::decode(&record.value?).ok());
+        let ends_transaction = self.has_records
+            && decoded.any(|entry| matches!(entry.record, MetadataRecord::EndTransaction(_)));
+        ends_transaction.then_some(Facts::Data { ends_transaction })
+    }
 }
 
 impl Batches {
@@ -93,7 +126,7 @@ impl Batches {
 
     fn omit(&mut self, bytes: usize, why: Omission) -> Value {
         self.omissions.insert(why);
-        json!({ "omitted": bytes })
+        Value::from_iter([("omitted", bytes)])
     }
 
     /// Redacts the batches that fit the budget, and returns what is left out. The smallest come first: those are the ones that
@@ -121,14 +154,14 @@ impl Batches {
     }
 
     /// The fields of a header, each with its position and its size.
-    pub(crate) fn header(&self) -> Vec<Value> {
+    pub(crate) fn header(&self) -> Vec<impl Serialize> {
         let fields = self
             .list
             .first()
             .map_or_else(Vec::new, |listed| listed.batch.header_fields());
-        let fields = fields.iter();
         fields
-            .map(|field| json!([field.bytes.start, field.bytes.len(), field.name]))
+            .into_iter()
+            .map(|field| (field.bytes.start, field.bytes.len(), field.name))
             .collect()
     }
 
@@ -143,11 +176,11 @@ impl Batches {
             let records: Vec<Value> = if *has_records {
                 batch_lines(batch)
                     .into_iter()
-                    .map(|line| json!(line.text))
+                    .map(|line| line.text.into())
                     .collect()
             } else {
                 let count = counted(batch.count().unsigned_abs().into(), "record");
-                vec![json!(format!("{count}, not in this report"))]
+                vec![format!("{count}, not in this report").into()]
             };
             let parts = first.map(Value::from).into_iter().chain(records);
             parts.collect::<Vec<_>>()
@@ -155,38 +188,10 @@ impl Batches {
     }
 
     /// The typed content of the batches that have any, by their index.
-    pub(crate) fn facts(&self) -> BTreeMap<usize, Value> {
-        let listed = self.list.iter().enumerate();
-        listed
-            .filter_map(|(at, Listed { batch, has_records })| {
-                if batch.is_control() {
-                    let voters = batch
-                        .control_records()
-                        .unwrap_or_default()
-                        .into_iter()
-                        .rev()
-                        .find_map(|record| match record {
-                            ControlRecord::KRaftVoters(set) => Some(
-                                set.voters
-                                    .iter()
-                                    .map(|voter| voter.voter_id)
-                                    .collect::<Vec<_>>(),
-                            ),
-                            _ => None,
-                        });
-                    return Some((at, json!({ "control": true, "voters": voters })));
-                }
-                let mut values = batch
-                    .records()
-                    .map_while(Result::ok)
-                    .filter_map(|record| record.value);
-                let ends = |value: Bytes| {
-                    VersionedRecord::decode(&value).is_ok_and(|versioned| {
-                        matches!(versioned.record, MetadataRecord::EndTransaction(_))
-                    })
-                };
-                (*has_records && values.any(ends)).then(|| (at, json!({ "endsTransaction": true })))
-            })
+    pub(crate) fn facts(&self) -> BTreeMap<usize, impl Serialize> {
+        let indexed = self.list.iter().enumerate();
+        indexed
+            .filter_map(|(index, listed)| Some((index, listed.facts()?)))
             .collect()
     }
 
@@ -209,27 +214,21 @@ impl Batches {
             let header: Vec<Value> = header
                 .map(|field| {
                     if *has_records || field.bytes != redact::CRC {
-                        json!(field.value)
+                        field.value.into()
                     } else {
-                        json!("(redacted)")
+                        "(redacted)".into()
                     }
                 })
                 .collect();
-            let flat = |fields: &Vec<RecordField>| {
-                let fields = fields.iter();
-                let fields = fields.flat_map(|field| {
-                    let (start, size) = (field.bytes.start, field.bytes.len());
-                    [
-                        json!(start),
-                        json!(size),
-                        json!(field.name),
-                        json!(field.value),
-                    ]
-                });
-                fields.collect::<Vec<_>>()
+            let flatten = |field: RecordField| -> [Value; 4] {
+                let (start, size) = (field.bytes.start.into(), field.bytes.len().into());
+                [start, size, field.name.into(), field.value.into()]
             };
-            let records: Vec<Vec<Value>> = records.iter().map(flat).collect();
-            json!([BASE64_STANDARD.encode(bytes), header, records])
+            let records: Vec<Vec<Value>> = records
+                .into_iter()
+                .map(|fields| fields.into_iter().flat_map(flatten).collect())
+                .collect();
+            (BASE64_STANDARD.encode(bytes), header, records)
         })
     }
 }
@@ -242,6 +241,7 @@ pub(crate) fn signed(count: usize) -> i64 {
 #[cfg(test)]
 mod tests {
     use raft_log::batch::BatchBuilder;
+    use serde_json::json;
 
     use super::*;
 

@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use engine::observer::{Callback, CommandKind, EventData, JournalEntry, JournalEvent};
 use scenario::action::{ClientAction, NodeSelector, Nodes, PowerLoss, ProcessAction};
 use scenario::{Action, Command, parse_command};
+use serde::Serialize;
 use serde_json::{Value, json};
 use world::{STOP_LIMIT, TraceEvent};
 
@@ -31,7 +32,7 @@ impl Events {
         }
         if let Some(facts) = facts(entry) {
             event.resize(FACTS, Value::Null);
-            event.push(facts);
+            event.push(json!(facts));
         }
         let has_name = matches!(
             entry.what,
@@ -63,63 +64,107 @@ impl Events {
 /// The index of the typed content in an event. The page reads this, and never the texts before it.
 const FACTS: usize = 5;
 
-fn facts(entry: &JournalEntry) -> Option<Value> {
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
+enum Facts {
+    Next(i64),
+    Exit(&'static str),
+    Command(&'static str),
+    Invariant(&'static str),
+    #[serde(untagged)]
+    Commit {
+        first: i64,
+        next: i64,
+    },
+    #[serde(untagged)]
+    Activation {
+        log_is_empty: bool,
+        aborts: Option<i64>,
+        records: usize,
+        in_transaction: bool,
+        writes: String,
+    },
+    #[serde(untagged)]
+    Action(ActionFacts),
+}
+
+#[derive(Serialize)]
+#[serde(tag = "action", rename_all = "camelCase")]
+enum ActionFacts {
+    Start {
+        nodes: Option<Vec<i32>>,
+        release: Option<&'static str>,
+    },
+    Stop {
+        nodes: Option<Vec<i32>>,
+        limit: u64,
+    },
+    Kill {
+        nodes: Option<Vec<i32>>,
+    },
+    Reconfigure,
+}
+
+fn facts(entry: &JournalEntry) -> Option<Facts> {
     Some(match (&entry.what, &entry.data) {
-        (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => {
-            json!({ "first": first, "next": last.saturating_add(1) })
-        }
+        (JournalEvent::Callback(_, Callback::Commit(first, last)), _) => Facts::Commit {
+            first: *first,
+            next: last.saturating_add(1),
+        },
         (
             JournalEvent::Callback(_, Callback::LoadSnapshot(id) | Callback::LoadBootstrap(id)),
             _,
-        ) => {
-            json!({ "next": id.offset })
+        ) => Facts::Next(id.offset),
+        (_, EventData::Activation(decision)) => Facts::Activation {
+            log_is_empty: decision.log_is_empty,
+            aborts: decision.aborted_transaction,
+            records: decision.records,
+            in_transaction: decision.in_transaction,
+            writes: decision.writes(),
+        },
+        (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => {
+            Facts::Action(action(command)?)
         }
-        (_, EventData::Activation(decision)) => json!({
-            "logIsEmpty": decision.log_is_empty,
-            "aborts": decision.aborted_transaction,
-            "records": decision.records,
-            "inTransaction": decision.in_transaction,
-            "writes": decision.writes(),
-        }),
-        (JournalEvent::Acted(command), EventData::Command(CommandKind::Other)) => action(command)?,
-        (_, EventData::Exit(Some(reason))) => json!({ "exit": reason.name() }),
+        (_, EventData::Exit(Some(reason))) => Facts::Exit(reason.name()),
         (_, EventData::Command(kind) | EventData::Response(kind, _)) => {
-            json!({ "command": match kind {
-            CommandKind::Connectivity => "connectivity",
-            CommandKind::Wipe => "wipe",
-            CommandKind::AddVoter => "add-voter",
-            CommandKind::RemoveVoter => "remove-voter",
-            _ => return None,
-        } })
+            Facts::Command(match kind {
+                CommandKind::Connectivity => "connectivity",
+                CommandKind::Wipe => "wipe",
+                CommandKind::AddVoter => "add-voter",
+                CommandKind::RemoveVoter => "remove-voter",
+                _ => return None,
+            })
         }
-        (_, EventData::Violation(id, _)) => json!({ "invariant": id }),
+        (_, EventData::Violation(id, _)) => Facts::Invariant(id),
         _ => return None,
     })
 }
 
 /// The commands from which the page finds clean stops and phases. The journal has them in the scenario language.
-fn action(command: &str) -> Option<Value> {
+fn action(command: &str) -> Option<ActionFacts> {
     let Ok(Command::Action(action)) = parse_command(command) else {
         return None;
     };
     Some(match action {
-        Action::Process(ProcessAction::Start(nodes, release)) => {
-            let release = release.map(releases::Release::name);
-            json!({ "action": "start", "nodes": numbers(&nodes), "release": release })
-        }
-        Action::Process(ProcessAction::Stop(nodes, limit)) => {
-            let limit = limit.unwrap_or(STOP_LIMIT).as_micros();
-            json!({ "action": "stop", "nodes": numbers(&nodes), "limit": limit })
-        }
+        Action::Process(ProcessAction::Start(nodes, release)) => ActionFacts::Start {
+            nodes: numbers(&nodes),
+            release: release.map(releases::Release::name),
+        },
+        Action::Process(ProcessAction::Stop(nodes, limit)) => ActionFacts::Stop {
+            nodes: numbers(&nodes),
+            limit: limit.unwrap_or(STOP_LIMIT).as_micros(),
+        },
         Action::Process(
             ProcessAction::Crash(nodes)
             | ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, .. }),
-        ) => json!({ "action": "kill", "nodes": numbers(&nodes) }),
+        ) => ActionFacts::Kill {
+            nodes: numbers(&nodes),
+        },
         Action::Client(
             ClientAction::UpdateFeature { .. }
             | ClientAction::AddVoter(_)
             | ClientAction::RemoveVoter { .. },
-        ) => json!({ "action": "reconfigure" }),
+        ) => ActionFacts::Reconfigure,
         _ => return None,
     })
 }

@@ -36,7 +36,6 @@ use flate2::Compression;
 use flate2::write::GzEncoder;
 use releases::{QUIRKS, Release};
 use serde::Serialize;
-use serde_json::{Value, json};
 use world::Detail;
 
 use recording::PageRun;
@@ -134,7 +133,7 @@ impl Report<'_> {
     pub fn write(&self, out: &mut impl Write, runs: &[Recording<'_>]) -> io::Result<()> {
         let loading = runs.iter().filter(|run| !run.loaded.is_empty()).count();
         let runs: Vec<_> = runs.iter().map(|run| run.on_page(self, loading)).collect();
-        let summaries: Vec<Value> = runs.iter().map(PageRun::summary).collect();
+        let summaries: Vec<_> = runs.iter().map(PageRun::summary).collect();
         let about = about(summaries.as_slice(), self.grids, self.made_by);
         page(out, self.verdict, &about, |out| {
             runs.iter().enumerate().try_for_each(|(number, run)| {
@@ -154,7 +153,7 @@ pub fn write_playground(out: &mut impl Write, exercises: &[Exercise]) -> io::Res
 fn page<W: Write>(
     out: &mut W,
     verdict: Option<&Verdict>,
-    about: &Value,
+    about: &impl Serialize,
     mut runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut rest = PAGE;
@@ -178,16 +177,24 @@ fn page<W: Write>(
     out.write_all(rest.as_bytes())
 }
 
-/// The runs in a few words, the releases and known bugs that the reader can select for a new run, and the tables.
-fn about(runs: &(impl Serialize + ?Sized), grids: &[Grid], made_by: Option<&str>) -> Value {
-    let quirks = QUIRKS.iter().map(|quirk| json!([quirk.id, quirk.summary]));
-    json!({
-        "runs": runs,
-        "releases": Release::ALL.map(Release::name),
-        "quirks": quirks.collect::<Vec<_>>(),
-        "grids": grids,
-        "made_by": made_by,
-    })
+/// What the page needs before it opens a run: the summaries, the selectable releases and known bugs, and the tables.
+#[derive(Serialize)]
+struct About<'a, R> {
+    runs: &'a [R],
+    releases: Vec<&'a str>,
+    quirks: Vec<(&'a str, &'a str)>,
+    grids: &'a [Grid],
+    made_by: Option<&'a str>,
+}
+
+fn about<'a, R>(runs: &'a [R], grids: &'a [Grid], made_by: Option<&'a str>) -> About<'a, R> {
+    About {
+        runs,
+        releases: Release::ALL.map(Release::name).into(),
+        quirks: QUIRKS.iter().map(|bug| (bug.id, bug.summary)).collect(),
+        grids,
+        made_by,
+    }
 }
 
 /// Writes a run as compressed JSON in base64. The page reads it only when the reader opens the run.

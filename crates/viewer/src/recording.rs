@@ -66,6 +66,34 @@ pub(crate) struct PageRun<'a> {
     budget: Option<Budget>,
 }
 
+#[derive(Serialize)]
+struct Summary<'a> {
+    file: &'a str,
+    title: Option<&'a str>,
+    held: bool,
+    events: usize,
+}
+
+#[derive(Serialize)]
+struct Choices<'a> {
+    release: Option<&'a str>,
+    with: &'a [String],
+    without: &'a [String],
+}
+
+#[derive(Serialize)]
+#[serde(rename_all = "camelCase")]
+struct ViolationJson {
+    known_bugs: Option<Vec<&'static str>>,
+    id: &'static str,
+    at: u64,
+    node: Option<i32>,
+    what: String,
+    rule: &'static str,
+    source: &'static str,
+    expected: bool,
+}
+
 /// The indexes in the journal of the events that the page gets, in ascending order.
 struct Selection(Vec<usize>);
 
@@ -118,7 +146,7 @@ impl Serialize for PageRun<'_> {
             .zip(&outcome.printed);
         let commands = commands.map(|((statement, began), printed)| {
             let Place { line, .. } = Place::of(text, statement.command.span.start);
-            json!([selection.before(*began), line, printed])
+            (selection.before(*began), line, printed)
         });
         let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
         let files = self.embedding.encode(loaded, max_bytes);
@@ -127,7 +155,7 @@ impl Serialize for PageRun<'_> {
         let failures = outcome
             .failures
             .iter()
-            .map(|problem| json!([problem.place(text).line, problem.message]));
+            .map(|problem| (problem.place(text).line, problem.message.clone()));
         let failures = failures.chain(other_output(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
@@ -153,14 +181,14 @@ impl Serialize for PageRun<'_> {
 
 impl PageRun<'_> {
     /// The run in a few words.
-    pub(crate) fn summary(&self) -> Value {
+    pub(crate) fn summary(&self) -> impl Serialize {
         let outcome = self.recording.outcome;
-        json!({
-            "file": self.recording.file,
-            "title": outcome.title,
-            "held": self.held,
-            "events": outcome.journal.len(),
-        })
+        Summary {
+            file: self.recording.file,
+            title: outcome.title.as_deref(),
+            held: self.held,
+            events: outcome.journal.len(),
+        }
     }
 
     /// Writes the events, the changes, and the batches to which both refer. Returns what it leaves out.
@@ -237,15 +265,15 @@ fn nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), 
 }
 
 /// The options in the form of a request to the simulator.
-fn choices(options: &Options) -> Value {
-    json!({
-        "release": options.release.map(Release::name),
-        "with": options.quirks.with,
-        "without": options.quirks.without,
-    })
+fn choices(options: &Options) -> Choices<'_> {
+    Choices {
+        release: options.release.map(Release::name),
+        with: &options.quirks.with,
+        without: &options.quirks.without,
+    }
 }
 
-fn violations(run: Recording<'_>) -> Vec<Value> {
+fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     let mut judgement = run.outcome.judgement.clone();
     // Loaded directories can be too large to run them several more times.
     if run.loaded.is_empty() {
@@ -256,22 +284,26 @@ fn violations(run: Recording<'_>) -> Vec<Value> {
     }
     let violations = judgement.violations().map(|judged| {
         let violation = &judged.violation;
-        json!({
-            "knownBugs": judged.causes,
-            "id": violation.id,
-            "at": violation.at.as_micros(),
-            "node": violation.node.map(|node| node.0),
-            "what": invariants::standard_wording(&violation.what),
-            "rule": violation.sentence,
-            "source": violation.source,
-            "expected": judgement.status(judged) == judge::Status::Expected,
-        })
+        ViolationJson {
+            known_bugs: judged.causes.clone(),
+            id: violation.id,
+            at: violation.at.as_micros(),
+            node: violation.node.map(|node| node.0),
+            what: invariants::standard_wording(&violation.what),
+            rule: violation.sentence,
+            source: violation.source,
+            expected: judgement.status(judged) == judge::Status::Expected,
+        }
     });
     violations.collect()
 }
 
 /// The commands that printed something else than the text says, with their lines.
-fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> Vec<Value> {
+fn other_output(
+    text: &str,
+    scenario: &Scenario,
+    outcome: &ScenarioOutcome,
+) -> Vec<(usize, String)> {
     if !scenario.has_transcript() {
         return Vec::new();
     }
@@ -282,10 +314,10 @@ fn other_output(text: &str, scenario: &Scenario, outcome: &ScenarioOutcome) -> V
     let others = outcome.mismatches.iter().map(|mismatch| {
         let (expected, printed) = (joined(&mismatch.expected), joined(&mismatch.printed));
         let line = Place::of(text, mismatch.span.start).line;
-        json!([
+        (
             line,
-            format!("the output differs. Expected: {expected}. Printed: {printed}")
-        ])
+            format!("the output differs. Expected: {expected}. Printed: {printed}"),
+        )
     });
     others.collect()
 }

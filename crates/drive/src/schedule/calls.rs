@@ -5,68 +5,111 @@ use listener::UpgradeMode;
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
 use records::control::ControlRecord;
-use serde_json::{Value, json};
+use records::metadata::VersionedRecord;
+use serde::Serialize;
+use serde_json::Value;
 
 use files::json;
 use files::json::Secrets;
 
-/// A call of Kafka to a listener as JSON.
-pub(super) fn call(call: &Call) -> Value {
+/// A [`Call`] in the format of Kafka's driver.
+#[derive(Serialize)]
+#[serde(tag = "call", rename_all = "camelCase")]
+pub(super) enum CallJson<'a> {
+    HandleLoadSnapshot(Snapshot<'a>),
+    HandleLoadBootstrap(Snapshot<'a>),
+    HandleCommit {
+        base: i64,
+        last: i64,
+        batches: &'a [ReadBatch],
+    },
+    HandleLeaderChange {
+        leader: i32,
+        epoch: i32,
+    },
+    BeginShutdown,
+    PrepareAppend {
+        epoch: i32,
+        records: Vec<Value>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        last_offset: Option<&'a i64>,
+        #[serde(skip_serializing_if = "Option::is_none")]
+        error: Option<&'a String>,
+    },
+    SchedulePreparedAppend,
+    Resign {
+        args: String,
+    },
+    UpgradeKRaftVersion {
+        args: String,
+    },
+    Fault {
+        fatal: bool,
+        message: &'a str,
+        cause: &'a str,
+    },
+}
+
+#[derive(Serialize)]
+pub(super) struct Snapshot<'a> {
+    snapshot: String,
+    batches: &'a [ReadBatch],
+}
+
+pub(super) fn call(call: &Call) -> CallJson<'_> {
+    let snapshot = |id: &OffsetAndEpoch, batches| Snapshot {
+        snapshot: snapshot_id(*id),
+        batches,
+    };
     match call {
-        Call::LoadSnapshot { id, batches } => {
-            json!({ "call": "handleLoadSnapshot", "snapshot": snapshot_id(*id), "batches": read(batches) })
-        }
-        Call::LoadBootstrap { id, batches } => {
-            json!({ "call": "handleLoadBootstrap", "snapshot": snapshot_id(*id), "batches": read(batches) })
-        }
+        Call::LoadSnapshot { id, batches } => CallJson::HandleLoadSnapshot(snapshot(id, batches)),
+        Call::LoadBootstrap { id, batches } => CallJson::HandleLoadBootstrap(snapshot(id, batches)),
         Call::Commit {
             base,
             last,
             batches,
-        } => json!({
-            "call": "handleCommit",
-            "base": base,
-            "last": last.unwrap_or(-1),
-            "batches": read(batches),
-        }),
-        Call::LeaderChange(leader) => json!({
-            "call": "handleLeaderChange",
-            "leader": leader.leader.map_or(-1, |id| id.0),
-            "epoch": leader.epoch,
-        }),
-        Call::BeginShutdown => json!({ "call": "beginShutdown" }),
+        } => CallJson::HandleCommit {
+            base: *base,
+            last: last.unwrap_or(-1),
+            batches,
+        },
+        Call::LeaderChange(leader) => CallJson::HandleLeaderChange {
+            leader: leader.leader.map_or(-1, |id| id.0),
+            epoch: leader.epoch,
+        },
+        Call::BeginShutdown => CallJson::BeginShutdown,
         Call::PrepareAppend {
             epoch,
             records,
             outcome,
-        } => {
-            let records: Vec<Value> = records
-                .iter()
-                .map(|record| json::record(record, Secrets::Shown))
-                .collect();
-            let mut object = json!({ "call": "prepareAppend", "epoch": epoch, "records": records });
-            match outcome {
-                Ok(last_offset) => object["last_offset"] = (*last_offset).into(),
-                Err(error) => object["error"] = error.as_str().into(),
-            }
-            object
-        }
-        Call::SchedulePreparedAppend => json!({ "call": "schedulePreparedAppend" }),
-        Call::Resign { epoch } => json!({ "call": "resign", "args": epoch.to_string() }),
+        } => CallJson::PrepareAppend {
+            epoch: *epoch,
+            records: records.iter().map(data).collect(),
+            last_offset: outcome.as_ref().ok(),
+            error: outcome.as_ref().err(),
+        },
+        Call::SchedulePreparedAppend => CallJson::SchedulePreparedAppend,
+        Call::Resign { epoch } => CallJson::Resign {
+            args: epoch.to_string(),
+        },
         Call::UpgradeKRaftVersion {
             epoch,
             version,
             mode,
         } => {
-            let only_checks = *mode == UpgradeMode::ValidateOnly;
-            let args = format!("{epoch} KRAFT_VERSION_{version} {only_checks}");
-            json!({ "call": "upgradeKRaftVersion", "args": args })
+            let validate_only = *mode == UpgradeMode::ValidateOnly;
+            let args = format!("{epoch} KRAFT_VERSION_{version} {validate_only}");
+            CallJson::UpgradeKRaftVersion { args }
         }
         Call::Fault {
             fatal,
             message,
             cause,
-        } => json!({ "call": "fault", "fatal": fatal, "message": message, "cause": cause }),
+        } => CallJson::Fault {
+            fatal: *fatal,
+            message,
+            cause,
+        },
     }
 }
 
@@ -75,9 +118,8 @@ pub(super) fn snapshot_id(id: OffsetAndEpoch) -> String {
     format!("{}-{}", id.offset, id.epoch)
 }
 
-fn read(batches: &[ReadBatch]) -> Vec<Value> {
-    let object = |batch: &ReadBatch| json!({ "base": batch.base, "last": batch.last, "epoch": batch.epoch, "types": batch.types });
-    batches.iter().map(object).collect()
+fn data(record: &VersionedRecord) -> Value {
+    json::record(record, Secrets::Shown)
 }
 
 /// The records of a batch in a log.
@@ -87,10 +129,7 @@ pub(super) fn records_of(batch: &Batch) -> Vec<Value> {
         return records.iter().map(control).collect();
     }
     let records = batch.data_records().unwrap_or_default();
-    records
-        .iter()
-        .map(|record| json::record(record, Secrets::Shown))
-        .collect()
+    records.iter().map(data).collect()
 }
 
 fn control(record: &ControlRecord) -> Value {
@@ -98,9 +137,9 @@ fn control(record: &ControlRecord) -> Value {
         ControlRecord::LeaderChange(_) => "LEADER_CHANGE",
         ControlRecord::KRaftVersion(_) => "KRAFT_VERSION",
         ControlRecord::KRaftVoters(_) => "KRAFT_VOTERS",
-        ControlRecord::SnapshotHeader(_) => return json!({ "type": "SNAPSHOT_HEADER" }),
-        ControlRecord::SnapshotFooter(_) => return json!({ "type": "SNAPSHOT_FOOTER" }),
-        ControlRecord::Unknown { .. } => return json!({ "type": "UNKNOWN" }),
+        ControlRecord::SnapshotHeader(_) => return Value::from_iter([("type", "SNAPSHOT_HEADER")]),
+        ControlRecord::SnapshotFooter(_) => return Value::from_iter([("type", "SNAPSHOT_FOOTER")]),
+        ControlRecord::Unknown { .. } => return Value::from_iter([("type", "UNKNOWN")]),
     };
     let mut object = json::control_record(record, Secrets::Shown);
     object["type"] = name.into();

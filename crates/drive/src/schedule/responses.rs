@@ -1,5 +1,6 @@
 use crate::{AnswerDetail, Brief, CommandAnswer, FlightPayload, LogBytes, MessageSide, Sent};
 use raft_log::batch::Batch;
+use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::context::ScheduleContext;
@@ -54,12 +55,12 @@ fn fill_detail(line: &mut Map<String, Value>, detail: &AnswerDetail, context: &S
             handled,
             next_poll_within,
         } => {
-            put("handled", json!(handled));
+            put("handled", (*handled).into());
             put("next_poll_within", (*next_poll_within).into());
         }
         AnswerDetail::Lost => put("lost", true.into()),
         AnswerDetail::Ran { did, reached } => {
-            put("did", json!(did));
+            put("did", did.as_slice().into());
             if let Some(reached) = reached {
                 put("reached", (*reached).into());
             }
@@ -125,25 +126,30 @@ fn message(sent: &Sent, context: &ScheduleContext) -> Value {
     Value::Object(object)
 }
 
-/// A batch of a log.
+#[derive(Serialize)]
+struct LogBatch {
+    base: i64,
+    last: i64,
+    epoch: i32,
+    control: bool,
+    max_timestamp: i64,
+    size: usize,
+    crc: u32,
+    records: Vec<Value>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    hex: Option<String>,
+}
+
 fn batch(batch: &Batch, bytes: LogBytes) -> Value {
-    let mut object = json!({
-        "base": batch.base_offset(),
-        "last": batch.last_offset(),
-        "epoch": batch.leader_epoch(),
-        "control": batch.is_control(),
-        "max_timestamp": batch.max_timestamp(),
-        "size": batch.size(),
-        "crc": batch.stored_checksum(),
-        "records": calls::records_of(batch),
-    });
-    if bytes == LogBytes::Shown {
-        let mut hex = String::with_capacity(2 * batch.size());
-        for byte in batch.bytes() {
-            let digit = |half: u8| char::from_digit(u32::from(half), 16).unwrap_or('?');
-            hex.extend([digit(byte >> 4), digit(byte & 15)]);
-        }
-        object["hex"] = hex.into();
-    }
-    object
+    files::to_json(LogBatch {
+        base: batch.base_offset(),
+        last: batch.last_offset(),
+        epoch: batch.leader_epoch(),
+        control: batch.is_control(),
+        max_timestamp: batch.max_timestamp(),
+        size: batch.size(),
+        crc: batch.stored_checksum(),
+        records: calls::records_of(batch),
+        hex: (bytes == LogBytes::Shown).then(|| format!("{:x}", batch.bytes())),
+    })
 }

@@ -1,85 +1,120 @@
+//! The state of a node in the format of Kafka's driver, which prints -1 for an unknown number.
+
+use std::collections::BTreeMap;
+
 use crate::{NodeState, OperationOutcome, Purpose, ReplicaStanding};
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::{bodies, calls, results};
 
+#[derive(Serialize)]
+struct Node<'a> {
+    #[serde(rename = "node")]
+    id: i32,
+    up: bool,
+    #[serde(flatten)]
+    replica: Option<Replica<'a>>,
+    calls: Vec<calls::CallJson<'a>>,
+    ops: Vec<Operation>,
+    draws: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Replica<'a> {
+    role: &'a str,
+    epoch: i32,
+    leader: i32,
+    voted: i32,
+    high_watermark: i64,
+    log_end: i64,
+    log_start: i64,
+    last_epoch: Option<i32>,
+    snapshot: Option<String>,
+    voters: String,
+    kraft_version: String,
+    next_poll_within: i64,
+    woken: bool,
+    inbox: &'a [u64],
+    #[serde(skip_serializing_if = "Option::is_none")]
+    controller: Option<Controller<'a>>,
+}
+
+#[derive(Serialize)]
+struct Controller<'a> {
+    active: bool,
+    claim_epoch: i32,
+    last_stable_offset: i64,
+    features: Option<&'a BTreeMap<String, i16>>,
+    held: bool,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Operation {
+    Done { op: u64, result: Value },
+    Failed { op: u64, error: String },
+}
+
 /// The state of a node, with the events since the last response.
 pub(super) fn state(state: &NodeState, context: &ScheduleContext) -> Value {
-    let mut object = Map::new();
-    object.insert("node".into(), state.node.0.into());
-    object.insert("up".into(), state.up.into());
-    if let Some(found) = &state.standing {
-        replica_state(&mut object, found);
-    }
-    object.insert(
-        "calls".into(),
-        state.calls.iter().map(calls::call).collect(),
-    );
     let operations = state.operations.iter();
     let operations = operations.map(|(number, outcome)| operation(*number, outcome, context));
-    object.insert("ops".into(), operations.collect());
-    let draws = state.draws.iter();
-    let draws = draws.map(|(purpose, draw)| {
-        let purpose = match purpose {
-            Purpose::Raft => "raft",
-            Purpose::Placer => "placer",
-        };
-        Value::from(format!("{purpose} {} {}", draw.bound, draw.value))
+    let draws = state.draws.iter().map(|(purpose, draw)| match purpose {
+        Purpose::Raft => format!("raft {} {}", draw.bound, draw.value),
+        Purpose::Placer => format!("placer {} {}", draw.bound, draw.value),
     });
-    object.insert("draws".into(), draws.collect());
-    Value::Object(object)
+    files::to_json(Node {
+        id: state.node.0,
+        up: state.up,
+        replica: state.standing.as_ref().map(replica),
+        calls: state.calls.iter().map(calls::call).collect(),
+        ops: operations.collect(),
+        draws: draws.collect(),
+    })
 }
 
-fn replica_state(object: &mut Map<String, Value>, found: &ReplicaStanding) {
-    let node = |id: Option<records::NodeId>| id.map_or(-1, |id| id.0);
-    let mut put = |key: &str, value: Value| drop(object.insert(key.to_owned(), value));
-    put("role", found.role.into());
-    put("epoch", found.epoch.into());
-    put("leader", node(found.leader).into());
-    put("voted", node(found.voted).into());
-    put("high_watermark", found.high_watermark.unwrap_or(-1).into());
-    put("log_end", found.log_end.into());
-    put("log_start", found.log_start.into());
-    put("last_epoch", found.last_epoch.into());
-    put("snapshot", found.snapshot.map(calls::snapshot_id).into());
-    let voters: Vec<String> = found.voters.iter().map(ToString::to_string).collect();
-    put("voters", voters.join(" ").into());
-    put(
-        "kraft_version",
-        format!("KRAFT_VERSION_{}", found.kraft_version).into(),
-    );
-    put("next_poll_within", found.next_poll_within.into());
-    put("woken", found.woken.into());
-    put("inbox", json!(found.inbox));
-    if let Some(controller) = &found.controller {
-        put(
-            "controller",
-            json!({
-                "active": controller.active,
-                "claim_epoch": controller.claim_epoch.unwrap_or(-1),
-                "last_stable_offset": controller.last_stable_offset,
-                "features": controller.features,
-                "held": controller.held,
-            }),
-        );
+fn replica(state: &ReplicaStanding) -> Replica<'_> {
+    let voters: Vec<String> = state.voters.iter().map(ToString::to_string).collect();
+    Replica {
+        role: state.role,
+        epoch: state.epoch,
+        leader: state.leader.map_or(-1, |id| id.0),
+        voted: state.voted.map_or(-1, |id| id.0),
+        high_watermark: state.high_watermark.unwrap_or(-1),
+        log_end: state.log_end,
+        log_start: state.log_start,
+        last_epoch: state.last_epoch,
+        snapshot: state.snapshot.map(calls::snapshot_id),
+        voters: voters.join(" "),
+        kraft_version: format!("KRAFT_VERSION_{}", state.kraft_version),
+        next_poll_within: state.next_poll_within,
+        woken: state.woken,
+        inbox: &state.inbox,
+        controller: state.controller.as_ref().map(|controller| Controller {
+            active: controller.active,
+            claim_epoch: controller.claim_epoch.unwrap_or(-1),
+            last_stable_offset: controller.last_stable_offset,
+            features: controller.features.as_ref(),
+            held: controller.held,
+        }),
     }
 }
 
-fn operation(number: u64, outcome: &OperationOutcome, context: &ScheduleContext) -> Value {
-    match outcome {
-        OperationOutcome::Raft { version, response } => {
-            json!({ "op": number, "result": bodies::response(response, *version, context) })
+fn operation(op: u64, outcome: &OperationOutcome, context: &ScheduleContext) -> Operation {
+    use OperationOutcome::{Controller, FeatureUpdate, Raft};
+    let result = match outcome {
+        Raft { version, response } => Ok(bodies::response(response, *version, context)),
+        Controller(Ok(response)) | FeatureUpdate(Ok(response)) => {
+            Ok(results::result(response, &context.rules))
         }
-        OperationOutcome::Controller(Ok(response))
-        | OperationOutcome::FeatureUpdate(Ok(response)) => {
-            json!({ "op": number, "result": results::result(response, &context.rules) })
+        Controller(Err(error)) | FeatureUpdate(Err(error)) => {
+            results::refusal(error).ok_or_else(|| results::error(error))
         }
-        OperationOutcome::Controller(Err(error)) | OperationOutcome::FeatureUpdate(Err(error)) => {
-            match results::refusal(error) {
-                Some(result) => json!({ "op": number, "result": result }),
-                None => json!({ "op": number, "error": results::error(error) }),
-            }
-        }
+    };
+    match result {
+        Ok(result) => Operation::Done { op, result },
+        Err(error) => Operation::Failed { op, error },
     }
 }

@@ -3,7 +3,8 @@
 use std::collections::BTreeMap;
 
 use engine::describe::visible;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::document::{batch_at, content, damages, not_read};
 use super::file_report::{BatchAt, Content};
@@ -12,6 +13,7 @@ use super::source::SourceKind;
 use super::{FileReport, InspectReport};
 use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
+use crate::to_json::to_json;
 use terminal::console::Tone;
 use terminal::diagnosis::listed;
 use terminal::{CommandError, Console};
@@ -20,7 +22,8 @@ use terminal::{CommandError, Console};
 const MAX_PRINTED: usize = 40;
 
 /// The result of comparing a file in both sources.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[serde(rename_all = "kebab-case")]
 pub enum Status {
     /// Both files have the same content.
     Same,
@@ -43,22 +46,10 @@ impl Status {
     pub fn is_difference(self) -> bool {
         matches!(self, Status::Differs | Status::OnlyLeft | Status::OnlyRight)
     }
-
-    fn name(self) -> &'static str {
-        match self {
-            Status::Same => "same",
-            Status::SameRecords => "same-records",
-            Status::Differs => "differs",
-            Status::OnlyLeft => "only-left",
-            Status::OnlyRight => "only-right",
-            Status::NotCompared => "not-compared",
-            Status::NotRead => "not-read",
-        }
-    }
 }
 
 /// A difference between two files.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Difference {
     /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
     pub at: String,
@@ -69,7 +60,7 @@ pub struct Difference {
 }
 
 /// The comparison of one file.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FileDiff {
     /// Path of the file in the sources.
     pub path: String,
@@ -78,6 +69,7 @@ pub struct FileDiff {
     /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
     /// Number of further differences or of further different batches.
+    #[serde(rename = "more_differences")]
     pub more: usize,
 }
 
@@ -165,8 +157,8 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
         let same = same.take_while(|(a, b)| a == b).count();
         file.differences.push(Difference {
             at: format!("byte {same}"),
-            left: left_bytes.get(same).map(|byte| json!(byte)),
-            right: right_bytes.get(same).map(|byte| json!(byte)),
+            left: left_bytes.get(same).map(to_json),
+            right: right_bytes.get(same).map(to_json),
         });
     }
     file
@@ -184,8 +176,8 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
                 continue;
             }
             let value = |secrets| {
-                let to_json = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
-                (to_json(a), to_json(b))
+                let as_json = |found: Option<&BatchAt>| found.map(|found| batch_at(found, secrets));
+                (as_json(a), as_json(b))
             };
             let (unredacted, shown) = (value(Secrets::Shown), value(secrets));
             let at = format!("batches[{at}]");
@@ -198,8 +190,8 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
         }
     } else {
         let value = |file: &FileReport, secrets| match content(&file.content, secrets) {
-            Some((name, value)) => json!({ name: value }),
-            None => json!({ "size": file.size }),
+            Some((name, value)) => Value::from_iter([(name, value)]),
+            None => Value::from_iter([("size", file.size)]),
         };
         let unredacted = (value(left, Secrets::Shown), value(right, Secrets::Shown));
         let shown = (value(left, secrets), value(right, secrets));
@@ -264,23 +256,20 @@ pub fn is_whole(left: &InspectReport, right: &InspectReport) -> bool {
 
 /// The comparison as JSON.
 pub fn document(left: &InspectReport, right: &InspectReport, files: &[FileDiff]) -> Value {
-    let file = |file: &FileDiff| {
-        let listed = file.differences.iter().map(|difference| {
-            json!({ "at": difference.at, "left": difference.left, "right": difference.right })
-        });
-        json!({
-            "path": file.path,
-            "status": file.status.name(),
-            "differences": listed.collect::<Vec<_>>(),
-            "more_differences": file.more,
-        })
-    };
-    json!({
-        "left": left.source.path,
-        "right": right.source.path,
-        "whole": is_whole(left, right),
-        "not_read": { "left": not_read(left), "right": not_read(right) },
-        "files": files.iter().map(file).collect::<Vec<_>>(),
+    #[derive(Serialize)]
+    struct Document<'a> {
+        left: &'a str,
+        right: &'a str,
+        whole: bool,
+        not_read: BTreeMap<&'a str, Value>,
+        files: &'a [FileDiff],
+    }
+    to_json(Document {
+        left: &left.source.path,
+        right: &right.source.path,
+        whole: is_whole(left, right),
+        not_read: [("left", not_read(left)), ("right", not_read(right))].into(),
+        files,
     })
 }
 

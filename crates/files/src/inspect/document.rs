@@ -7,8 +7,9 @@ use raft_log::Damage;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
 use releases::may_name;
 use scenario::is_secret;
-use serde::ser::{Serialize, SerializeMap as _, Serializer};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde::ser::{SerializeMap as _, Serializer};
+use serde_json::Value;
 
 use super::InspectReport;
 use super::file_report::{BatchAt, Content, FileReport};
@@ -16,6 +17,68 @@ use super::source::SourceKind;
 use crate::archive::Packing;
 use crate::json::{self, Each, Secrets};
 use crate::misplaced_secret::{has_joined_line, has_secret};
+use crate::to_json::to_json;
+
+#[derive(Serialize)]
+struct NotReadJson<'a> {
+    path: &'a str,
+    why: &'a str,
+}
+
+#[derive(Serialize)]
+struct DamageJson<'a> {
+    position: u64,
+    expected: &'a str,
+    found: &'a str,
+    kind: &'a str,
+}
+
+#[derive(Serialize)]
+struct BatchJson {
+    position: u64,
+    #[serde(flatten)]
+    header: json::BatchHeader,
+    timestamp_ms: i64,
+    crc: u32,
+    checksum_holds: bool,
+    records: Vec<Value>,
+}
+
+/// The content of a small file, or one entry of it.
+#[derive(Serialize)]
+#[serde(untagged)]
+enum ContentJson<'a> {
+    Epoch {
+        epoch: i32,
+        start_offset: i64,
+    },
+    PartitionMetadata {
+        version: i32,
+        topic_id: String,
+    },
+    QuorumState {
+        data_version: i16,
+        leader_epoch: i32,
+        leader_id: Option<i32>,
+        voted_id: Option<i32>,
+        #[serde(flatten)]
+        versioned: QuorumStateField,
+    },
+    MetaProperties {
+        version: i16,
+        cluster_id: Option<&'a str>,
+        node_id: Option<i32>,
+        directory_id: Option<String>,
+    },
+}
+
+/// The field in which the two versions of `quorum-state` differ.
+#[derive(Serialize)]
+#[serde(rename_all = "snake_case")]
+enum QuorumStateField {
+    CurrentVoters(Vec<i32>),
+    VotedDirectoryId(Option<String>),
+}
 
 /// The whole report. The batches are converted one after the other, so that printing needs no more memory than the
 /// files.
@@ -58,9 +121,11 @@ impl Serialize for Document<'_> {
 /// The entries that were not read, with the reasons. The path is empty if the source itself ends too early.
 pub fn not_read(report: &InspectReport) -> Value {
     let entries = report.source.not_read.iter();
-    entries
-        .map(|unread| json!({ "path": unread.path, "why": unread.why }))
-        .collect()
+    let entries = entries.map(|entry| NotReadJson {
+        path: &entry.path,
+        why: &entry.why,
+    });
+    entries.map(to_json).collect()
 }
 
 struct FileDocument<'a> {
@@ -98,11 +163,11 @@ pub fn damages(file: &FileReport) -> Value {
 }
 
 fn damage(damage: &Corrupt) -> Value {
-    json!({
-        "position": damage.position,
-        "expected": damage.expected,
-        "found": damage.found,
-        "kind": match damage.damage {
+    to_json(DamageJson {
+        position: damage.position,
+        expected: &damage.expected,
+        found: &damage.found,
+        kind: match damage.damage {
             Damage::Torn => "torn",
             Damage::Invalid => "invalid",
         },
@@ -118,77 +183,70 @@ pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Val
             "epochs",
             entries
                 .iter()
-                .map(|entry| json!({ "epoch": entry.epoch, "start_offset": entry.start_offset }))
+                .map(|entry| ContentJson::Epoch {
+                    epoch: entry.epoch,
+                    start_offset: entry.start_offset,
+                })
+                .map(to_json)
                 .collect(),
         ),
         Content::PartitionMetadata(metadata) => (
             "partition_metadata",
-            json!({ "version": metadata.version, "topic_id": metadata.topic_id.to_string() }),
+            to_json(ContentJson::PartitionMetadata {
+                version: metadata.version,
+                topic_id: metadata.topic_id.to_string(),
+            }),
         ),
         Content::MetaProperties(meta) => ("meta_properties", meta_properties(meta)),
         Content::Properties(found) => ("properties", properties(found, secrets)),
-        Content::Text(text) => ("text", json!(text)),
+        Content::Text(text) => ("text", text.as_str().into()),
     })
 }
 
 /// A batch of a file.
 pub fn batch_at(found: &BatchAt, secrets: Secrets) -> Value {
-    let mut value = json!({ "position": found.position });
-    if let (Some(fields), Value::Object(batch)) =
-        (value.as_object_mut(), json::batch(&found.batch, secrets))
-    {
-        for (name, field) in batch {
-            if name == "records" {
-                fields.insert(
-                    "timestamp_ms".to_owned(),
-                    json!(found.batch.base_timestamp()),
-                );
-                fields.insert("crc".to_owned(), json!(found.batch.stored_checksum()));
-                fields.insert("checksum_holds".to_owned(), json!(found.checksum_holds));
-            }
-            fields.insert(name, field);
-        }
-    }
-    value
+    to_json(BatchJson {
+        position: found.position,
+        header: json::header(&found.batch),
+        timestamp_ms: found.batch.base_timestamp(),
+        crc: found.batch.stored_checksum(),
+        checksum_holds: found.checksum_holds,
+        records: json::records(&found.batch, secrets),
+    })
 }
 
 /// A batch with `checksum_valid`, the standard name of `checksum_holds`. Diffs use [`batch_at`], so that they list the field once.
 fn reported_batch(found: &BatchAt, secrets: Secrets) -> Value {
     let mut value = batch_at(found, secrets);
-    value["checksum_valid"] = json!(found.checksum_holds);
+    value["checksum_valid"] = found.checksum_holds.into();
     value
 }
 
 fn quorum_state(state: &QuorumStateFile) -> Value {
-    let mut value = json!({
-        "data_version": state.data_version(),
-        "leader_epoch": state.leader_epoch,
-        "leader_id": state.leader_id.map(|id| id.0),
-        "voted_id": state.voted_id.map(|id| id.0),
-    });
-    let (name, field) = match &state.version {
-        QuorumStateVersion::V0 { current_voters, .. } => (
-            "current_voters",
-            current_voters.iter().map(|id| json!(id.0)).collect(),
-        ),
+    let versioned = match &state.version {
+        QuorumStateVersion::V0 { current_voters, .. } => {
+            QuorumStateField::CurrentVoters(current_voters.iter().map(|id| id.0).collect())
+        }
         QuorumStateVersion::V1 { .. } => {
             let directory = state.voted_key().and_then(|key| key.directory_id);
-            (
-                "voted_directory_id",
-                json!(directory.map(|id| id.to_string())),
-            )
+            QuorumStateField::VotedDirectoryId(directory.map(|id| id.to_string()))
         }
     };
-    value[name] = field;
-    value
+    to_json(ContentJson::QuorumState {
+        data_version: state.data_version(),
+        leader_epoch: state.leader_epoch,
+        leader_id: state.leader_id.map(|id| id.0),
+        voted_id: state.voted_id.map(|id| id.0),
+        versioned,
+    })
 }
 
 fn meta_properties(meta: &MetaProperties) -> Value {
-    json!({
-        "version": meta.version.number(),
-        "cluster_id": meta.cluster_id,
-        "node_id": meta.node_id.map(|id| id.0),
-        "directory_id": meta.directory_id.map(|id| id.to_string()),
+    to_json(ContentJson::MetaProperties {
+        version: meta.version.number(),
+        cluster_id: meta.cluster_id.as_deref(),
+        node_id: meta.node_id.map(|id| id.0),
+        directory_id: meta.directory_id.map(|id| id.to_string()),
     })
 }
 
@@ -197,7 +255,7 @@ fn properties(found: &Properties, secrets: Secrets) -> Value {
     let has_secret = has_secret(found.iter().map(|(key, _)| key));
     let entries = found.iter().map(|(key, value)| {
         if secrets == Secrets::Shown || !(is_secret(key, value) || has_joined_line(key, value)) {
-            return (key.to_owned(), json!(value));
+            return (key.to_owned(), value.into());
         }
         let key = if may_name(key, has_secret) {
             key.to_owned()
@@ -205,7 +263,7 @@ fn properties(found: &Properties, secrets: Secrets) -> Value {
             unnamed += 1;
             format!("(redacted {unnamed})")
         };
-        (key, json!("(redacted)"))
+        (key, "(redacted)".into())
     });
     Value::Object(entries.collect())
 }
