@@ -15,6 +15,8 @@ use engine::describe;
 pub struct Finding {
     /// The node that the description begins with, if the same fact can apply to other nodes.
     pub(super) subject: Option<NodeId>,
+    /// What is true of `subject`, as a verb phrase. Findings with equal facts are merged.
+    fact: Option<String>,
     /// A node and the name of a kind, which distinguish it from other findings with the same cause and evidence.
     about: (Option<NodeId>, &'static str),
     /// Replaces the general description of the cause in a first line.
@@ -33,6 +35,7 @@ impl Finding {
         Finding {
             cause,
             subject: None,
+            fact: None,
             headline: None,
             about: (None, ""),
             sentence: with_short_zero_runs(sentence.into()),
@@ -45,6 +48,7 @@ impl Finding {
     pub(crate) fn of(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
             subject: Some(node),
+            fact: Some(with_short_zero_runs(fact.to_owned())),
             about: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
         }
@@ -73,12 +77,6 @@ impl Finding {
     /// Whether both have the same cause, node and location, regardless of their descriptions.
     pub(crate) fn is_same(&self, other: &Finding) -> bool {
         (self.cause, self.about, &self.evidence) == (other.cause, other.about, &other.evidence)
-    }
-
-    /// The description without its subject.
-    fn fact(&self) -> Option<&str> {
-        let subject = format!("node {} ", self.subject?);
-        self.sentence.strip_prefix(&subject)
     }
 
     pub(super) fn seen_at(mut self, place: Option<Place>) -> Self {
@@ -117,7 +115,7 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
     for finding in findings {
         let same = |(known, _): &&mut (Finding, _)| {
             known.sentence == finding.sentence
-                || (known.fact().is_some() && known.fact() == finding.fact())
+                || (known.fact.is_some() && known.fact == finding.fact)
         };
         match gathered.iter_mut().find(same) {
             Some((known, nodes)) => {
@@ -132,14 +130,12 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
             None => gathered.push((finding.clone(), finding.subject.into_iter().collect())),
         }
     }
-    let merge = |(finding, nodes): (Finding, BTreeSet<NodeId>)| {
-        let nodes: Vec<NodeId> = nodes.into_iter().collect();
-        let of_all = finding.fact().filter(|_| nodes.len() > 1);
-        let of_all = of_all.map(|fact| format!("each of {} {fact}", describe::nodes(&nodes)));
-        Finding {
-            sentence: of_all.unwrap_or_else(|| finding.sentence.clone()),
-            ..finding
+    let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
+        if let Some(fact) = finding.fact.take_if(|_| nodes.len() > 1) {
+            let nodes = describe::nodes(&Vec::from_iter(nodes));
+            finding.sentence = format!("each of {nodes} {fact}");
         }
+        finding
     };
     gathered.into_iter().map(merge).collect()
 }
