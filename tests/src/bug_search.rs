@@ -235,7 +235,7 @@ pub fn is_tested_by_mutants(id: &str) -> bool {
 }
 
 /// The command that a line of a run performs at a certain time, without its arguments.
-fn deed(line: &str) -> Option<&str> {
+fn timed_verb(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("at ")?.split(' ').skip(1);
     words.next().filter(|verb| !NO_FAULTS.contains(verb))
 }
@@ -243,10 +243,10 @@ fn deed(line: &str) -> Option<&str> {
 /// The commands without which the run of a seed violates nothing. With `among`, only those are tried.
 fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeSet<String> {
     let text = outcome.scenario().to_string();
-    let mut verbs: BTreeSet<&str> = text.lines().filter_map(deed).collect();
+    let mut verbs: BTreeSet<&str> = text.lines().filter_map(timed_verb).collect();
     verbs.retain(|verb| candidates.is_none_or(|candidates| candidates.contains(*verb)));
     let holds_without = |verb: &&str| {
-        let rest = text.lines().filter(|line| deed(line) != Some(*verb));
+        let rest = text.lines().filter(|line| timed_verb(line) != Some(*verb));
         let rest: String = rest.flat_map(|line| [line, "\n"]).collect();
         let scenario = parse(&rest).expect("the run of a seed is a scenario");
         let mut load = |_: &str| Err("nothing is loaded".to_owned());

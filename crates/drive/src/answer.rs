@@ -3,14 +3,14 @@ use std::collections::BTreeMap;
 use raft_log::batch::Batch;
 use records::{NodeId, Uuid};
 
-use super::flight::{Brief, FlightPayload};
+use super::flight::{FlightPayload, MessageSummary};
 use super::{CommandRefusal, LogBytes, NodeState};
 
 /// The response to a command.
 #[derive(Clone, Debug)]
-pub struct CommandAnswer {
+pub struct CommandResponse {
     /// The result of the command, or the error.
-    pub outcome: Result<AnswerDetail, CommandRefusal>,
+    pub outcome: Result<CommandResult, CommandRefusal>,
     /// The nodes whose state changed, if the setup requested this.
     pub changed: Option<Vec<NodeState>>,
     /// The current time of the clock in ms.
@@ -21,7 +21,7 @@ pub struct CommandAnswer {
 
 /// The result of a command.
 #[derive(Clone, Debug)]
-pub enum AnswerDetail {
+pub enum CommandResult {
     /// The command has no further result.
     Done,
     /// The nodes were created.
@@ -45,7 +45,7 @@ pub enum AnswerDetail {
     State {
         nodes: Vec<NodeState>,
         /// The undelivered messages.
-        in_flight: Vec<Brief>,
+        in_flight: Vec<MessageSummary>,
     },
     Log {
         batches: Vec<Batch>,
@@ -70,7 +70,7 @@ pub enum AnswerDetail {
 #[derive(Clone, Debug)]
 pub struct Sent {
     /// Its kind, sender and receiver.
-    pub brief: Brief,
+    pub brief: MessageSummary,
     pub version: i16,
     pub correlation: i32,
     pub payload: FlightPayload,

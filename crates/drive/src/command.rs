@@ -50,7 +50,7 @@ pub enum DriveCommand {
         node: NodeId,
         /// The version of the request; `None` for the latest version.
         version: Option<i16>,
-        request: Ask,
+        request: ClientRequest,
     },
     /// Appends records directly through the replica.
     Append {
@@ -99,7 +99,7 @@ pub enum DriveCommand {
         /// If it is given and the process runs, the batches from this offset on are removed.
         keep_below: Option<i64>,
         /// Whether the directory is kept or reformatted.
-        remainder: Remainder,
+        remainder: RestartDirectory,
     },
 }
 
@@ -113,7 +113,7 @@ pub enum LogBytes {
 
 /// The directory with which a process starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Remainder {
+pub enum RestartDirectory {
     /// The existing directory.
     Kept,
     /// A newly formatted directory with the same id.
@@ -124,7 +124,7 @@ pub enum Remainder {
 
 /// A request of a client.
 #[derive(Clone, Debug)]
-pub enum Ask {
+pub enum ClientRequest {
     /// A request that replicas understand.
     Raft(Request),
     /// A request for a partition other than the metadata partition.

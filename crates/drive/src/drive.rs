@@ -9,9 +9,9 @@ use records::{NodeId, OffsetAndEpoch};
 use releases::raft::EmptySnapshotAppend;
 
 use super::driver_node::{DriverNode, ProcessStatus};
-use super::flight::Flight;
+use super::flight::InFlight;
 use super::{
-    AnswerDetail, CommandAnswer, CommandRefusal, DriveCommand, LogBytes, NodeState, Sent, Setup,
+    CommandRefusal, CommandResponse, CommandResult, DriveCommand, LogBytes, NodeState, Sent, Setup,
     StartKind, Trace, directories,
 };
 use engine::observer::Observer;
@@ -28,7 +28,7 @@ pub struct Drive {
     pub(super) observer: Observer,
     pub(super) now_ms: i64,
     pub(super) nodes: BTreeMap<NodeId, DriverNode>,
-    pub(super) flights: BTreeMap<u64, Flight>,
+    pub(super) flights: BTreeMap<u64, InFlight>,
     /// Delivered requests, with the number of the message and its version.
     pub(super) delivered: BTreeMap<Connection, (u64, i16)>,
     pub(super) newly_sent: Vec<Sent>,
@@ -40,7 +40,7 @@ pub struct Drive {
 
 impl Drive {
     /// Formats and starts all nodes, and returns the response for this step.
-    pub fn new(setup: Setup) -> (Drive, CommandAnswer) {
+    pub fn new(setup: Setup) -> (Drive, CommandResponse) {
         let mut drive = Drive {
             world: World::manual(setup.seed.cast_unsigned()),
             observer: Observer::new(),
@@ -61,7 +61,7 @@ impl Drive {
         (drive, response)
     }
 
-    fn set_up(&mut self) -> Result<AnswerDetail, CommandRefusal> {
+    fn set_up(&mut self) -> Result<CommandResult, CommandRefusal> {
         for node in self.setup.all_nodes() {
             // An invalid configuration is found only at the start, because the driver's formatter does not read it.
             if let Ok(config) = directories::configuration(&self.setup, node) {
@@ -81,7 +81,7 @@ impl Drive {
             }
         }
         let directory_ids = self.nodes.keys();
-        Ok(AnswerDetail::SetUp {
+        Ok(CommandResult::SetUp {
             directory_ids: directory_ids
                 .map(|node| (*node, directories::directory_id(*node)))
                 .collect(),
@@ -94,18 +94,18 @@ impl Drive {
     }
 
     /// Executes a command, and returns its response.
-    pub fn obey(&mut self, command: DriveCommand) -> CommandAnswer {
+    pub fn execute(&mut self, command: DriveCommand) -> CommandResponse {
         let trace = match command {
             DriveCommand::State(_) => Trace::Off,
             _ => Trace::Changes,
         };
-        let outcome = self.execute(command);
+        let outcome = self.dispatch(command);
         self.respond(outcome, trace)
     }
 
     /// Returns the pending messages and state changes without executing a command.
-    pub fn look(&mut self) -> CommandAnswer {
-        self.respond(Ok(AnswerDetail::Done), Trace::Changes)
+    pub fn take_pending(&mut self) -> CommandResponse {
+        self.respond(Ok(CommandResult::Done), Trace::Changes)
     }
 
     /// The reason why a node cannot receive commands, if there is one.
@@ -115,12 +115,12 @@ impl Drive {
 
     fn respond(
         &mut self,
-        outcome: Result<AnswerDetail, CommandRefusal>,
+        outcome: Result<CommandResult, CommandRefusal>,
         trace: Trace,
-    ) -> CommandAnswer {
+    ) -> CommandResponse {
         let changed = (self.setup.trace == Trace::Changes && trace == Trace::Changes)
             .then(|| self.take_changes());
-        CommandAnswer {
+        CommandResponse {
             outcome,
             changed,
             now_ms: self.now_ms,
@@ -200,12 +200,12 @@ impl Drive {
         result.ok_or(CommandRefusal::Down(node))
     }
 
-    fn execute(&mut self, command: DriveCommand) -> Result<AnswerDetail, CommandRefusal> {
+    fn dispatch(&mut self, command: DriveCommand) -> Result<CommandResult, CommandRefusal> {
         match command {
-            DriveCommand::Advance { ms } => self.advance(ms).map(|()| AnswerDetail::Done),
+            DriveCommand::Advance { ms } => self.advance(ms).map(|()| CommandResult::Done),
             DriveCommand::Poll(node) => self.poll(node),
             DriveCommand::Deliver { id, version } => self.deliver(id, version),
-            DriveCommand::Drop(id) => self.take_flight(id).map(|_| AnswerDetail::Done),
+            DriveCommand::Drop(id) => self.take_in_flight(id).map(|_| CommandResult::Done),
             DriveCommand::Fail { id, error } => self.fail(id, error),
             DriveCommand::Run(plan) => self.run(&plan),
             DriveCommand::State(node) => self.state(node),
@@ -230,11 +230,11 @@ impl Drive {
             DriveCommand::Resign { node, epoch } => {
                 let resigned = self.as_listener(node, |replica, _, _| replica.resign(epoch))?;
                 resigned.map_err(CommandRefusal::refused)?;
-                Ok(AnswerDetail::Done)
+                Ok(CommandResult::Done)
             }
             DriveCommand::Shutdown { node, timeout_ms } => {
                 self.as_listener(node, |replica, now, _| replica.shutdown(now, timeout_ms))?;
-                Ok(AnswerDetail::Done)
+                Ok(CommandResult::Done)
             }
             DriveCommand::Hold(node) => {
                 self.running(node)?;
@@ -243,14 +243,14 @@ impl Drive {
                     return Err(CommandRefusal::Incomplete);
                 }
                 self.running(node)?.held = true;
-                Ok(AnswerDetail::Done)
+                Ok(CommandResult::Done)
             }
             DriveCommand::Release(node) => {
                 if std::mem::take(&mut self.running(node)?.held) {
                     self.quiesce(node)?;
                 }
                 self.collect(node)?;
-                Ok(AnswerDetail::Done)
+                Ok(CommandResult::Done)
             }
             DriveCommand::Draws { node, values } => self.prescribe(node, values),
             DriveCommand::Crash { node, keep_below } => self.crash(node, keep_below),
@@ -288,7 +288,7 @@ impl Drive {
         Ok(())
     }
 
-    fn state(&mut self, node: Option<NodeId>) -> Result<AnswerDetail, CommandRefusal> {
+    fn state(&mut self, node: Option<NodeId>) -> Result<CommandResult, CommandRefusal> {
         let nodes = match node {
             Some(node) => vec![node],
             None => self.nodes(),
@@ -306,17 +306,17 @@ impl Drive {
             driver_node.clear_events();
         }
         let in_flight = self.flights.iter();
-        Ok(AnswerDetail::State {
+        Ok(CommandResult::State {
             nodes: states,
-            in_flight: in_flight.map(|(id, flight)| flight.brief(*id)).collect(),
+            in_flight: in_flight.map(|(id, flight)| flight.summary(*id)).collect(),
         })
     }
 
-    fn log(&mut self, node: NodeId, bytes: LogBytes) -> Result<AnswerDetail, CommandRefusal> {
+    fn log(&mut self, node: NodeId, bytes: LogBytes) -> Result<CommandResult, CommandRefusal> {
         self.driver_node_mut(node)?;
         let disk = self.world.disk_mut(node);
         let batches = disk.map_or(Ok(Vec::new()), directories::batches)?;
-        Ok(AnswerDetail::Log { batches, bytes })
+        Ok(CommandResult::Log { batches, bytes })
     }
 
     fn append(
@@ -324,13 +324,13 @@ impl Drive {
         node: NodeId,
         epoch: i32,
         records: &[VersionedRecord],
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         let appended = self.as_listener(node, |replica, now, _| {
             let last_offset = replica.prepare_append(now, epoch, records)?;
             replica.schedule_prepared_append(now).map(|()| last_offset)
         })?;
         let last_offset = appended.map_err(|error| CommandRefusal::of_append(&error))?;
-        Ok(AnswerDetail::Appended { last_offset })
+        Ok(CommandResult::Appended { last_offset })
     }
 
     fn snapshot(
@@ -339,7 +339,7 @@ impl Drive {
         offset: Option<i64>,
         epoch: i32,
         records: &[VersionedRecord],
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         let now_ms = self.now_ms;
         let rule = self
             .world
@@ -354,7 +354,7 @@ impl Drive {
                 .create_snapshot(now, disk, id, now_ms)
                 .map_err(|error| CommandRefusal::of_snapshot(&error))?;
             let Some(mut writer) = writer else {
-                return Ok(AnswerDetail::Snapshot { created: false });
+                return Ok(CommandResult::Snapshot { created: false });
             };
             if !is_ignored {
                 writer
@@ -364,7 +364,7 @@ impl Drive {
             replica
                 .freeze_snapshot(now, disk, writer)
                 .map_err(CommandRefusal::refused)?;
-            Ok(AnswerDetail::Snapshot { created: true })
+            Ok(CommandResult::Snapshot { created: true })
         })?
     }
 }

@@ -7,9 +7,7 @@ use raft::{Draw, Draws, Replica};
 use records::NodeId;
 
 use super::call_recorder::{CallRecorder, Handling};
-use super::{
-    Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaStanding,
-};
+use super::{Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaState};
 use world::{Machine, PendingMessage};
 
 /// The driver's data about a node, in addition to its machine in the world.
@@ -146,7 +144,7 @@ impl DriverNode {
     }
 
     /// Stores the new random numbers for the next response.
-    pub(crate) fn draws_made(&mut self, purpose: Purpose, draws: &mut Draws) {
+    pub(crate) fn record_draws(&mut self, purpose: Purpose, draws: &mut Draws) {
         let made = draws.take_log();
         self.draws
             .extend(made.into_iter().map(|draw| (purpose, draw)));
@@ -269,10 +267,10 @@ impl DriverNode {
         self.draws.clear();
     }
 
-    fn replica_state(&self, process: &Node) -> ReplicaStanding {
+    fn replica_state(&self, process: &Node) -> ReplicaState {
         let replica: &Replica = process.replica();
         let (log, waiting) = (replica.log(), replica.waiting());
-        ReplicaStanding {
+        ReplicaState {
             role: replica.role().name(),
             epoch: replica.epoch(),
             leader: replica.leader(),

@@ -6,7 +6,7 @@ use world::PendingMessage;
 
 /// A message that is not delivered yet.
 #[derive(Clone, Debug)]
-pub(super) struct Flight {
+pub(super) struct InFlight {
     pub message: PendingMessage,
     pub to: NodeId,
     pub version: i16,
@@ -51,7 +51,7 @@ impl FlightPayload {
 
 /// Kind, sender and receiver of a message.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Brief {
+pub struct MessageSummary {
     pub id: u64,
     pub kind: MessageSide,
     pub api: ApiKey,
@@ -61,10 +61,10 @@ pub struct Brief {
     pub in_reply_to: Option<u64>,
 }
 
-impl Flight {
+impl InFlight {
     /// The summary of the message for a response. `id` is its number in the schedule.
-    pub(crate) fn brief(&self, id: u64) -> Brief {
-        Brief {
+    pub(crate) fn summary(&self, id: u64) -> MessageSummary {
+        MessageSummary {
             id,
             kind: self.payload.kind(),
             api: self.payload.api(),
@@ -76,7 +76,7 @@ impl Flight {
 }
 
 impl DropCommand {
-    pub(super) fn matches(&self, flight: &Flight) -> bool {
+    pub(super) fn matches(&self, flight: &InFlight) -> bool {
         let payload = &flight.payload;
         self.from.is_none_or(|node| node == flight.message.from)
             && self.to.is_none_or(|node| node == flight.to)

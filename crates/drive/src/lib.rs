@@ -9,7 +9,7 @@
 //! The processes, disks and connections belong to a [manually driven world](world::World::manual) with an
 //! [observer](engine::observer::Observer).
 //!
-//! Reading order: [`Setup`] (the nodes), [`DriveCommand`] (the commands), [`CommandAnswer`] (the responses, with [`NodeState`] and
+//! Reading order: [`Setup`] (the nodes), [`DriveCommand`] (the commands), [`CommandResponse`] (the responses, with [`NodeState`] and
 //! [`Call`]), [`Drive`] (the driver), `driver_node` (the driver's data about one node), `lifecycle` (starts and crashes of processes),
 //! `polling` (one step of a node), `call_recorder` (the calls between a replica and its controller), `after_crash` (a controller after
 //! its process has crashed), `flight` and `network` (undelivered messages), `run` (the simple scheduler), `directories` (formatting).
@@ -19,6 +19,7 @@ mod answer;
 mod call;
 mod call_recorder;
 mod command;
+mod compat;
 mod directories;
 mod drive;
 mod driver_node;
@@ -33,15 +34,17 @@ pub mod schedule;
 mod setup;
 mod state;
 
-pub use answer::{AnswerDetail, CommandAnswer, Sent};
+#[doc(hidden)]
+pub use crate::compat::{AnswerDetail, Ask, Brief, CommandAnswer, Remainder, ReplicaStanding};
+pub use answer::{CommandResponse, CommandResult, Sent};
 pub use call::{Call, ReadBatch};
 pub use command::{
-    Ask, ControllerOperation, DriveCommand, DropCommand, LogBytes, MessageSide, Remainder, RunPlan,
-    Until,
+    ClientRequest, ControllerOperation, DriveCommand, DropCommand, LogBytes, MessageSide,
+    RestartDirectory, RunPlan, Until,
 };
 pub use drive::Drive;
-pub use flight::{Brief, FlightPayload};
+pub use flight::{FlightPayload, MessageSummary};
 pub use refusal::CommandRefusal;
 pub use scenario::action::QuorumKind;
 pub use setup::{ListenerKind, Setup, StartKind, Trace};
-pub use state::{ControllerState, NodeState, OperationOutcome, Purpose, ReplicaStanding};
+pub use state::{ControllerState, NodeState, OperationOutcome, Purpose, ReplicaState};

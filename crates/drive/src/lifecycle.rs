@@ -10,7 +10,7 @@ use records::NodeId;
 
 use super::driver_node::ProcessStatus;
 use super::{
-    AnswerDetail, CommandRefusal, Drive, ListenerKind, Remainder, after_crash, directories,
+    CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
 };
 use world::{Down, Machine};
 
@@ -19,9 +19,9 @@ impl Drive {
         &mut self,
         node: NodeId,
         values: Vec<i32>,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         if values.is_empty() {
-            return Ok(AnswerDetail::Done);
+            return Ok(CommandResult::Done);
         }
         self.driver_node_mut(node)?;
         let given = self.world.with_node(node, |process, _, _| {
@@ -30,7 +30,7 @@ impl Drive {
         if given.is_none() {
             self.driver_node_mut(node)?.prescribed.extend(values);
         }
-        Ok(AnswerDetail::Done)
+        Ok(CommandResult::Done)
     }
 
     /// Whether the node has a process that can be crashed.
@@ -66,7 +66,7 @@ impl Drive {
             Some(Down::Refused(refusal)) => return Err(CommandRefusal::refused(refusal)),
             Some(Down::Ended(Ended::Hangs { reason, .. })) => CommandRefusal::endless(reason),
             _ => {
-                self.draws_made(node);
+                self.record_draws(node);
                 self.quiesce(node)?;
                 return self.collect(node);
             }
@@ -113,7 +113,7 @@ impl Drive {
         &mut self,
         node: NodeId,
         keep_below: Option<i64>,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         let now = self.now();
         if !self.is_up(node)? {
             return Err(CommandRefusal::Down(node));
@@ -146,23 +146,23 @@ impl Drive {
             directories::lose_from(disk, offset)?;
             self.observer.disk_replaced(self.world.now(), node);
         }
-        Ok(AnswerDetail::Done)
+        Ok(CommandResult::Done)
     }
 
     pub(super) fn restart(
         &mut self,
         node: NodeId,
         keep_below: Option<i64>,
-        remainder: Remainder,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+        remainder: RestartDirectory,
+    ) -> Result<CommandResult, CommandRefusal> {
         if self.is_up(node)? {
             self.crash(node, keep_below)?;
         }
-        if remainder != Remainder::Kept
+        if remainder != RestartDirectory::Kept
             && let Ok(config) = directories::configuration(&self.setup, node)
         {
             let driver_node = self.driver_node_mut(node)?;
-            driver_node.directories += u64::from(remainder == Remainder::Replaced);
+            driver_node.directories += u64::from(remainder == RestartDirectory::Replaced);
             let replaced = driver_node.directories;
             let formatted = directories::formatted(&self.setup, &config, replaced)?;
             if let Some(disk) = self.world.disk_mut(node) {
@@ -171,6 +171,6 @@ impl Drive {
             self.observer.disk_replaced(self.world.now(), node);
         }
         self.start(node)?;
-        Ok(AnswerDetail::Done)
+        Ok(CommandResult::Done)
     }
 }

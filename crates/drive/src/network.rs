@@ -8,9 +8,10 @@ use releases::raft::LostFetchSnapshot::TimesOut;
 
 use super::directories::port;
 use super::driver_node::{InboxItem, PendingRequest};
-use super::flight::{Flight, FlightPayload};
+use super::flight::{FlightPayload, InFlight};
 use super::{
-    AnswerDetail, Ask, CommandRefusal, ControllerOperation, Drive, OperationOutcome, Sent,
+    ClientRequest, CommandRefusal, CommandResult, ControllerOperation, Drive, OperationOutcome,
+    Sent,
 };
 use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
@@ -103,7 +104,7 @@ impl Drive {
                         .at_version(version)
                         .map_err(CommandRefusal::unsupported_version)?;
                     message.to = Some(receiver);
-                    self.send(Flight {
+                    self.send(InFlight {
                         message,
                         to: receiver,
                         version,
@@ -141,7 +142,7 @@ impl Drive {
                 let Some((id, version)) = self.delivered.remove(&message.connection()) else {
                     return Ok(());
                 };
-                self.send(Flight {
+                self.send(InFlight {
                     message,
                     to,
                     version,
@@ -155,11 +156,11 @@ impl Drive {
         Ok(())
     }
 
-    fn send(&mut self, flight: Flight) {
+    fn send(&mut self, flight: InFlight) {
         let id = self.next_flight;
         self.next_flight += 1;
         self.newly_sent.push(Sent {
-            brief: flight.brief(id),
+            brief: flight.summary(id),
             version: flight.version,
             correlation: flight.correlation,
             payload: flight.payload.clone(),
@@ -167,7 +168,7 @@ impl Drive {
         self.flights.insert(id, flight);
     }
 
-    pub(super) fn take_flight(&mut self, id: u64) -> Result<Flight, CommandRefusal> {
+    pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, CommandRefusal> {
         self.flights
             .remove(&id)
             .ok_or(CommandRefusal::NotInFlight(id))
@@ -177,30 +178,30 @@ impl Drive {
         &mut self,
         id: u64,
         version: Option<i16>,
-    ) -> Result<AnswerDetail, CommandRefusal> {
-        let Flight {
+    ) -> Result<CommandResult, CommandRefusal> {
+        let InFlight {
             mut message,
             to,
             version: latest,
             correlation,
             payload,
             ..
-        } = self.take_flight(id)?;
+        } = self.take_in_flight(id)?;
         if self.running(to).is_err() {
-            return Ok(AnswerDetail::Lost);
+            return Ok(CommandResult::Lost);
         }
         match payload {
             FlightPayload::Request(Request::ApiVersions) => {
                 // The server that contains the replica responds to this request.
                 let Some(process) = self.process(to) else {
-                    return Ok(AnswerDetail::Lost);
+                    return Ok(CommandResult::Lost);
                 };
                 let response = Response::ApiVersions(process.replica().answer_api_versions());
                 self.delivered.insert(message.connection(), (id, latest));
                 if let Some(reply) = message.answered(response.clone()) {
                     self.send_response(to, reply, correlation, response)?;
                 }
-                return Ok(AnswerDetail::Done);
+                return Ok(CommandResult::Done);
             }
             FlightPayload::Request(request) => {
                 let version = version.unwrap_or(latest);
@@ -212,13 +213,13 @@ impl Drive {
                 self.delivered.insert(message.connection(), (id, version));
             }
             FlightPayload::Response(_) if !self.world.is_awaited(&message) => {
-                return Ok(AnswerDetail::Lost);
+                return Ok(CommandResult::Lost);
             }
             FlightPayload::Response(_) => {}
         }
         let waiting = InboxItem::PendingMessage(message);
         self.driver_node_mut(to)?.inbox.push_back((id, waiting));
-        Ok(AnswerDetail::Done)
+        Ok(CommandResult::Done)
     }
 
     /// Returns the response that the real network channel makes after a lost connection.
@@ -226,8 +227,8 @@ impl Drive {
         &mut self,
         id: u64,
         error: Option<Errors>,
-    ) -> Result<AnswerDetail, CommandRefusal> {
-        let flight = self.take_flight(id)?;
+    ) -> Result<CommandResult, CommandRefusal> {
+        let flight = self.take_in_flight(id)?;
         let requester = match flight.payload {
             FlightPayload::Request(_) => flight.message.from,
             FlightPayload::Response(_) => flight.to,
@@ -239,7 +240,7 @@ impl Drive {
         );
         let message = flight.message;
         if self.process(requester).is_none() || !self.world.is_awaited(&message) {
-            return Ok(AnswerDetail::Lost);
+            return Ok(CommandResult::Lost);
         }
         if is_fetch_snapshot && self.setup.rules.raft.lost_fetch_snapshot == TimesOut {
             return Err(CommandRefusal::refused("no error response exists"));
@@ -249,7 +250,7 @@ impl Drive {
         self.driver_node_mut(requester)?
             .inbox
             .push_back((id, waiting));
-        Ok(AnswerDetail::Done)
+        Ok(CommandResult::Done)
     }
 
     /// Sends a client request to a replica.
@@ -257,15 +258,15 @@ impl Drive {
         &mut self,
         node: NodeId,
         version: Option<i16>,
-        request: Ask,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+        request: ClientRequest,
+    ) -> Result<CommandResult, CommandRefusal> {
         self.running(node)?;
         let request = match request {
-            Ask::Raft(request) => request,
-            Ask::Misaddressed { api, cluster_id } => {
+            ClientRequest::Raft(request) => request,
+            ClientRequest::Misaddressed { api, cluster_id } => {
                 return self.misaddressed(node, version, api, cluster_id.as_deref());
             }
-            Ask::Unavailable(what) => return Err(CommandRefusal::Unavailable(what)),
+            ClientRequest::Unavailable(what) => return Err(CommandRefusal::Unavailable(what)),
         };
         let latest = request.api().latest_version(&self.setup.rules.raft);
         let version = version.unwrap_or(latest);
@@ -280,7 +281,7 @@ impl Drive {
                 .inbox
                 .push_back((0, InboxItem::PendingMessage(message)));
         }
-        Ok(AnswerDetail::Operation(operation))
+        Ok(CommandResult::Operation(operation))
     }
 
     fn misaddressed(
@@ -289,7 +290,7 @@ impl Drive {
         version: Option<i16>,
         api: ApiKey,
         cluster_id: Option<&str>,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         let version = version.unwrap_or_else(|| api.latest_version(&self.setup.rules.raft));
         let error = match cluster_id {
             Some(id) if id != self.setup.cluster_id => Errors::INCONSISTENT_CLUSTER_ID,
@@ -302,7 +303,7 @@ impl Drive {
         };
         let waiting = InboxItem::Answered { operation, outcome };
         self.running(node)?.inbox.push_back((0, waiting));
-        Ok(AnswerDetail::Operation(operation))
+        Ok(CommandResult::Operation(operation))
     }
 
     /// Sends a client request to a controller, whose thread handles it immediately.
@@ -310,7 +311,7 @@ impl Drive {
         &mut self,
         node: NodeId,
         operation: ControllerOperation,
-    ) -> Result<AnswerDetail, CommandRefusal> {
+    ) -> Result<CommandResult, CommandRefusal> {
         self.running(node)?;
         if self
             .process(node)
@@ -327,7 +328,7 @@ impl Drive {
         if let Some(response) = response_to_empty(&request) {
             let outcome = (operation_number, OperationOutcome::Controller(Ok(response)));
             self.driver_node_mut(node)?.outcomes.push(outcome);
-            return Ok(AnswerDetail::Operation(operation_number));
+            return Ok(CommandResult::Operation(operation_number));
         }
         let pending = match &request {
             ControllerRequest::UpdateFeatures(_) => PendingRequest::FeatureUpdate {
@@ -355,7 +356,7 @@ impl Drive {
         self.driver_node_mut(node)?.pending.insert(number, pending);
         self.quiesce(node)?;
         self.collect(node)?;
-        Ok(AnswerDetail::Operation(operation_number))
+        Ok(CommandResult::Operation(operation_number))
     }
 
     /// Sends a request as an administrator. Returns its number and its messages.

@@ -6,12 +6,12 @@ use records::NodeId;
 
 use super::call_recorder::CallRecorder;
 use super::driver_node::{DriverNode, InboxItem};
-use super::{AnswerDetail, CommandRefusal, Drive, Purpose};
+use super::{CommandRefusal, CommandResult, Drive, Purpose};
 use world::Machine;
 
 impl Drive {
     /// Runs one iteration of the replica. After that, the controller handles all its events.
-    pub(super) fn poll(&mut self, node: NodeId) -> Result<AnswerDetail, CommandRefusal> {
+    pub(super) fn poll(&mut self, node: NodeId) -> Result<CommandResult, CommandRefusal> {
         let next = self.running(node)?.inbox.pop_front();
         let (id, answered, put_back) = match next {
             None => (None, None, None),
@@ -57,9 +57,9 @@ impl Drive {
         if let Err(Ended::Fault { reason, .. } | Ended::Hangs { reason, .. }) = outcome {
             driver_node.fail_raft_thread(&reason);
         }
-        self.draws_made(node);
+        self.record_draws(node);
         self.settle(node)?;
-        Ok(AnswerDetail::Polled {
+        Ok(CommandResult::Polled {
             handled: id.filter(|_| was_taken),
             next_poll_within: waiting.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
         })
@@ -79,13 +79,14 @@ impl Drive {
         }
     }
 
-    pub(super) fn draws_made(&mut self, node: NodeId) {
+    pub(super) fn record_draws(&mut self, node: NodeId) {
         let Some(driver_node) = self.nodes.get_mut(&node) else {
             return;
         };
         self.world.with_node(node, |process, _, _| {
-            process
-                .as_listener(|replica| driver_node.draws_made(Purpose::Raft, replica.draws_mut()));
+            process.as_listener(|replica| {
+                driver_node.record_draws(Purpose::Raft, replica.draws_mut())
+            });
         });
     }
 
@@ -116,7 +117,7 @@ impl Drive {
             self.with_controller_rng(node, |rng, _| rng.ids = Ids::Counted(drawn));
             let (_, recorded) = self.run_thread(node, Thread::Controller);
             let drawn = self.with_controller_rng(node, |rng, driver_node| {
-                driver_node.draws_made(Purpose::Placer, &mut rng.placer);
+                driver_node.record_draws(Purpose::Placer, &mut rng.placer);
                 match rng.ids {
                     Ids::Counted(last) => Some(last),
                     Ids::Drawn(_) => None,

@@ -2,8 +2,8 @@ use node::Node;
 use quorum_controller::Controller;
 
 use super::driver_node::ProcessStatus;
-use super::flight::Flight;
-use super::{AnswerDetail, CommandRefusal, Drive, RunPlan, Until};
+use super::flight::InFlight;
+use super::{CommandRefusal, CommandResult, Drive, RunPlan, Until};
 
 /// Maximum number of steps in one run. A run with more steps is assumed not to terminate.
 const MAX_STEPS: usize = 1_000_000;
@@ -16,7 +16,7 @@ struct Progress {
 
 impl Drive {
     /// A simple scheduler that uses the single steps.
-    pub(super) fn run(&mut self, plan: &RunPlan) -> Result<AnswerDetail, CommandRefusal> {
+    pub(super) fn run(&mut self, plan: &RunPlan) -> Result<CommandResult, CommandRefusal> {
         if plan.ms > 0 && plan.step_ms <= 0 {
             let step_ms = plan.step_ms;
             return Err(CommandRefusal::refused(format!(
@@ -43,7 +43,7 @@ impl Drive {
             self.advance(step_ms)?;
             progress.did.push(format!("advance {step_ms}"));
         }
-        Ok(AnswerDetail::Ran {
+        Ok(CommandResult::Ran {
             did: progress.did,
             reached: plan.until.is_some().then_some(progress.fulfilled),
         })
@@ -70,7 +70,7 @@ impl Drive {
                 .collect();
             for (id, is_dropped) in flights {
                 if is_dropped {
-                    self.take_flight(id)?;
+                    self.take_in_flight(id)?;
                     progress.did.push(format!("drop {id}"));
                 } else {
                     self.deliver(id, None)?;
@@ -129,6 +129,6 @@ impl Drive {
     }
 }
 
-fn is_dropped(plan: &RunPlan, flight: &Flight) -> bool {
+fn is_dropped(plan: &RunPlan, flight: &InFlight) -> bool {
     plan.drop.iter().any(|rule| rule.matches(flight))
 }

@@ -14,7 +14,7 @@ pub struct NodeState {
     /// Whether the node is running.
     pub up: bool,
     /// The state of the replica, if the process exists.
-    pub standing: Option<ReplicaStanding>,
+    pub standing: Option<ReplicaState>,
     /// The calls between the replica and its listener.
     pub calls: Vec<Call>,
     /// The results of operations.
@@ -52,7 +52,7 @@ pub enum Purpose {
 
 /// The state of a replica and its controller.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ReplicaStanding {
+pub struct ReplicaState {
     pub role: &'static str,
     pub epoch: i32,
     pub leader: Option<NodeId>,

@@ -6,6 +6,7 @@
 //! names); [`format_version`] (the version of stored formats); [`symptom`] (Kafka's errors).
 
 pub mod archive;
+mod compat;
 pub mod config_file;
 pub mod format_version;
 pub mod given;

@@ -35,23 +35,10 @@ pub const MAX_DIFFERENCES: usize = 10_000;
 /// Maximum number of failing seeds for which `explore` keeps the details. The rest is counted.
 pub const MAX_FAILURES_KEPT: usize = 1000;
 
-#[deprecated = "use `MAX_LISTED`"]
-pub const MOST_LISTED: usize = MAX_LISTED;
-#[deprecated = "use `MAX_UNPACKED_BYTES`"]
-pub const MOST_UNPACKED_BYTES: u64 = MAX_UNPACKED_BYTES;
-#[deprecated = "use `MAX_XZ_MEMORY_KIB`"]
-pub const MOST_XZ_MEMORY_KIB: u32 = MAX_XZ_MEMORY_KIB;
-#[deprecated = "use `MAX_CONFIG_BYTES`"]
-pub const MOST_CONFIG_BYTES: u64 = MAX_CONFIG_BYTES;
-#[deprecated = "use `MAX_SCENARIO_BYTES`"]
-pub const MOST_SCENARIO_BYTES: u64 = MAX_SCENARIO_BYTES;
-#[deprecated = "use `MAX_RECORDING_BYTES`"]
-pub const MOST_RECORDING_BYTES: u64 = MAX_RECORDING_BYTES;
-#[deprecated = "use `MAX_RECORDED_RUN_BYTES`"]
-pub const MOST_RECORDED_RUN_BYTES: u64 = MAX_RECORDED_RUN_BYTES;
-#[deprecated = "use `MAX_COVERAGE_BYTES`"]
-pub const MOST_COVERAGE_BYTES: u64 = MAX_COVERAGE_BYTES;
-#[deprecated = "use `MAX_DIFFERENCES`"]
-pub const MOST_DIFFERENCES: usize = MAX_DIFFERENCES;
-#[deprecated = "use `MAX_FAILURES_KEPT`"]
-pub const MOST_FAILURES_KEPT: usize = MAX_FAILURES_KEPT;
+#[doc(hidden)]
+#[allow(deprecated, reason = "released paths")]
+pub use crate::compat::{
+    MOST_CONFIG_BYTES, MOST_COVERAGE_BYTES, MOST_DIFFERENCES, MOST_FAILURES_KEPT, MOST_LISTED,
+    MOST_RECORDED_RUN_BYTES, MOST_RECORDING_BYTES, MOST_SCENARIO_BYTES, MOST_UNPACKED_BYTES,
+    MOST_XZ_MEMORY_KIB,
+};

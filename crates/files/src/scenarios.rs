@@ -14,6 +14,9 @@ use crate::new_folder::{Access, not_completed};
 use crate::replace::folder_of;
 use terminal::Diagnosis;
 
+#[doc(hidden)]
+pub use crate::compat::one;
+
 /// The suffix of scenario files.
 const SUFFIX: &str = "scenario";
 
@@ -60,7 +63,7 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
 }
 
 /// The only scenario at a path, for commands that take a single one.
-pub fn one(path: &Path) -> Result<ScenarioText, Diagnosis> {
+pub fn find_one(path: &Path) -> Result<ScenarioText, Diagnosis> {
     let mut sources = find(&[path.to_owned()])?;
     match (sources.pop(), sources.len()) {
         (Some(source), 0) => Ok(source),

@@ -39,7 +39,7 @@ pub(crate) enum Item {
 pub(crate) struct Reader(pub(crate) Bytes);
 
 impl Reader {
-    fn number(&mut self) -> Option<i64> {
+    fn long(&mut self) -> Option<i64> {
         let mut zigzag = 0_u64;
         for shift in (0..64).step_by(7) {
             let byte = self.0.try_get_u8().ok()?;
@@ -51,16 +51,16 @@ impl Reader {
         None
     }
 
-    fn small<T: TryFrom<i64>>(&mut self) -> Option<T> {
-        self.number()?.try_into().ok()
+    fn int<T: TryFrom<i64>>(&mut self) -> Option<T> {
+        self.long()?.try_into().ok()
     }
 
     fn flag(&mut self) -> Option<bool> {
-        Some(self.number()? != 0)
+        Some(self.long()? != 0)
     }
 
     fn blob(&mut self) -> Option<Bytes> {
-        let length = self.small().filter(|length| *length <= self.0.len())?;
+        let length = self.int().filter(|length| *length <= self.0.len())?;
         Some(self.0.split_to(length))
     }
 
@@ -69,38 +69,38 @@ impl Reader {
     }
 
     fn list<T>(&mut self, read: impl Fn(&mut Self) -> Option<T>) -> Option<Vec<T>> {
-        (0..self.number()?).map(|_| read(self)).collect()
+        (0..self.long()?).map(|_| read(self)).collect()
     }
 
     fn uuid(&mut self) -> Option<Uuid> {
-        let halves = [self.number()?.to_be_bytes(), self.number()?.to_be_bytes()];
+        let halves = [self.long()?.to_be_bytes(), self.long()?.to_be_bytes()];
         Some(Uuid::from_bytes(halves.as_flattened().try_into().ok()?))
     }
 
     fn key(&mut self) -> Option<ReplicaKey> {
-        Some(ReplicaKey::new(NodeId(self.small()?), self.uuid()?))
+        Some(ReplicaKey::new(NodeId(self.int()?), self.uuid()?))
     }
 
     fn address(&mut self) -> Option<Address> {
-        Some(Address::new(&self.string()?, self.small()?))
+        Some(Address::new(&self.string()?, self.int()?))
     }
 
     fn leader(&mut self) -> Option<LeaderAndEpoch> {
-        let leader = known(self.small()?).map(NodeId);
+        let leader = known(self.int()?).map(NodeId);
         Some(LeaderAndEpoch {
             leader,
-            epoch: self.small()?,
+            epoch: self.int()?,
         })
     }
 
     fn snapshot(&mut self) -> Option<OffsetAndEpoch> {
-        Some(OffsetAndEpoch::new(self.number()?, self.small()?))
+        Some(OffsetAndEpoch::new(self.long()?, self.int()?))
     }
 
     pub(crate) fn item(&mut self) -> Option<Item> {
-        Some(match self.number()? {
+        Some(match self.long()? {
             -1 => Item::Log(LogEntry {
-                at: Time::from_micros(self.small()?),
+                at: Time::from_micros(self.int()?),
                 is_fault: self.flag()?,
                 text: self.string()?,
             }),
@@ -109,14 +109,14 @@ impl Reader {
             2 => Item::Failure(self.string()?),
             3 => Item::Hang(self.string()?),
             4 => Item::Disk(Operation {
-                tag: self.number()?,
+                tag: self.long()?,
                 path: self.string()?,
                 // A slice would keep the whole frame alive for as long as the file exists.
                 argument: Bytes::copy_from_slice(&self.blob()?),
-                size: self.small()?,
+                size: self.int()?,
             }),
-            5 => Item::Listing(self.list(|reader| Some((reader.string()?, reader.number()?)))?),
-            18 => Item::NewerVersion(self.string()?, self.number()?),
+            5 => Item::Listing(self.list(|reader| Some((reader.string()?, reader.long()?)))?),
+            18 => Item::NewerVersion(self.string()?, self.long()?),
             20 => Item::Note(self.string()?),
             tag => Item::Output(self.output(tag)?),
         })
@@ -125,12 +125,12 @@ impl Reader {
     fn output(&mut self, tag: i64) -> Option<Output> {
         Some(match tag {
             6 => Output::Request {
-                id: self.small()?,
+                id: self.int()?,
                 address: self.address()?,
                 frame: self.blob()?,
             },
             7 => {
-                let (token, sized) = (self.small()?, self.blob()?);
+                let (token, sized) = (self.int()?, self.blob()?);
                 let frame = sized.slice(sized.len().min(4)..);
                 Output::Response { token, frame }
             }
@@ -143,15 +143,15 @@ impl Reader {
                 };
                 Output::Callback(listener, self.callback()?)
             }
-            10 => Output::Taken(self.small()?),
+            10 => Output::Taken(self.int()?),
             11 => Output::Voters(self.list(Self::voter)?),
-            12 => Output::Epochs(self.list(|reader| Some((reader.small()?, reader.number()?)))?),
+            12 => Output::Epochs(self.list(|reader| Some((reader.int()?, reader.long()?)))?),
             13 => Output::Image(self.metadata()?),
             14 => Output::Activated(Activated {
-                epoch: self.small()?,
+                epoch: self.int()?,
                 uses_zero_checkpoint: self.flag()?,
-                bootstrap_records: self.small()?,
-                open_transaction: known(self.number()?),
+                bootstrap_records: self.int()?,
+                open_transaction: known(self.long()?),
                 records: self.list(Self::blob)?,
             }),
             15 => Output::Fault(Fault {
@@ -165,7 +165,7 @@ impl Reader {
             }),
             16 => Output::State(self.state()?),
             17 => Output::Stopped,
-            19 => match (self.number()?, self.flag()?) {
+            19 => match (self.long()?, self.flag()?) {
                 (offset, true) => Output::Stable(offset, Some(self.metadata()?)),
                 (offset, false) => Output::Stable(offset, None),
             },
@@ -182,10 +182,10 @@ impl Reader {
     }
 
     fn callback(&mut self) -> Option<Callback> {
-        Some(match self.number()? {
+        Some(match self.long()? {
             0 => Callback::LoadSnapshot(self.snapshot()?),
             1 => Callback::LoadBootstrap(self.snapshot()?),
-            2 => Callback::Commit(self.number()?, self.number()?),
+            2 => Callback::Commit(self.long()?, self.long()?),
             3 => Callback::LeaderChange(self.leader()?),
             _ => self.snapshot().map(|_| Callback::BeginShutdown)?,
         })
@@ -195,8 +195,8 @@ impl Reader {
         Some(VoterNode {
             voter_key: self.key()?,
             supported_kraft_version: SupportedVersionRange {
-                min: self.small()?,
-                max: self.small()?,
+                min: self.int()?,
+                max: self.int()?,
             },
             listeners: Endpoints::new(self.list(|reader| {
                 Some((
@@ -208,7 +208,7 @@ impl Reader {
     }
 
     fn time(&mut self) -> Option<Time> {
-        let micros = self.number()?;
+        let micros = self.long()?;
         Some(if micros == i64::MAX {
             Time::MAX
         } else {
@@ -241,24 +241,24 @@ impl Reader {
             role: self.role()?,
             leader: self.leader()?,
             voted: Some(self.key()?).filter(|key| key.id.0 >= 0),
-            high_watermark: known(self.number()?),
-            log_start: self.number()?,
-            log_end: self.number()?,
+            high_watermark: known(self.long()?),
+            log_start: self.long()?,
+            log_end: self.long()?,
             snapshot: Some(self.snapshot()?).filter(|id| id.offset >= 0),
-            voters_offset: Some((self.flag()?, self.number()?))
+            voters_offset: Some((self.flag()?, self.long()?))
                 .and_then(|(is_present, offset)| is_present.then_some(offset)),
-            kraft_version: self.small()?,
-            log_kraft_version: self.small()?,
-            idle_polls: self.number()?,
-            waiting_fetches: self.number()?,
-            loaded: self.number()?,
+            kraft_version: self.int()?,
+            log_kraft_version: self.int()?,
+            idle_polls: self.long()?,
+            waiting_fetches: self.long()?,
+            loaded: self.long()?,
             is_catching_up: self.flag()?,
             loader_leader: self.leader()?,
             is_registered: self.flag()?,
-            claim_epoch: known(self.small()?),
-            next_write_offset: known(self.number()?),
-            last_change: self.number()?,
-            last_periodic_change: known(self.number()?),
+            claim_epoch: known(self.int()?),
+            next_write_offset: known(self.long()?),
+            last_change: self.long()?,
+            last_periodic_change: known(self.long()?),
         })
     }
 }

@@ -236,13 +236,13 @@ impl Driver {
             );
         }
         for output in step.outputs {
-            self.carry_out(output);
+            self.apply_outputs(output);
         }
         Ok(step.ended)
     }
 
     /// A channel without a receiver belongs to a connection that has ended, so its frames are dropped.
-    fn carry_out(&mut self, output: Output) {
+    fn apply_outputs(&mut self, output: Output) {
         match output {
             Output::Respond(number, response) => {
                 drop(

@@ -12,7 +12,7 @@ use world::STOP_LIMIT;
 use crate::broker_outcome::OldBroker;
 use crate::facts::max_level;
 use crate::facts::{deciding_feature, supported};
-use crate::plan::{Exchange, RollOrder, Step};
+use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
@@ -31,11 +31,11 @@ impl PlanRunner<'_> {
 
     /// Restarts the brokers one by one, and stops at the first that stays fenced.
     pub(super) fn roll_brokers(&mut self, ids: &[NodeId], release: Release) {
-        let exchange = Exchange {
+        let changes = NodeChanges {
             releases: ids.iter().map(|id| (*id, release)).collect(),
-            ..Exchange::default()
+            ..NodeChanges::default()
         };
-        self.roll(&exchange, &RollOrder::Given(ids.to_vec()));
+        self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
     /// Restarts a broker that has no node. Returns whether it could be stopped.

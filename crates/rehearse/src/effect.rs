@@ -8,7 +8,7 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
 
 use crate::facts::{QuorumFacts, level_name, requested_levels};
-use crate::plan::{Exchange, RollOrder, Step};
+use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 
 /// How the cluster differs from what a step asked for.
@@ -68,11 +68,11 @@ impl PlanRunner<'_> {
         let active = self.run().active_process()?;
         let (image, voters) = (active.image(), active.voters());
         match step {
-            Step::Roll(exchange, RollOrder::Given(order)) => {
-                self.missing_exchange(exchange, Some(order), phase)
+            Step::Roll(changes, RollOrder::Given(order)) => {
+                self.missing_node_changes(changes, Some(order), phase)
             }
-            Step::Roll(exchange, RollOrder::LeaderLast) | Step::Restart(exchange, _) => {
-                self.missing_exchange(exchange, None, phase)
+            Step::Roll(changes, RollOrder::LeaderLast) | Step::Restart(changes, _) => {
+                self.missing_node_changes(changes, None, phase)
             }
             Step::RollBrokers(release) => {
                 let mut ids = self.separate_brokers();
@@ -137,8 +137,8 @@ impl PlanRunner<'_> {
             .rev()
             .find_map(|step| match step {
                 Step::Roll(_, RollOrder::Given(order)) if !order.contains(&node) => None,
-                Step::Roll(exchange, _) | Step::Restart(exchange, _) => {
-                    exchange.releases.get(&node).copied()
+                Step::Roll(changes, _) | Step::Restart(changes, _) => {
+                    changes.releases.get(&node).copied()
                 }
                 Step::Start(id, release) if *id == node => Some(*release),
                 _ => None,
@@ -152,9 +152,9 @@ impl PlanRunner<'_> {
     }
 
     /// A roll of the whole cluster may skip stopped nodes, and an order may leave nodes out, as long as another node gets the release.
-    fn missing_exchange(
+    fn missing_node_changes(
         &self,
-        exchange: &Exchange,
+        changes: &NodeChanges,
         order: Option<&[NodeId]>,
         phase: usize,
     ) -> Option<MissingEffect> {
@@ -170,7 +170,7 @@ impl PlanRunner<'_> {
             .iter()
             .all(|id| is_listed(*id) || !self.is_controller(*id));
         for &id in &ids {
-            let Some(&release) = exchange.releases.get(&id) else {
+            let Some(&release) = changes.releases.get(&id) else {
                 continue;
             };
             let mut others = ids
@@ -187,7 +187,7 @@ impl PlanRunner<'_> {
                 return Some(MissingEffect::Release(id, release));
             }
         }
-        exchange.configs.iter().find_map(|(id, config)| {
+        changes.configs.iter().find_map(|(id, config)| {
             let machine = self.run().world().machine(*id)?;
             let is_used = machine.config().server().lines == config.server().lines
                 && (machine.process().is_some() || starts(later, *id, None));

@@ -6,6 +6,7 @@
 
 mod broker_outcome;
 mod broker_roll;
+mod compat;
 mod crash;
 pub mod diagnose;
 mod edits;
@@ -35,6 +36,8 @@ mod trial;
 pub mod upgrade;
 pub mod verdict;
 
+#[doc(hidden)]
+pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name};
@@ -50,13 +53,13 @@ pub use outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal, Rollback,
 };
 pub use plan::{
-    Beat, CrashPoint, Edit, Exchange, LookBack, PhaseFault, Plan, PlannedNode, RollOrder,
-    StartOrder, Step,
+    CrashPoint, Edit, NodeChanges, PhaseFault, Plan, PlannedNode, RollOrder, RollbackCheck,
+    StartEvent, StartOrder, Step,
 };
 pub use raft_log::SegmentOffsets;
 pub(crate) use run::rehearse_in;
 pub use run::{first_leader, rehearse, rehearse_against};
-pub use text::{on, sequence};
-pub use timings::{Ending, RunKey, Timings};
+pub use text::{describe_releases, sequence};
+pub use timings::{RunGroup, RunKey, Timings};
 pub use tools::ToolOutput;
 pub use world::{FoundDirectory, LoadedNode, WantIn, load};

@@ -7,7 +7,7 @@ use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::inventory::{Inventory, Relation, Source};
-use super::loss::matters;
+use super::loss::changes_state;
 use super::plan::Plan;
 use engine::describe::nodes;
 
@@ -33,7 +33,7 @@ impl Inventory {
             let relation = Relation::of(log, longest);
             let common_end = relation.fork.unwrap_or(log.end);
             let hidden = relation.fork.filter(|_| relation.is_forked_in_snapshot());
-            if let Some(own) = hidden.or_else(|| self.first_that_matters(log, common_end)) {
+            if let Some(own) = hidden.or_else(|| self.first_state_change(log, common_end)) {
                 let both = nodes(&[longest.node, log.node]);
                 let place = if hidden.is_some() {
                     "at or before"
@@ -41,7 +41,7 @@ impl Inventory {
                     "at"
                 };
                 differences.push(format!("the logs of {both} diverge {place} offset {own}"));
-            } else if self.first_that_matters(longest, common_end).is_some() {
+            } else if self.first_state_change(longest, common_end).is_some() {
                 // A broker wins no election, and fetches what it lacks.
                 if log.is_of_controller {
                     behind.entry(common_end).or_default().push(log.node);
@@ -76,7 +76,7 @@ impl Inventory {
             return Vec::new();
         };
         let lacks = |log: &&Source| {
-            self.first_that_matters(best, Relation::of(log, best).fork.unwrap_or(log.end))
+            self.first_state_change(best, Relation::of(log, best).fork.unwrap_or(log.end))
                 .is_some()
         };
         self.configured()
@@ -85,12 +85,12 @@ impl Inventory {
             .collect()
     }
 
-    fn first_that_matters(&self, log: &Source, from: i64) -> Option<i64> {
+    fn first_state_change(&self, log: &Source, from: i64) -> Option<i64> {
         if from < log.start() {
             return Some(from);
         }
         let mut tail = log.content.range(from..);
-        let found = tail.find(|(_, batch)| matters(batch) && !self.uncommitted.has(batch));
+        let found = tail.find(|(_, batch)| changes_state(batch) && !self.uncommitted.has(batch));
         found.map(|(offset, _)| *offset)
     }
 }

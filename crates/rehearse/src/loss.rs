@@ -38,7 +38,7 @@ pub enum LossCause {
 pub(super) type LogsByNode = BTreeMap<NodeId, LogBatches>;
 
 /// Whether a batch changes state that the next start would not write again.
-pub(super) fn matters(batch: &Batch) -> bool {
+pub(super) fn changes_state(batch: &Batch) -> bool {
     if batch.is_control() {
         let records = batch.control_records().unwrap_or_default();
         let mut records = records.iter();

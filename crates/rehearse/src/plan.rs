@@ -34,7 +34,7 @@ pub struct Plan {
     /// The point at which a process is killed, if any.
     pub crash: Option<CrashPoint>,
     /// Whether each phase tries a rollback to the earlier releases.
-    pub way_back: LookBack,
+    pub way_back: RollbackCheck,
     /// The maximum number of attempts to update a feature level or to add a voter.
     pub attempts: u32,
     /// The fault to inject in each phase, by phase number. The first start is phase 0.
@@ -61,7 +61,7 @@ pub struct PlannedNode {
 
 /// Whether each phase tries a rollback to the earlier releases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum LookBack {
+pub enum RollbackCheck {
     /// It costs one more phase for each release that ran before.
     Tried,
     NotTried,
@@ -71,10 +71,10 @@ pub enum LookBack {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// A clean stop of all nodes, then a start of all.
-    Restart(Exchange, StartOrder),
+    Restart(NodeChanges, StartOrder),
     /// A rolling restart: each node in turn is stopped cleanly and started, and the cluster becomes quiet. It stops at the first node
     /// after which no controller is active.
-    Roll(Exchange, RollOrder),
+    Roll(NodeChanges, RollOrder),
     /// A rolling restart, in order of id, of the broker-only nodes and of the brokers that are known only from the metadata.
     RollBrokers(Release),
     /// Creates a topic with this number of partitions and the default replication factor.
@@ -152,7 +152,7 @@ pub enum PhaseFault {
 
 /// The new releases and configurations with which nodes restart. A node that is not listed keeps its current ones.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Exchange {
+pub struct NodeChanges {
     pub releases: BTreeMap<NodeId, Release>,
     pub configs: BTreeMap<NodeId, NodeConfig>,
 }
@@ -164,12 +164,12 @@ pub enum StartOrder {
     #[default]
     ByChance,
     /// An explicit sequence. Nodes that are not listed start with the last ones.
-    Given(Vec<Beat>),
+    Given(Vec<StartEvent>),
 }
 
 /// One entry of an explicit start order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Beat {
+pub enum StartEvent {
     Start(NodeId),
     Wait(Time),
 }
@@ -177,7 +177,7 @@ pub enum Beat {
 /// The order of a rolling restart.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum RollOrder {
-    /// The controllers, and the brokers that the [`Exchange`] lists, in order of id. The leader at the start of the roll comes last.
+    /// The controllers, and the brokers that the [`NodeChanges`] lists, in order of id. The leader at the start of the roll comes last.
     #[default]
     LeaderLast,
     /// An explicit order. Nodes that are not listed are not restarted.
@@ -194,9 +194,9 @@ impl Plan {
         std::iter::once(None)
             .chain(self.steps.iter().map(Some))
             .map(move |step| {
-                if let Some(Step::Restart(exchange, _) | Step::Roll(exchange, _)) = step {
-                    config = exchange.configs.get(&id).unwrap_or(config);
-                    release = exchange.releases.get(&id).copied().unwrap_or(release);
+                if let Some(Step::Restart(changes, _) | Step::Roll(changes, _)) = step {
+                    config = changes.configs.get(&id).unwrap_or(config);
+                    release = changes.releases.get(&id).copied().unwrap_or(release);
                 }
                 if let Some(Step::RollBrokers(new)) = step
                     && !config.server().has_role(config::ProcessRole::Controller)
@@ -229,7 +229,7 @@ impl Plan {
     #[doc(hidden)]
     pub fn all_configs(&self) -> impl Iterator<Item = &NodeConfig> {
         let later = self.steps.iter().filter_map(|step| match step {
-            Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.values()),
+            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.values()),
             _ => None,
         });
         let first = self.nodes.iter().map(|node| &node.config);
@@ -248,7 +248,7 @@ impl Plan {
             phase_limit: Time::from_secs(12),
             clock_ms: EPOCH_MS,
             crash: None,
-            way_back: LookBack::NotTried,
+            way_back: RollbackCheck::NotTried,
             attempts: 1,
             troubles: BTreeMap::new(),
         }

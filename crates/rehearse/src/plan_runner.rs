@@ -14,7 +14,8 @@ use super::facts::unused_brokers;
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
-    Beat, CrashPoint, Edit, Exchange, PhaseFault, Plan, RollOrder, StartOrder, Step, update_request,
+    CrashPoint, Edit, NodeChanges, PhaseFault, Plan, RollOrder, StartEvent, StartOrder, Step,
+    update_request,
 };
 use super::preamble;
 use super::quiet::{Quiet, brokers_to_start, time_to_register};
@@ -178,15 +179,15 @@ impl<'a> PlanRunner<'a> {
     /// Executes a step without waiting for the cluster to become quiet.
     fn take(&mut self, step: &Step) {
         match step {
-            Step::Restart(exchange, order) => {
+            Step::Restart(changes, order) => {
                 let all = self.cluster.ids();
                 self.stop_brokers_first(&all);
                 for id in &all {
-                    self.exchange(*id, exchange);
+                    self.apply_changes(*id, changes);
                 }
                 self.start(&all, order);
             }
-            Step::Roll(exchange, order) => self.roll(exchange, order),
+            Step::Roll(changes, order) => self.roll(changes, order),
             Step::RollBrokers(release) => self.roll_brokers(&self.separate_brokers(), *release),
             Step::UpdateFeature { feature, level, .. }
                 if !self.roll_old_brokers(feature, *level) => {}
@@ -255,8 +256,8 @@ impl<'a> PlanRunner<'a> {
             StartOrder::Given(entries) => {
                 for entry in entries {
                     match entry {
-                        Beat::Start(id) => _ = given.insert(*id, after),
-                        Beat::Wait(length) => after += *length,
+                        StartEvent::Start(id) => _ = given.insert(*id, after),
+                        StartEvent::Wait(length) => after += *length,
                     }
                 }
             }
@@ -289,11 +290,11 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Sets the release and the configuration of the node's next process.
-    fn exchange(&mut self, id: NodeId, exchange: &Exchange) {
-        if let Some(release) = exchange.releases.get(&id) {
+    fn apply_changes(&mut self, id: NodeId, changes: &NodeChanges) {
+        if let Some(release) = changes.releases.get(&id) {
             self.cluster.director.next_runs(id, *release);
         }
-        if let Some(config) = exchange.configs.get(&id) {
+        if let Some(config) = changes.configs.get(&id) {
             self.configure(id, config);
         }
     }
@@ -312,15 +313,15 @@ impl<'a> PlanRunner<'a> {
         self.run().has_role(id, ProcessRole::Controller)
     }
 
-    pub(super) fn roll(&mut self, exchange: &Exchange, order: &RollOrder) {
+    pub(super) fn roll(&mut self, changes: &NodeChanges, order: &RollOrder) {
         let roll = match order {
             RollOrder::Given(ids) => RollingRestart::in_order(ids.clone()),
             RollOrder::LeaderLast => {
                 let mut ids = self.cluster.ids();
                 ids.retain(|id| {
                     self.is_controller(*id)
-                        || exchange.releases.contains_key(id)
-                        || exchange.configs.contains_key(id)
+                        || changes.releases.contains_key(id)
+                        || changes.configs.contains_key(id)
                 });
                 ids.sort_unstable();
                 RollingRestart::leader_last(self.run(), ids)
@@ -328,21 +329,21 @@ impl<'a> PlanRunner<'a> {
         };
         let Ok(stopped_at) = roll.run::<_, Infallible>(
             self,
-            |runner, id| Ok(runner.restart(id, exchange)),
+            |runner, id| Ok(runner.restart(id, changes)),
             |runner, id| Ok(runner.stopped.contains(&id) || runner.recovers(id)),
         );
         self.stopped_after = stopped_at.or(self.stopped_after);
     }
 
     /// Returns whether the node could be stopped.
-    fn restart(&mut self, id: NodeId, exchange: &Exchange) -> bool {
+    fn restart(&mut self, id: NodeId, changes: &NodeChanges) -> bool {
         if self.run().world().machine(id).is_none() {
-            return self.restart_registered(id, exchange.releases.get(&id).copied());
+            return self.restart_registered(id, changes.releases.get(&id).copied());
         }
         if !self.stopped.contains(&id) {
             self.stop(&[id]);
         }
-        self.exchange(id, exchange);
+        self.apply_changes(id, changes);
         self.start(&[id], &StartOrder::default());
         true
     }

@@ -18,7 +18,7 @@ type Lines = BTreeMap<String, String>;
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     let ids = |role| {
         let later = plan.steps.iter().filter_map(|step| match step {
-            Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.values()),
+            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.values()),
             _ => None,
         });
         let configs = plan

@@ -7,7 +7,7 @@ use releases::Release;
 use super::facts::QuorumFacts;
 use super::inventory::{Auditor, entity_list, losses};
 use super::outcome::Rollback;
-use super::plan::{Exchange, StartOrder, Step};
+use super::plan::{NodeChanges, StartOrder, Step};
 use super::plan_runner::PlanRunner;
 use engine::run::Run;
 use world::Machine;
@@ -47,24 +47,24 @@ pub(super) fn rollbacks<'a>(
         release,
         barred_by: facts
             .unsupported_by(&run.setting().rules(release))
-            .or_else(|| barred_by(copy(), release, auditor.clone())),
+            .or_else(|| rollback_obstacle(copy(), release, auditor.clone())),
     };
     earlier.map(rollback).collect()
 }
 
 /// Why a restart of all nodes on `release` fails, if it does.
-fn barred_by(
+fn rollback_obstacle(
     mut trial: PlanRunner<'_>,
     release: Release,
     mut auditor: Auditor<'_>,
 ) -> Option<String> {
     let before = trial.logs();
     let releases = trial.cluster.ids().into_iter().map(|id| (id, release));
-    let exchange = Exchange {
+    let changes = NodeChanges {
         releases: releases.collect(),
-        ..Exchange::default()
+        ..NodeChanges::default()
     };
-    trial.run_phase(Some(&Step::Restart(exchange, StartOrder::default())));
+    trial.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
     let run = trial.run();
     let refused = |machine: &Machine| {
         let down = machine.down().filter(|down| down.by_itself())?;

@@ -14,7 +14,7 @@ use super::messages::{Placement, Replication};
 use super::outcome::{
     ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal,
 };
-use super::plan::{LookBack, PhaseFault, Plan};
+use super::plan::{PhaseFault, Plan, RollbackCheck};
 use super::plan_runner::PlanRunner;
 use super::rollback::{PastReleases, rollbacks};
 use super::step_audit::StepAudit;
@@ -77,7 +77,7 @@ fn run_phases(
     };
     let given_end = log_end(&runner);
     let last = operator.map_or(plan.steps.len(), |_| 0);
-    let origin = (plan.way_back == LookBack::Tried).then(|| (runner.clone(), auditor.clone()));
+    let origin = (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
     let phases = (0..=last).map(|at| {
         let mut outcome = phase(&mut runner, &mut auditor, at, operator);
         past_releases.add_running(runner.run());

@@ -7,16 +7,16 @@ use records::NodeId;
 use releases::Release;
 
 use super::facts::level_name;
-use super::plan::{Exchange, PhaseFault, RollOrder, Step};
+use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
 use engine::describe::nodes;
 use scenario::action::Change;
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Step::Restart(exchange, _) => write!(f, "restart{}", describe_update(exchange, " on ")),
-            Step::Roll(exchange, order) => {
-                write!(f, "roll{}, ", describe_update(exchange, " to "))?;
+            Step::Restart(changes, _) => write!(f, "restart{}", describe_update(changes, " on ")),
+            Step::Roll(changes, order) => {
+                write!(f, "roll{}, ", describe_update(changes, " to "))?;
                 match order {
                     RollOrder::LeaderLast => f.write_str("the leader last"),
                     RollOrder::Given(ids) => write!(f, "nodes {}", sequence(ids)),
@@ -57,14 +57,14 @@ impl fmt::Display for PhaseFault {
     }
 }
 
-fn describe_update(exchange: &Exchange, preposition: &str) -> String {
+fn describe_update(changes: &NodeChanges, preposition: &str) -> String {
     let mut text = String::new();
-    if !exchange.releases.is_empty() {
+    if !changes.releases.is_empty() {
         text.push_str(preposition);
-        text.push_str(&on(&exchange.releases));
+        text.push_str(&describe_releases(&changes.releases));
     }
-    if !exchange.configs.is_empty() {
-        let ids: Vec<NodeId> = exchange.configs.keys().copied().collect();
+    if !changes.configs.is_empty() {
+        let ids: Vec<NodeId> = changes.configs.keys().copied().collect();
         text.push_str(" with a new configuration of ");
         text.push_str(&nodes(&ids));
     }
@@ -72,7 +72,7 @@ fn describe_update(exchange: &Exchange, preposition: &str) -> String {
 }
 
 /// Formats the common release, or the release of each node if they differ.
-pub fn on(releases: &BTreeMap<NodeId, Release>) -> String {
+pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
     let first = releases.values().next();
     if let Some(common) = first.filter(|first| releases.values().all(|release| release == *first)) {
         return common.to_string();

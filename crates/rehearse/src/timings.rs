@@ -14,7 +14,7 @@ use super::plan::CrashPoint;
 #[derive(Clone, Debug, Default)]
 pub struct Timings {
     /// The outcomes, the most frequent first. Ties are in order of first occurrence.
-    pub endings: Vec<Ending>,
+    pub endings: Vec<RunGroup>,
     /// The distinct losses of all runs.
     pub losses: Vec<Loss>,
     /// For each phase, how often each node was the active controller at its end; `None` counts phases without one.
@@ -23,7 +23,7 @@ pub struct Timings {
 
 /// Runs with the same outcome: the same verdicts, losses, exits, responses and finalized levels in every phase. The leader may differ.
 #[derive(Clone, Debug)]
-pub struct Ending {
+pub struct RunGroup {
     /// The runs with this outcome, in the order in which they ran.
     pub runs: Vec<RunKey>,
     /// The first of these runs.
@@ -82,7 +82,7 @@ impl Timings {
                     at -= 1;
                 }
             }
-            None => self.endings.push(Ending {
+            None => self.endings.push(RunGroup {
                 runs: vec![RunKey::of(&rehearsal)],
                 example: rehearsal,
                 signature,
@@ -92,8 +92,8 @@ impl Timings {
 
     /// The findings of one run with each outcome.
     pub(crate) fn audits(&self) -> Vec<RunAudit<'_>> {
-        let audits = self.endings.iter().map(|ending| {
-            let phases = &ending.example.phases;
+        let audits = self.endings.iter().map(|group| {
+            let phases = &group.example.phases;
             let mut logs = phases.iter().map(|phase| phase.audit.logs.as_slice());
             RunAudit {
                 logs: logs.find(|logs| !logs.is_empty()).unwrap_or_default(),

@@ -69,7 +69,7 @@ impl Trial {
     }
 
     /// Whether every run has a leader that all nodes follow, and loses nothing.
-    pub fn is_well(&self) -> bool {
+    pub fn is_healthy(&self) -> bool {
         self.always_leads()
             && self.without_version == 0
             && self.left_out.is_empty()

@@ -19,7 +19,7 @@ use crate::{Each, redact};
 /// The batches of all logs and files, without duplicates.
 #[derive(Default)]
 pub(crate) struct Batches {
-    places: BTreeMap<Bytes, usize>,
+    indexes: BTreeMap<Bytes, usize>,
     list: Vec<Listed>,
     /// Set if the run loads files. Otherwise the simulator made all data, which is small and holds no real secret.
     budget: Option<Budget>,
@@ -74,16 +74,16 @@ impl Batches {
     }
 
     /// The index of the batch.
-    pub(crate) fn place(&mut self, batch: &Batch) -> usize {
+    pub(crate) fn intern(&mut self, batch: &Batch) -> usize {
         let next = self.list.len();
-        let place = *self.places.entry(batch.bytes().clone()).or_insert(next);
-        if place == next {
+        let index = *self.indexes.entry(batch.bytes().clone()).or_insert(next);
+        if index == next {
             self.list.push(Listed {
                 batch: batch.clone(),
                 has_records: self.budget.is_none(),
             });
         }
-        place
+        index
     }
 
     /// The parts of a file. A text is one part. Otherwise the parts are the indexes of the batches, and at the end the
@@ -109,7 +109,7 @@ impl Batches {
         if !older.is_empty() {
             parts.push(self.omit(size(older), Omission::Records));
         }
-        parts.extend(newer.iter().map(|batch| Value::from(self.place(batch))));
+        parts.extend(newer.iter().map(|batch| Value::from(self.intern(batch))));
         let end = size(&found);
         if end < bytes.len() {
             parts.push((-signed(bytes.len() - end)).into());
@@ -252,7 +252,7 @@ mod tests {
         let mut builder = BatchBuilder::data(0, 1, 0);
         builder.append_value(value);
         let mut batches = Batches::default();
-        batches.place(&builder.finish());
+        batches.intern(&builder.finish());
         let page = serde_json::to_value(batches.bytes()).expect("it is JSON");
         let bytes = page[0][0].as_str().expect("bytes are base64");
         let bytes = BASE64_STANDARD.decode(bytes).expect("bytes are base64");

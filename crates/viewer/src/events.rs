@@ -18,7 +18,7 @@ use crate::batches::{Batches, signed};
 #[derive(Debug, Default)]
 pub(crate) struct Events {
     before: u64,
-    places: BTreeMap<String, usize>,
+    indexes: BTreeMap<String, usize>,
     names: Vec<String>,
 }
 
@@ -38,9 +38,9 @@ impl Events {
             entry.what,
             JournalEvent::Saw(_) | JournalEvent::Callback(..)
         );
-        for place in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
-            if let Value::String(name) = event[place].take() {
-                event[place] = self.place(name).into();
+        for index in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
+            if let Value::String(name) = event[index].take() {
+                event[index] = self.intern(name).into();
             }
         }
         event.into()
@@ -51,13 +51,13 @@ impl Events {
         self.names
     }
 
-    fn place(&mut self, name: String) -> i64 {
+    fn intern(&mut self, name: String) -> i64 {
         let next = self.names.len();
-        let place = *self.places.entry(name).or_insert_with_key(|name| {
+        let index = *self.indexes.entry(name).or_insert_with_key(|name| {
             self.names.push(name.clone());
             next
         });
-        signed(place)
+        signed(index)
     }
 }
 
@@ -200,18 +200,18 @@ fn details(what: &JournalEvent, batches: &mut Batches) -> Value {
         JournalEvent::Truncated { from, to } => json!(["cut", from, to]),
         JournalEvent::SnapshotLoaded(id) => json!(["snapshot", id.offset, id.epoch]),
         JournalEvent::LegacyFileDeleted => json!(["legacy-file-deleted"]),
-        JournalEvent::Appended(batch) => json!(["append", batches.place(batch)]),
+        JournalEvent::Appended(batch) => json!(["append", batches.intern(batch)]),
         JournalEvent::HighWatermark(offset) => json!(["commit", offset]),
         JournalEvent::Callback(listener, callback) => {
             json!(["callback", listener.name(), callback.to_string()])
         }
         JournalEvent::Answered { command, outcome } => json!(["answer", command, outcome]),
-        JournalEvent::Saw(event) => sighted(event),
+        JournalEvent::Saw(event) => trace_details(event),
         JournalEvent::Violation(text) => json!(["violation", text]),
     }
 }
 
-fn sighted(event: &TraceEvent) -> Value {
+fn trace_details(event: &TraceEvent) -> Value {
     match event {
         TraceEvent::Sent { to, kind, arrives } => json!(["send", to.0, kind, arrives.as_micros()]),
         TraceEvent::Lost { to, kind } => json!(["lose", to.0, kind]),

@@ -15,6 +15,7 @@
 mod answer;
 mod batches;
 mod budget;
+mod compat;
 mod each;
 mod embedded;
 mod events;
@@ -40,6 +41,8 @@ use world::Detail;
 
 use recording::PageRun;
 
+#[doc(hidden)]
+pub use crate::compat::is_alive;
 pub use answer::answer;
 pub use each::Each;
 pub use embedded::Embedding;
@@ -50,7 +53,7 @@ pub use saved::with_options;
 pub use verdict::{Status, Verdict};
 
 /// The placeholders in [`PAGE`].
-const PLACES: [&str; 6] = [
+const PLACEHOLDERS: [&str; 6] = [
     "/*STYLE*/",
     "/*RESULT*/",
     "/*ABOUT*/",
@@ -100,7 +103,7 @@ pub fn options() -> Options {
 }
 
 /// Whether pages of this build can run scenarios.
-pub fn is_alive() -> bool {
+pub fn has_simulator() -> bool {
     !SIMULATOR.is_empty()
 }
 
@@ -135,38 +138,38 @@ impl Report<'_> {
         let runs: Vec<_> = runs.iter().map(|run| run.on_page(self, loading)).collect();
         let summaries: Vec<_> = runs.iter().map(PageRun::summary).collect();
         let about = about(summaries.as_slice(), self.grids, self.made_by);
-        page(out, self.verdict, &about, |out| {
+        write_page(out, self.verdict, &about, |out| {
             runs.iter().enumerate().try_for_each(|(number, run)| {
                 write!(out, "<script type=\"text/plain\" id=\"run-{number}\">")?;
-                packed(out, run)?;
+                write_compressed(out, run)?;
                 out.write_all(b"</script>\n")
             })
         })
     }
 }
 
-/// Writes a page without runs. The page makes them from the scenarios, so this build must be alive: see [`is_alive`].
+/// Writes a page without runs. The page makes them from the scenarios, so this build must be alive: see [`has_simulator`].
 pub fn write_playground(out: &mut impl Write, exercises: &[Exercise]) -> io::Result<()> {
-    page(out, None, &about(exercises, &[], None), |_| Ok(()))
+    write_page(out, None, &about(exercises, &[], None), |_| Ok(()))
 }
 
-fn page<W: Write>(
+fn write_page<W: Write>(
     out: &mut W,
     verdict: Option<&Verdict>,
     about: &impl Serialize,
     mut runs: impl FnMut(&mut W) -> io::Result<()>,
 ) -> io::Result<()> {
     let mut rest = PAGE;
-    for place in PLACES {
+    for placeholder in PLACEHOLDERS {
         let (before, after) = rest
-            .split_once(place)
+            .split_once(placeholder)
             .expect("the page has a place for each part");
         out.write_all(before.as_bytes())?;
         rest = after;
-        match place {
+        match placeholder {
             "/*STYLE*/" => out.write_all(STYLE.as_bytes())?,
             "/*RESULT*/" => verdict.map_or(Ok(()), |verdict| verdict.write_html(out))?,
-            "/*ABOUT*/" => data(out, about)?,
+            "/*ABOUT*/" => write_json(out, about)?,
             "/*RUNS*/" => runs(out)?,
             "/*SIMULATOR*/" => out.write_all(SIMULATOR.as_bytes())?,
             _ => SCRIPTS
@@ -198,7 +201,7 @@ fn about<'a, R>(runs: &'a [R], grids: &'a [Grid], made_by: Option<&'a str>) -> A
 }
 
 /// Writes a run as compressed JSON in base64. The page reads it only when the reader opens the run.
-fn packed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()> {
+fn write_compressed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()> {
     let text = EncoderWriter::new(out, &BASE64_STANDARD);
     let mut json = BufWriter::new(GzEncoder::new(text, Compression::fast()));
     serde_json::to_writer(&mut json, run)?;
@@ -207,7 +210,7 @@ fn packed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()> {
 }
 
 /// Writes JSON without `<`, so that no text of a run can end its script element. JSON contains `<` only in strings.
-fn data(out: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
+fn write_json(out: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
     serde_json::to_writer(NoTags(out), value)?;
     Ok(())
 }
@@ -237,7 +240,7 @@ mod tests {
     #[test]
     fn no_text_of_a_run_ends_its_element() {
         let mut out = Vec::new();
-        data(&mut out, &["</script><b>"]).expect("memory can be written");
+        write_json(&mut out, &["</script><b>"]).expect("memory can be written");
         assert_eq!(out, br#"["\u003c/script>\u003cb>"]"#);
         let read: Vec<String> = serde_json::from_slice(&out).expect("it is JSON");
         assert_eq!(read, ["</script><b>"]);
@@ -245,8 +248,8 @@ mod tests {
 
     #[test]
     fn the_page_names_every_part_once() {
-        for place in PLACES {
-            assert_eq!(PAGE.matches(place).count(), 1, "{place}");
+        for placeholder in PLACEHOLDERS {
+            assert_eq!(PAGE.matches(placeholder).count(), 1, "{placeholder}");
         }
     }
 }

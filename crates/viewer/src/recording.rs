@@ -45,7 +45,7 @@ impl<'a> Recording<'a> {
             .is_some_and(|verdict| verdict.status == Status::Failed);
         PageRun {
             recording: self,
-            held: !failed && holds(self.scenario, self.outcome),
+            held: !failed && has_passed(self.scenario, self.outcome),
             embedding: report.embedding,
             budget: (!self.loaded.is_empty()).then(|| Budget::shared_by(runs)),
         }
@@ -156,7 +156,7 @@ impl Serialize for PageRun<'_> {
             .failures
             .iter()
             .map(|problem| (problem.place(text).line, problem.message.clone()));
-        let failures = failures.chain(other_output(text, scenario, outcome));
+        let failures = failures.chain(output_mismatches(text, scenario, outcome));
         map.serialize_entry("failures", &failures.collect::<Vec<_>>())?;
         map.serialize_entry("violations", &violations(self.recording))?;
         let rules = outcome
@@ -299,7 +299,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
 }
 
 /// The commands that printed something else than the text says, with their lines.
-fn other_output(
+fn output_mismatches(
     text: &str,
     scenario: &Scenario,
     outcome: &ScenarioOutcome,
@@ -323,7 +323,7 @@ fn other_output(
 }
 
 /// Like the verdict. But a scenario without any expected output cannot differ from it.
-fn holds(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
+fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
     outcome.verdict() == Verdict::Held
         || (!scenario.has_transcript() && outcome.expectations_hold())
 }

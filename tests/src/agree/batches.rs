@@ -25,7 +25,7 @@ pub(super) fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictnes
         });
     match strictness {
         Strictness::One => batches.map(|batch| json!(batch)).collect(),
-        Strictness::Several => loosened(batches),
+        Strictness::Several => without_random_parts(batches),
     }
 }
 
@@ -34,7 +34,7 @@ fn is_only_no_ops(batch: &Batch) -> bool {
     !batch.records.is_empty() && records.all(|record| record.kind == "NO_OP_RECORD")
 }
 
-fn loosened(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
+fn without_random_parts(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
     let (mut kept, mut registrations, mut voters) = (Vec::new(), Vec::new(), None);
     for batch in batches {
         let mut as_json = json!(batch);
@@ -99,7 +99,7 @@ mod tests {
     }
 
     #[test]
-    fn of_several_controllers_registrations_and_epochs_are_set_apart() {
+    fn registrations_and_epochs_are_normalized_with_several_controllers() {
         let registration = |id| json!({ "type": "REGISTER_CONTROLLER_RECORD", "version": 0, "data": { "controllerId": id } });
         let leads = |data| json!([{ "type": "LeaderChange", "version": 0, "data": data }]);
         let other = json!({ "type": "X", "version": 0, "data": {} });

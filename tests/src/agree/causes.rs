@@ -63,7 +63,7 @@ pub fn explain(kraftsim: &Kraftsim, cell: &Cell) -> Result<Vec<Explained>, Strin
     if cell.folder().join("controllers.tar.xz").is_file() {
         let outcome: lived::Outcome =
             recorded::read(&cell.folder().join("result.json")).map_err(failed)?;
-        return lived_end(kraftsim, cell, &outcome);
+        return final_outage(kraftsim, cell, &outcome);
     }
     let unpacked = cell.unpack().map_err(failed)?;
     let phases = unpacked.outcome.phases.iter().enumerate();
@@ -75,7 +75,7 @@ pub fn explain(kraftsim: &Kraftsim, cell: &Cell) -> Result<Vec<Explained>, Strin
                 moment: format!("phase {}", at + 1),
                 outcome,
                 diagnosis: of_phase(kraftsim, &unpacked, at, phase)?,
-                tried_for_real: is_way_taken(&unpacked, at),
+                tried_for_real: was_recovered(&unpacked, at),
             })
         })
         .collect()
@@ -94,7 +94,7 @@ fn outcome_of(phase: &Phase) -> Option<String> {
 }
 
 /// Whether a way out was taken after this phase, and led to a leader with all its servers.
-fn is_way_taken(cell: &UnpackedCell, at: usize) -> bool {
+fn was_recovered(cell: &UnpackedCell, at: usize) -> bool {
     let next = cell.outcome.phases.get(at + 1);
     cell.spec.way_out.is_some() && next.is_some_and(|next| outcome_of(next).is_none())
 }
@@ -112,7 +112,7 @@ pub fn of_phase(
 }
 
 /// A lived-in cluster that had no leader in the end.
-fn lived_end(
+fn final_outage(
     kraftsim: &Kraftsim,
     cell: &Cell,
     outcome: &lived::Outcome,

@@ -111,9 +111,9 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
             names(&actual)
         ));
     }
-    for ((name, expected), (_, actual)) in without_drawn_ids(expected)
+    for ((name, expected), (_, actual)) in without_random_ids(expected)
         .iter()
-        .zip(&without_drawn_ids(actual))
+        .zip(&without_random_ids(actual))
     {
         if name == "server.properties" {
             continue;
@@ -134,7 +134,7 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
 
 /// Directory ids are random, so an id is replaced by a mark of the same length, in text and in bytes. If a node has
 /// several ids, only the lines with these ids are replaced.
-fn without_drawn_ids(mut files: Vec<(String, Vec<u8>)>) -> Vec<(String, Vec<u8>)> {
+fn without_random_ids(mut files: Vec<(String, Vec<u8>)>) -> Vec<(String, Vec<u8>)> {
     let ids: BTreeSet<String> = files
         .iter()
         .filter(|(name, _)| name.ends_with("meta.properties"))
@@ -221,7 +221,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn times_are_free_and_all_else_is_held_fast() {
+    fn only_timestamps_are_ignored() {
         let mut batch = vec![7; 90];
         batch[8..12].copy_from_slice(&78_i32.to_be_bytes());
         let original = plain("x.checkpoint", &batch);
@@ -243,7 +243,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drawn_id_is_free_and_another_ones_place_is_not() {
+    fn a_random_id_may_differ_but_its_position_may_not() {
         let id = "AAAAAAAAAAAAAAAAAAAAAQ";
         let file = |id: &str| {
             (
@@ -253,12 +253,12 @@ mod tests {
         };
         let other = file("AAAAAAAAAAAAAAAAAAAAAg");
         assert_eq!(
-            without_drawn_ids(vec![file(id)]),
-            without_drawn_ids(vec![other])
+            without_random_ids(vec![file(id)]),
+            without_random_ids(vec![other])
         );
         let raw = |id: &str| ("0.checkpoint".to_owned(), uuid_bytes(id).expect("a Uuid"));
-        let with_own_id = without_drawn_ids(vec![file(id), raw(id)]);
-        let with_foreign_id = without_drawn_ids(vec![file(id), raw("AAAAAAAAAAAAAAAAAAAAAg")]);
+        let with_own_id = without_random_ids(vec![file(id), raw(id)]);
+        let with_foreign_id = without_random_ids(vec![file(id), raw("AAAAAAAAAAAAAAAAAAAAAg")]);
         assert_ne!(with_own_id[1], with_foreign_id[1]);
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn uuid_bytes(text: &str) -> Option<Vec<u8>> {
 }
 
 /// Whether the text contains a placeholder.
-pub(super) fn stands_in(text: &str) -> bool {
+pub(super) fn has_placeholder(text: &str) -> bool {
     text.match_indices('<').any(|(at, _)| {
         let rest = &text[at + 1..];
         rest.find('>')
@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn placeholders_are_told_from_other_text() {
+    fn placeholders_are_distinguished_from_other_text() {
         for text in [
             "<dir-1>",
             "<dir-1.2>",
@@ -160,7 +160,7 @@ mod tests {
             "<work>/x",
             "<<ms>",
         ] {
-            assert!(stands_in(text), "{text}");
+            assert!(has_placeholder(text), "{text}");
         }
         for text in [
             "",
@@ -172,7 +172,7 @@ mod tests {
             "<dir-1x>",
             "<salt-a.1>",
         ] {
-            assert!(!stands_in(text), "{text}");
+            assert!(!has_placeholder(text), "{text}");
         }
     }
 

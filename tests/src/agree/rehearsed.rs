@@ -16,11 +16,11 @@ use super::cell::{UnpackedCell, files_below, node_folders, point_at};
 use super::exceptions::Exits;
 use super::kraftsim::Kraftsim;
 use super::placeholder::Known;
-use super::same::ByCell;
+use super::same::CaseEquivalence;
 use super::{Judged, differ};
 use crate::recorded::Batch;
 use crate::recorded::golden::{Phase, Segment, Server, SpecPhase};
-use crate::recorded::same::first_unlike;
+use crate::recorded::same::first_mismatch;
 
 /// Rehearses every phase after the first `skipped`, and compares the log after the last one.
 pub(super) fn judge(
@@ -281,7 +281,9 @@ impl Comparison<'_> {
                 }
             }
             let path = format!("log[{id}]");
-            if let Some(mismatch) = first_unlike(&ByCell, &path, &json!(expected), &json!(actual)) {
+            if let Some(mismatch) =
+                first_mismatch(&CaseEquivalence, &path, &json!(expected), &json!(actual))
+            {
                 return differ(mismatch.to_string());
             }
         }
@@ -329,7 +331,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn sources_by_the_words_of_the_log() {
+    fn the_source_is_read_from_the_log_line() {
         let kind = |text: &str| source_kind(Some(text));
         assert_eq!(source_kind(None), "none");
         assert_eq!(

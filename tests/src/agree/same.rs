@@ -3,17 +3,17 @@
 use serde_json::{Map, Value};
 
 use super::placeholder;
-use crate::recorded::same::{CHANCE, Measure, is_empty, is_set};
+use crate::recorded::same::{CHANCE, Equivalence, is_empty, is_set};
 
 /// A placeholder matches any value, a number can be text, and default values can be missing.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct ByCell;
+pub(super) struct CaseEquivalence;
 
-impl Measure for ByCell {
-    fn at_once(&self, _: &str, expected: &Value, actual: &Value) -> Option<bool> {
+impl Equivalence for CaseEquivalence {
+    fn compare_whole(&self, _: &str, expected: &Value, actual: &Value) -> Option<bool> {
         match expected {
             // Any value matches, but there must be one.
-            Value::String(text) if placeholder::stands_in(text) => {
+            Value::String(text) if placeholder::has_placeholder(text) => {
                 Some(!(actual.is_null() || actual == ""))
             }
             Value::Number(number) => {
@@ -26,11 +26,11 @@ impl Measure for ByCell {
         }
     }
 
-    fn counts(&self, _: &str, expected: &Map<String, Value>, field: &str) -> bool {
+    fn is_compared(&self, _: &str, expected: &Map<String, Value>, field: &str) -> bool {
         !CHANCE.contains(&field) || expected.contains_key(field)
     }
 
-    fn order(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
+    fn sort_keys(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {
         is_set(expected).then_some(|item| {
             let text = |name| match item.get(name) {
                 Some(Value::String(text)) => text.clone(),
@@ -53,11 +53,11 @@ impl Measure for ByCell {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::recorded::same::first_unlike;
+    use crate::recorded::same::first_mismatch;
     use serde_json::json;
 
     fn same(expected: &Value, actual: &Value) -> bool {
-        first_unlike(&ByCell, "", expected, actual).is_none()
+        first_mismatch(&CaseEquivalence, "", expected, actual).is_none()
     }
 
     #[test]
@@ -77,7 +77,7 @@ mod tests {
     }
 
     #[test]
-    fn only_defaults_may_be_added_and_only_nothing_may_be_left_out() {
+    fn only_defaults_may_be_added_and_only_empty_values_omitted() {
         assert!(same(
             &json!({"a": 1}),
             &json!({"a": 1, "b": -1, "c": [], "d": null, "e": false})

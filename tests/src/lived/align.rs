@@ -89,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn what_only_one_side_has_is_found() {
+    fn records_of_only_one_log_are_found() {
         assert_eq!(
             align(&log("abcdefg"), &log("abdefg"))[2..4],
             [Step::OnlyThere(2), Step::Both(3, 2)]

@@ -16,8 +16,8 @@ use simulator::run::Run;
 use simulator::scenario::run::Session;
 
 use super::fold::fold;
-use super::header::{Quorum, header, ids, quorum_settings, word_of};
-use super::player::Said;
+use super::header::{Quorum, header, ids, quorum_settings, quoted};
+use super::player::StepResult;
 use super::recording::Recording;
 use super::{features, tools};
 use crate::recorded::lived::{Deed, Done, FormatNodes, Nodes, Tool, Wait};
@@ -148,7 +148,7 @@ fn declarations(recording: &Recording) -> String {
 fn setting(id: NodeId, key: &str, value: &Value) -> String {
     format!(
         "set {id} {key} {}",
-        word_of(value)
+        quoted(value)
             .replace(&format!("node-{id}/"), "/")
             .replace("@NODE@", "")
     )
@@ -164,7 +164,7 @@ struct Replay<'r, 'l, 's> {
 }
 
 impl Replay<'_, '_, '_> {
-    fn all(&mut self, verdict: &mut BrokerVerdict) -> Said<Option<String>> {
+    fn all(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::of(&Release::V4_4_0.rules());
         let (mut theirs, mut ours) = (MetadataImage::empty(), MetadataImage::empty());
         let mut hangs = false;
@@ -223,12 +223,16 @@ impl Replay<'_, '_, '_> {
         }
     }
 
-    fn say(&mut self, command: &str) -> Said<()> {
+    fn execute(&mut self, command: &str) -> StepResult<()> {
         self.session.execute(command).map(drop)
     }
 
     /// Runs until the active controller has this state, and then replaces `before` by its image.
-    fn reach(&mut self, expected: &State, before: &mut MetadataImage) -> Said<Option<String>> {
+    fn reach(
+        &mut self,
+        expected: &State,
+        before: &mut MetadataImage,
+    ) -> StepResult<Option<String>> {
         let found = |run: &Run| {
             run.active_node()
                 .map(|node| state(node.image(), before, &self.reconfigured))
@@ -260,7 +264,7 @@ impl Replay<'_, '_, '_> {
             .active_node()
             .map_or_else(MetadataImage::empty, |node| node.image().clone());
         let micros = (trial.now() - self.session.run().now()).as_micros();
-        self.say(&format!("run {}ms", micros / 1000 + 1))?;
+        self.execute(&format!("run {}ms", micros / 1000 + 1))?;
         Ok(None)
     }
 
@@ -282,7 +286,7 @@ impl Replay<'_, '_, '_> {
     }
 
     /// Returns a difference in the response to the action.
-    fn act(&mut self, done: &Done, made: &mut usize) -> Said<Option<String>> {
+    fn act(&mut self, done: &Done, made: &mut usize) -> StepResult<Option<String>> {
         let given = given(done);
         let own = done
             .records
@@ -301,7 +305,7 @@ impl Replay<'_, '_, '_> {
             Deed::Format(action) => {
                 self.format(action, &release_suffix("with", &action.version))?
             }
-            Deed::Start(action) => self.say(&format!(
+            Deed::Start(action) => self.execute(&format!(
                 "start {}{}",
                 ids(&self.nodes(&action.start)),
                 release_suffix("on", &action.version)
@@ -313,7 +317,7 @@ impl Replay<'_, '_, '_> {
                 } else {
                     "crash"
                 };
-                self.say(&format!("{verb} {}", ids(&self.last_stopped)))?;
+                self.execute(&format!("{verb} {}", ids(&self.last_stopped)))?;
             }
             Deed::Signal(action) => {
                 let verb = if action.name == "STOP" {
@@ -321,9 +325,9 @@ impl Replay<'_, '_, '_> {
                 } else {
                     "resume"
                 };
-                self.say(&format!("{verb} {}", ids(&self.nodes(&action.signal))))?;
+                self.execute(&format!("{verb} {}", ids(&self.nodes(&action.signal))))?;
             }
-            Deed::Wipe(action) => self.say(&format!(
+            Deed::Wipe(action) => self.execute(&format!(
                 "remove {}:__cluster_metadata-0",
                 ids(&self.nodes(&action.wipe))
             ))?,
@@ -334,21 +338,21 @@ impl Replay<'_, '_, '_> {
                     action
                         .config
                         .iter()
-                        .try_for_each(|(key, value)| self.say(&setting(id, key, value)))?;
+                        .try_for_each(|(key, value)| self.execute(&setting(id, key, value)))?;
                 }
             }
             Deed::Wait(action) => match action.wait {
                 Wait::Seconds(seconds) => {
-                    self.say(&format!("run {}ms", (seconds * 1000.0) as u64))?;
+                    self.execute(&format!("run {}ms", (seconds * 1000.0) as u64))?;
                 }
-                _ => self.say("run 3s")?,
+                _ => self.execute("run 3s")?,
             },
             Deed::Tool(tool) if tool.tool == "features" => return self.update_features(done, tool),
             Deed::Tool(_) | Deed::Save(_) | Deed::KillDuring(_) | Deed::InterruptActivation(_) => {}
         }
         for batch in given {
-            self.say("run until active within 30s")?;
-            self.say(&format!(
+            self.execute("run until active within 30s")?;
+            self.execute(&format!(
                 "write result.json/{}/{}-{}",
                 batch.noted_under.unwrap_or(done.n),
                 batch.offset,
@@ -358,7 +362,7 @@ impl Replay<'_, '_, '_> {
         Ok(None)
     }
 
-    fn format(&mut self, action: &FormatNodes, tool_suffix: &str) -> Said<()> {
+    fn format(&mut self, action: &FormatNodes, tool_suffix: &str) -> StepResult<()> {
         let nodes = self.nodes(&action.format);
         let quorum = action
             .quorum
@@ -371,7 +375,7 @@ impl Replay<'_, '_, '_> {
             .map_or(String::new(), |version| {
                 format!("metadata-version {version}")
             });
-        self.say(&format!(
+        self.execute(&format!(
             "format {}{tool_suffix} {quorum} {version}",
             ids(&nodes)
         ))?;
@@ -394,7 +398,7 @@ impl Replay<'_, '_, '_> {
     }
 
     /// The controller grants or refuses a level by the registrations of the simulated brokers.
-    fn update_features(&mut self, done: &Done, tool: &Tool) -> Said<Option<String>> {
+    fn update_features(&mut self, done: &Done, tool: &Tool) -> StepResult<Option<String>> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let is_sent = !done.said.iter().any(|line| line.starts_with("usage:"));
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
@@ -403,7 +407,7 @@ impl Replay<'_, '_, '_> {
         let asked = self.session.answers().len();
         // The tool took seconds to start, in which restarted controllers registered.
         for line in ["run 2s", &command, "run until answered within 40s"] {
-            self.say(line)?;
+            self.execute(line)?;
         }
         let found = self
             .session

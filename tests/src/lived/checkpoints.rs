@@ -76,7 +76,7 @@ impl Checkpoints {
                 }
                 Some(ours) => verdict.differences.push(format!(
                     "node {node}: the checkpoint of offset {offset} holds something else: {}",
-                    first_unlike(records, ours)
+                    first_mismatch(records, ours)
                 )),
                 // Kafka begins to count when a process begins to publish, and publishes several batches at once.
                 None if fold::is_due(recording, since, *offset) => verdict.elsewhere += 1,
@@ -131,7 +131,7 @@ fn folded(recording: &Recording) -> Vec<String> {
             Some(ours) => differences.push(format!(
                 "{name} of node {} does not hold the log up to there: {}",
                 seen.node,
-                first_unlike(&theirs, ours)
+                first_mismatch(&theirs, ours)
             )),
             None => differences.push(format!("{name}: the log up to there cannot be folded")),
         }
@@ -146,7 +146,7 @@ fn decoded(recording: &Recording, label: &str, volatile: &Volatile) -> Vec<Value
     records(batches.flat_map(|batch| volatile.batch(batch).records))
 }
 
-fn first_unlike(expected: &[Value], found: &[Value]) -> String {
+fn first_mismatch(expected: &[Value], found: &[Value]) -> String {
     let pairs = expected.iter().zip(found);
     match pairs
         .into_iter()
@@ -184,7 +184,8 @@ fn records(all: impl Iterator<Item = Record>) -> Vec<Value> {
     let is_control =
         |record: &Record| record.kind.starts_with("Snapshot") || record.kind.starts_with("KRaft");
     let (kept, metadata): (Vec<Record>, Vec<Record>) = records.partition(is_control);
-    let comparable = |records: Vec<Record>| records.into_iter().map(|record| plain(&json!(record)));
+    let comparable =
+        |records: Vec<Record>| records.into_iter().map(|record| normalize(&json!(record)));
     let mut kept: Vec<Value> = comparable(kept).collect();
     let mut metadata: Vec<Value> = comparable(metadata).collect();
     metadata.sort_by_key(Value::to_string);

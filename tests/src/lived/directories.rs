@@ -45,7 +45,7 @@ impl Files {
     }
 
     /// All parts as text, by name.
-    fn told(&self) -> BTreeMap<String, String> {
+    fn describe(&self) -> BTreeMap<String, String> {
         let mut parts = self.small.clone();
         for base in &self.segments {
             parts.insert(format!("segment from {base}"), String::new());
@@ -97,8 +97,8 @@ impl Player<'_, '_, '_> {
     ) -> Vec<String> {
         let label = &saved.label;
         let mut differences = Vec::new();
-        let there = recording.outcome.directories.get(label).into_iter();
-        for (node, files) in there.flatten() {
+        let recorded_nodes = recording.outcome.directories.get(label).into_iter();
+        for (node, files) in recorded_nodes.flatten() {
             let id = NodeId(node.parse().unwrap_or(-1));
             let Some(ours) = saved.nodes.get_mut(&id) else {
                 continue;
@@ -118,7 +118,7 @@ impl Player<'_, '_, '_> {
                     files.segments.clear();
                 }
             }
-            let mismatches = unlike(&theirs.told(), &ours.told());
+            let mismatches = mismatches(&theirs.describe(), &ours.describe());
             differences.extend(
                 mismatches
                     .into_iter()
@@ -141,7 +141,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// The differences between two directories, including missing parts.
-fn unlike(theirs: &BTreeMap<String, String>, ours: &BTreeMap<String, String>) -> Vec<String> {
+fn mismatches(theirs: &BTreeMap<String, String>, ours: &BTreeMap<String, String>) -> Vec<String> {
     let names: BTreeSet<&String> = theirs.keys().chain(ours.keys()).collect();
     let differences =
         names
@@ -192,7 +192,7 @@ fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
             if let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) {
                 files.segments.insert(log.place(base));
             } else if let Some((offset, epoch)) = id_of(file) {
-                let epoch = epoch_word(log, epoch);
+                let epoch = epoch_label(log, epoch);
                 files.checkpoints.insert((log.place(offset), epoch));
             }
             return;
@@ -202,7 +202,7 @@ fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
 }
 
 /// The number of an epoch among the epochs that began in the log.
-fn epoch_word(log: &Log, epoch: i64) -> String {
+fn epoch_label(log: &Log, epoch: i64) -> String {
     match log.rank(epoch) {
         Some(rank) => format!("epoch no. {rank}"),
         None if epoch == 0 => "epoch 0".to_owned(),
@@ -216,7 +216,7 @@ fn quorum_state(lines: &[String], log: &Log) -> String {
         return "no JSON".to_owned();
     };
     let epoch = state["leaderEpoch"].as_i64().unwrap_or(-1);
-    state["leaderEpoch"] = epoch_word(log, epoch).into();
+    state["leaderEpoch"] = epoch_label(log, epoch).into();
     if log.rank(epoch).is_none() {
         state["leaderId"] = "-".into();
     }
@@ -231,7 +231,7 @@ fn quorum_state(lines: &[String], log: &Log) -> String {
 fn leader_epochs(lines: &[String], log: &Log) -> Vec<(String, i64)> {
     let entries = lines.iter().skip(2).filter_map(|line| {
         let (epoch, offset) = line.split_once(' ')?;
-        let epoch = epoch_word(log, epoch.parse().ok()?);
+        let epoch = epoch_label(log, epoch.parse().ok()?);
         Some((epoch, log.place(offset.parse().ok()?)))
     });
     entries.collect()

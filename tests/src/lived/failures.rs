@@ -3,16 +3,16 @@
 use records::NodeId;
 use simulator::observer::JournalEvent;
 
-use super::deeds::registers;
+use super::actions::registers;
 use super::header::ids;
-use super::player::{Player, Said, leader};
+use super::player::{Player, StepResult, leader};
 use super::recording::{Item, items};
 use crate::recorded::lived::{Done, KillDuring};
 use crate::recorded::{Batch, Record};
 
 impl Player<'_, '_, '_> {
     /// The leader was killed while it wrote, another one became leader, and the killed one returned.
-    pub(super) fn kill_during(&mut self, entry: &Done, action: &KillDuring) -> Said<()> {
+    pub(super) fn kill_during(&mut self, entry: &Done, action: &KillDuring) -> StepResult<()> {
         let n = entry.n;
         let Some(killed) = action.killed.map(NodeId) else {
             self.differ("the recording does not say who was killed");
@@ -23,7 +23,7 @@ impl Player<'_, '_, '_> {
             .iter()
             .position(|item| matches!(item, Item::Leads(..)));
         let (before, after) = parts.split_at(place.unwrap_or(parts.len()));
-        self.come_about(before)?;
+        self.await_effect(before)?;
         let tail = entry.truncated.iter();
         let tail: Vec<i64> = tail
             .filter(|batch| !batch.control && !batch.records.iter().all(Record::is_registration))
@@ -36,29 +36,29 @@ impl Player<'_, '_, '_> {
         if let (Some(first), Some(last)) = (tail.first(), tail.last()) {
             // Only a follower with the longest log can win the next election.
             self.caught_up()?;
-            self.say(&format!("isolate {killed}"))?;
+            self.execute(&format!("isolate {killed}"))?;
             self.write(&format!("{n}/truncated/{first}-{last}"), " uncommitted")?;
         }
-        self.say(&format!("crash {killed}"))?;
+        self.execute(&format!("crash {killed}"))?;
         self.last_stopped = vec![killed];
         self.forget_held(killed);
         self.heal()?;
         if let Some((Item::Leads(wanted, batch), rest)) = after.split_first() {
-            self.steer(*wanted)?;
-            if self.led_by(*wanted)? {
-                self.led(batch)?;
+            self.favour_candidate(*wanted)?;
+            if self.await_leader(*wanted)? {
+                self.await_activation(batch)?;
             }
             self.heal()?;
             let return_index = rest.iter().position(|item| registers(item, killed));
             let (rest, last) = rest.split_at(return_index.unwrap_or(rest.len()));
-            self.come_about(rest)?;
-            self.back(
+            self.await_effect(rest)?;
+            self.await_truncation(
                 killed,
                 return_index.is_none() && self.is_held_back(n, killed),
             )?;
-            self.come_about(last)?;
+            self.await_effect(last)?;
         } else {
-            self.back(killed, self.is_held_back(n, killed))?;
+            self.await_truncation(killed, self.is_held_back(n, killed))?;
         }
         self.caught_up()?;
         if !tail.is_empty() {
@@ -67,8 +67,8 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    fn back(&mut self, killed: NodeId, silent: bool) -> Said<()> {
-        self.say(&format!("start {killed}"))?;
+    fn await_truncation(&mut self, killed: NodeId, silent: bool) -> StepResult<()> {
+        self.execute(&format!("start {killed}"))?;
         if silent {
             self.hold(killed)?;
         }
@@ -92,15 +92,15 @@ impl Player<'_, '_, '_> {
 
     /// Batches of data records were delayed between the controllers, until one process became active for the second
     /// time.
-    pub(super) fn interrupt_activation(&mut self, entry: &Done) -> Said<()> {
+    pub(super) fn interrupt_activation(&mut self, entry: &Done) -> StepResult<()> {
         let parts = items(entry);
         let leaders = parts
             .iter()
             .take_while(|item| matches!(item, Item::Leads(..)));
         let count = leaders.count();
-        self.say("drop data-fetch-response")?;
+        self.execute("drop data-fetch-response")?;
         let all = self.recording.voters();
-        self.say(&format!("start {}", ids(&all)))?;
+        self.execute(&format!("start {}", ids(&all)))?;
         for id in &all {
             self.learn_directory(*id);
         }
@@ -115,11 +115,11 @@ impl Player<'_, '_, '_> {
                 matches!(parts.get(place + 1), Some(Item::Leads(next, _)) if next == wanted);
             let silent = again && !has_data_of(entry, batch);
             if silent {
-                self.say("drop fetch-response")?;
+                self.execute("drop fetch-response")?;
             }
-            self.steer(*wanted)?;
-            if self.led_by(*wanted)? && !silent {
-                self.led(batch)?;
+            self.favour_candidate(*wanted)?;
+            if self.await_leader(*wanted)? && !silent {
+                self.await_activation(batch)?;
             }
             if silent {
                 self.until(&format!("no leader {wanted}"), 60, |world| {
@@ -127,7 +127,7 @@ impl Player<'_, '_, '_> {
                 })?;
             }
             self.heal()?;
-            self.say("drop data-fetch-response")?;
+            self.execute("drop data-fetch-response")?;
         }
         self.until("active and no writable", 10, |world| {
             leader(world)
@@ -135,8 +135,8 @@ impl Player<'_, '_, '_> {
                 .is_some_and(node::Node::is_active)
         })?;
         self.heal()?;
-        self.come_about(&parts[count..])?;
-        self.say("run 5s").map(|_| ())
+        self.await_effect(&parts[count..])?;
+        self.execute("run 5s").map(|_| ())
     }
 }
 

@@ -1,6 +1,6 @@
 //! `kafka-features`: repeats the changes of an administrator, and compares the described levels.
 
-use super::player::{Player, Said};
+use super::player::{Player, StepResult};
 use super::recording::Item;
 use super::tools::{after, field};
 use crate::recorded::lived::Done;
@@ -12,7 +12,7 @@ impl Player<'_, '_, '_> {
         entry: &Done,
         args: &[&str],
         left: &mut Vec<Item<'_>>,
-    ) -> Said<()> {
+    ) -> StepResult<()> {
         if entry.said.iter().any(|line| line.starts_with("usage:")) {
             // The tool refused its arguments, and sent nothing.
             return Ok(());
@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_the_tool_was_told() {
+    fn tool_arguments_become_scenario_commands() {
         let translate = |args: &str| command(&args.split(' ').collect::<Vec<_>>());
         for (args, expected) in [
             (

@@ -49,7 +49,7 @@ pub(crate) fn header(recording: &Recording) -> String {
     let _ = writeln!(text, "set metadata.max.idle.interval.ms 0");
     for settings in [&recording.spec.config, &recording.spec.controller_config] {
         for (key, value) in settings {
-            let _ = writeln!(text, "set {key} {}", word_of(value));
+            let _ = writeln!(text, "set {key} {}", quoted(value));
         }
     }
     let controllers = recording.controllers();
@@ -61,7 +61,7 @@ pub(crate) fn header(recording: &Recording) -> String {
             continue;
         }
         for (key, value) in settings {
-            let _ = writeln!(text, "set {node} {key} {}", word_of(value));
+            let _ = writeln!(text, "set {node} {key} {}", quoted(value));
         }
     }
     for id in recording.controllers() {
@@ -126,7 +126,7 @@ pub(crate) fn ids(nodes: &[NodeId]) -> String {
 }
 
 /// A value as one word of a scenario.
-pub(crate) fn word_of(value: &Value) -> String {
+pub(crate) fn quoted(value: &Value) -> String {
     let text = value
         .as_str()
         .map_or_else(|| value.to_string(), str::to_owned);

@@ -203,7 +203,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     let mut differences = Vec::new();
     player.session.remark("What this breaks, there as here.");
     for id in ids {
-        if let Err(problem) = player.say(&format!("expect violation {id}")) {
+        if let Err(problem) = player.execute(&format!("expect violation {id}")) {
             differences.push(problem.to_string());
         }
         if !shows_bug || id != "BOOT-1" {
@@ -247,7 +247,7 @@ fn compare_logs(
                 if !same(expected, found) {
                     report(
                         place,
-                        format!("{} there, {} here", told(expected), told(found)),
+                        format!("{} there, {} here", describe(expected), describe(found)),
                     );
                 }
                 let now = found.offset - expected.offset - explained;
@@ -261,13 +261,16 @@ fn compare_logs(
                 only_theirs.push(theirs.entries[place].at);
                 report(
                     place,
-                    format!("only there: {}", told(&theirs.entries[place])),
+                    format!("only there: {}", describe(&theirs.entries[place])),
                 );
             }
             Step::OnlyHere(place, found) => {
                 explained += 1;
                 only_ours.push(ours.entries[found].at);
-                report(place, format!("only here: {}", told(&ours.entries[found])));
+                report(
+                    place,
+                    format!("only here: {}", describe(&ours.entries[found])),
+                );
             }
         }
     }
@@ -284,7 +287,7 @@ fn compare_logs(
     }
 }
 
-fn told(entry: &Entry) -> String {
+fn describe(entry: &Entry) -> String {
     format!("{} in epoch no. {}", entry.record, entry.epoch)
 }
 

@@ -65,7 +65,7 @@ impl Log {
                 at: offset,
                 offset: self.place(offset),
                 epoch: self.epochs.len(),
-                record: plain(&json!(record)),
+                record: normalize(&json!(record)),
             });
         }
     }
@@ -77,7 +77,7 @@ impl Log {
         let controller = record.field("controllerId").to_string();
         let known = self.incarnations.entry(controller.clone()).or_default();
         let (incarnation, features) = (record.field("incarnationId"), record.field("features"));
-        if known.contains(incarnation) && self.said_before(&controller, features) {
+        if known.contains(incarnation) && self.has_same_features(&controller, features) {
             self.repeated.push(offset);
             return;
         }
@@ -93,15 +93,15 @@ impl Log {
             .data
             .insert("incarnationId".to_owned(), process);
         let registrations = self.registrations.entry(controller).or_default();
-        registrations.push((self.entries.len(), plain_record(&registration)));
+        registrations.push((self.entries.len(), normalize_record(&registration)));
     }
 
-    fn said_before(&self, controller: &str, features: &Value) -> bool {
+    fn has_same_features(&self, controller: &str, features: &Value) -> bool {
         let last = self
             .registrations
             .get(controller)
             .and_then(|all| all.last());
-        last.is_some_and(|(_, registration)| *registration.field("features") == plain(features))
+        last.is_some_and(|(_, registration)| *registration.field("features") == normalize(features))
     }
 
     /// The offset without repeated registrations.
@@ -124,14 +124,14 @@ impl Log {
 
 /// A record without random values and without empty defaults. Granting voters and times are removed, and sets are
 /// sorted.
-pub(crate) fn plain(value: &Value) -> Value {
+pub(crate) fn normalize(value: &Value) -> Value {
     match value {
         Value::Object(fields) => {
             let kept = fields
                 .iter()
                 .filter(|(name, _)| !CHANCE.contains(&name.as_str()) && *name != "grantingVoters")
-                .map(|(name, value)| (name.clone(), plain(value)))
-                .filter(|(_, value)| !says_nothing(value));
+                .map(|(name, value)| (name.clone(), normalize(value)))
+                .filter(|(_, value)| !is_default(value));
             let mut kept: Vec<(String, Value)> = kept.collect();
             kept.sort_by(|field, other| field.0.cmp(&other.0));
             kept.into_iter().collect::<Map<_, _>>().into()
@@ -148,15 +148,15 @@ pub(crate) fn plain(value: &Value) -> Value {
 }
 
 /// The same for the fields of a record.
-pub(crate) fn plain_record(record: &Record) -> Record {
-    let data = plain(&Value::Object(record.data.clone()));
+pub(crate) fn normalize_record(record: &Record) -> Record {
+    let data = normalize(&Value::Object(record.data.clone()));
     Record {
         data: data.as_object().cloned().unwrap_or_default(),
         ..record.clone()
     }
 }
 
-fn says_nothing(value: &Value) -> bool {
+fn is_default(value: &Value) -> bool {
     is_empty(value) || *value == 0 || *value == false
 }
 

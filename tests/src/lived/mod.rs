@@ -8,14 +8,14 @@
 //! all other records itself, and these are compared.
 //!
 //! Reading order: `recording` (a cell, and the parts of an action), `header` (the description of its world), `player`
-//! (the simulated cluster and the recording), `deeds`, `failures`, `tools` and `features` (the actions as commands),
+//! (the simulated cluster and the recording), `actions`, `failures`, `tools` and `features` (the actions as commands),
 //! `log`, `align`, `checkpoints`, `fold`, `directories` and `processes` (the comparisons), `names` (the names for
 //! ids), `judge` (the verdict), `table` (the page). `brokers` is a second replay, with simulated brokers.
 
+mod actions;
 mod align;
 mod brokers;
 mod checkpoints;
-mod deeds;
 mod directories;
 mod failures;
 mod features;

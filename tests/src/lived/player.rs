@@ -49,7 +49,7 @@ pub(super) struct Ends {
 }
 
 /// An error that ends a step early: the command is unknown or impossible. This means a bug in the translation.
-pub(super) type Said<T> = Result<T, Problem>;
+pub(super) type StepResult<T> = Result<T, Problem>;
 
 impl<'r, 'l, 's> Player<'r, 'l, 's> {
     /// Uses a session that has already begun.
@@ -70,7 +70,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Executes a command.
-    pub(super) fn say(&mut self, command: &str) -> Said<Vec<String>> {
+    pub(super) fn execute(&mut self, command: &str) -> StepResult<Vec<String>> {
         let printed = self.session.execute(command)?;
         self.checkpoints
             .look(self.session.world(), &self.recording.controllers());
@@ -91,13 +91,13 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         condition: &str,
         seconds: u64,
         holds: impl Fn(&World) -> bool,
-    ) -> Said<bool> {
+    ) -> StepResult<bool> {
         let mut trial = self.session.run().clone();
         if trial.run_until(Time::from_secs(seconds), |run| holds(run.world())) {
-            self.say(&format!("run until {condition} within {seconds}s"))?;
+            self.execute(&format!("run until {condition} within {seconds}s"))?;
             return Ok(true);
         }
-        self.say("run 2s")?;
+        self.execute("run 2s")?;
         Ok(false)
     }
 
@@ -112,18 +112,18 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Elections ───────────────────────────────────────────────────────────────────────────────────────────────
 
     /// From now on, only the vote requests of this node arrive.
-    pub(super) fn steer(&mut self, wanted: NodeId) -> Said<()> {
+    pub(super) fn favour_candidate(&mut self, wanted: NodeId) -> StepResult<()> {
         let running = self.running();
         for from in running.iter().filter(|id| **id != wanted) {
             for to in running.iter().filter(|id| *id != from) {
-                self.say(&format!("drop vote-request {from} to {to}"))?;
+                self.execute(&format!("drop vote-request {from} to {to}"))?;
             }
         }
         Ok(())
     }
 
     /// Waits until the node leads. If it already leads, waits until it leads in a new epoch.
-    pub(super) fn led_by(&mut self, wanted: NodeId) -> Said<bool> {
+    pub(super) fn await_leader(&mut self, wanted: NodeId) -> StepResult<bool> {
         if self.session.leader() == Some(wanted) {
             self.until(&format!("no leader {wanted}"), 60, |world| {
                 leader(world) != Some(wanted)
@@ -139,34 +139,34 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Causes another election, which this node wins.
-    pub(super) fn elect(&mut self, wanted: NodeId) -> Said<()> {
-        self.steer(wanted)?;
+    pub(super) fn elect(&mut self, wanted: NodeId) -> StepResult<()> {
+        self.favour_candidate(wanted)?;
         if let Some(now) = self.session.leader() {
-            self.say(&format!("isolate {now}"))?;
+            self.execute(&format!("isolate {now}"))?;
             if now == wanted {
                 // The other nodes wait without success. Then the node resigns and wins again.
                 self.until(&format!("no leader {now}"), 60, |world| {
                     leader(world) != Some(now)
                 })?;
                 self.heal()?;
-                self.steer(wanted)?;
+                self.favour_candidate(wanted)?;
             }
         }
-        self.led_by(wanted)?;
+        self.await_leader(wanted)?;
         self.heal()
     }
 
     // ── Registrations ───────────────────────────────────────────────────────────────────────────────────────────
 
     /// Delays the registration of a controller.
-    pub(super) fn hold(&mut self, id: NodeId) -> Said<()> {
+    pub(super) fn hold(&mut self, id: NodeId) -> StepResult<()> {
         self.held.insert(id);
         self.hold_again(id)
     }
 
-    fn hold_again(&mut self, id: NodeId) -> Said<()> {
+    fn hold_again(&mut self, id: NodeId) -> StepResult<()> {
         for to in self.running() {
-            self.say(&format!(
+            self.execute(&format!(
                 "drop controller-registration-request {id} to {to}"
             ))?;
         }
@@ -174,7 +174,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Allows registrations, and waits until the log contains them.
-    pub(super) fn let_register(&mut self, nodes: &[NodeId]) -> Said<()> {
+    pub(super) fn allow_registration(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         if nodes.iter().any(|id| self.held.contains(id)) {
             self.held.retain(|id| !nodes.contains(id));
             self.heal()?;
@@ -203,8 +203,8 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     }
 
     /// Heals the network, but continues to delay registrations.
-    pub(super) fn heal(&mut self) -> Said<()> {
-        self.say("heal")?;
+    pub(super) fn heal(&mut self) -> StepResult<()> {
+        self.execute("heal")?;
         let running = self.running();
         for id in self.held.clone() {
             if running.contains(&id) {
@@ -217,7 +217,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Logs ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Waits until our committed log contains as many records as the recorded log up to `their_end`.
-    pub(super) fn committed(&mut self, their_end: i64) -> Said<bool> {
+    pub(super) fn committed(&mut self, their_end: i64) -> StepResult<bool> {
         let end = their_end - self.ends.theirs + self.ends.ours;
         self.until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())

@@ -163,14 +163,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bootstrap_records_by_the_words_of_a_scenario() {
+    fn bootstrap_records_are_read_from_scenario_output() {
         let text = "log empty, 6 bootstrap records from the zero checkpoint, in a transaction";
         assert_eq!(bootstrap(text), Some((6, "zero-checkpoint".to_owned())));
         assert_eq!(bootstrap("log not empty, nothing to write"), None);
     }
 
     #[test]
-    fn an_end_that_only_one_side_had_is_a_difference() {
+    fn an_exit_on_only_one_side_is_a_difference() {
         let process = |fault: Option<&str>| Process {
             fault: fault.map(str::to_owned),
             bootstraps: Vec::new(),

@@ -208,7 +208,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_action_in_parts() {
+    fn an_action_is_split_into_items() {
         let record = |kind: &str| json!({"type": kind, "data": {"controllerId": 2, "leaderId": 3}});
         let batch = |offset: i64, control: bool, kinds: &[&str]| {
             let records: Vec<Value> = kinds.iter().map(|kind| record(kind)).collect();

@@ -6,7 +6,7 @@ use records::NodeId;
 use serde::Deserialize;
 use simulator::AdminResponse;
 
-use super::player::{Player, Said};
+use super::player::{Player, StepResult};
 use super::recording::Item;
 use crate::recorded::lived::{Done, Tool, Volatile};
 
@@ -24,12 +24,17 @@ struct Listed {
 
 impl Player<'_, '_, '_> {
     /// Sends the same request as a tool.
-    pub(super) fn tool(&mut self, entry: &Done, tool: &Tool, left: &mut Vec<Item<'_>>) -> Said<()> {
+    pub(super) fn tool(
+        &mut self,
+        entry: &Done,
+        tool: &Tool,
+        left: &mut Vec<Item<'_>>,
+    ) -> StepResult<()> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let has_arg = |word: &str| args.contains(&word);
         match tool.tool.as_str() {
             "metadata-quorum" if has_arg("describe") => {
-                self.all_come_about(entry, left)?;
+                self.await_effects(entry, left)?;
                 self.describe(entry, has_arg("--replication"))
             }
             "metadata-quorum" if has_arg("add-controller") => {
@@ -47,7 +52,7 @@ impl Player<'_, '_, '_> {
                 self.ask(entry, &command, left)
             }
             "features" if has_arg("describe") => {
-                self.all_come_about(entry, left)?;
+                self.await_effects(entry, left)?;
                 self.features(entry);
                 Ok(())
             }
@@ -64,15 +69,15 @@ impl Player<'_, '_, '_> {
 
     /// Replays the records that the leader appended while a read-only tool ran, as far as the recorded answer
     /// mentions them.
-    fn all_come_about(&mut self, entry: &Done, left: &mut Vec<Item<'_>>) -> Said<()> {
-        let end = told_end(entry).unwrap_or(i64::MAX);
+    fn await_effects(&mut self, entry: &Done, left: &mut Vec<Item<'_>>) -> StepResult<()> {
+        let end = described_end(entry).unwrap_or(i64::MAX);
         let later = left.iter().position(|item| match item {
             Item::Leads(_, batch) | Item::Own(batch) => batch.end() > end,
             Item::Given(_, _, to) => *to >= end,
         });
         let rest = left.split_off(later.unwrap_or(left.len()));
         let before = std::mem::replace(left, rest);
-        self.come_about(&before)?;
+        self.await_effect(&before)?;
         if !left.is_empty() {
             return Ok(());
         }
@@ -110,17 +115,17 @@ impl Player<'_, '_, '_> {
         entry: &Done,
         command: &str,
         left: &mut Vec<Item<'_>>,
-    ) -> Said<()> {
+    ) -> StepResult<()> {
         let place = left.iter().position(|item| matches!(item, Item::Leads(..)));
         let next = place.and_then(|place| match left[place] {
             Item::Leads(wanted, batch) => Some((place, wanted, batch)),
             _ => None,
         });
         if let Some((_, wanted, _)) = next {
-            self.steer(wanted)?;
+            self.favour_candidate(wanted)?;
         }
         let asked = self.session.answers().len();
-        self.say(command)?;
+        self.execute(command)?;
         self.until("answered", 40, |world| world.unanswered() == 0)?;
         let code = match self.session.answers().get(asked) {
             Some((_, answer)) => code_of(answer),
@@ -128,7 +133,7 @@ impl Player<'_, '_, '_> {
         };
         self.compare_code(entry, &code);
         if let Some((place, wanted, batch)) = next {
-            if self.led_by(wanted)? {
+            if self.await_leader(wanted)? {
                 self.committed(batch.end())?;
             }
             self.heal()?;
@@ -144,7 +149,7 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    fn describe(&mut self, entry: &Done, replication: bool) -> Said<()> {
+    fn describe(&mut self, entry: &Done, replication: bool) -> StepResult<()> {
         if self.session.leader().is_none() {
             if entry.ok {
                 self.differ("the quorum was described there, and nobody leads here");
@@ -152,7 +157,7 @@ impl Player<'_, '_, '_> {
             return Ok(());
         }
         let asked = self.session.answers().len();
-        self.say("describe-quorum")?;
+        self.execute("describe-quorum")?;
         if self.session.answers().len() == asked {
             self.until("answered", 40, |world| world.unanswered() == 0)?;
         }
@@ -308,7 +313,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// The end offset of the log when the quorum was described.
-fn told_end(entry: &Done) -> Option<i64> {
+fn described_end(entry: &Done) -> Option<i64> {
     let ends = entry.said.iter().filter_map(|line| {
         let status = line.strip_prefix("HighWatermark:").map(str::trim);
         let row = || line.split('\t').nth(2).map(str::trim);

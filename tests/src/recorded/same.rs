@@ -1,19 +1,19 @@
-//! Compares two JSON values. A [`Measure`] defines which values count as equal.
+//! Compares two JSON values. A [`Equivalence`] defines which values count as equal.
 
 use std::fmt;
 
 use serde_json::{Map, Value};
 
 /// Defines which values count as equal.
-pub trait Measure {
+pub trait Equivalence {
     /// Whether two values are equal, if this is known without comparing their parts.
-    fn at_once(&self, path: &str, expected: &Value, got: &Value) -> Option<bool>;
+    fn compare_whole(&self, path: &str, expected: &Value, got: &Value) -> Option<bool>;
 
     /// Whether a field of an object is compared.
-    fn counts(&self, path: &str, expected: &Map<String, Value>, field: &str) -> bool;
+    fn is_compared(&self, path: &str, expected: &Map<String, Value>, field: &str) -> bool;
 
     /// The sort keys for the items of a list, if the list is a set.
-    fn order(&self, path: &str, expected: &[Value]) -> Option<fn(&Value) -> String>;
+    fn sort_keys(&self, path: &str, expected: &[Value]) -> Option<fn(&Value) -> String>;
 
     /// Whether an expected field with this value can be missing.
     fn may_be_missing(&self, expected: &Value) -> bool;
@@ -24,7 +24,7 @@ pub trait Measure {
 
 /// The first difference between two values.
 #[derive(Clone, Debug, PartialEq)]
-pub struct Unlike {
+pub struct Mismatch {
     /// Path of the difference, such as `.field[3].field`.
     pub path: String,
     /// The expected value; null if there is none.
@@ -33,9 +33,9 @@ pub struct Unlike {
     pub got: Value,
 }
 
-impl fmt::Display for Unlike {
+impl fmt::Display for Mismatch {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Unlike {
+        let Mismatch {
             path,
             expected,
             got,
@@ -45,50 +45,50 @@ impl fmt::Display for Unlike {
 }
 
 /// The first difference between two values below `path`.
-pub fn first_unlike(
-    measure: &impl Measure,
+pub fn first_mismatch(
+    equivalence: &impl Equivalence,
     path: &str,
     expected: &Value,
     actual: &Value,
-) -> Option<Unlike> {
-    let mismatch = || Unlike {
+) -> Option<Mismatch> {
+    let mismatch = || Mismatch {
         path: path.to_owned(),
         expected: expected.clone(),
         got: actual.clone(),
     };
-    if let Some(same) = measure.at_once(path, expected, actual) {
+    if let Some(same) = equivalence.compare_whole(path, expected, actual) {
         return (!same).then(mismatch);
     }
     match (expected, actual) {
         (Value::Object(fields), Value::Object(found)) => {
-            unlike_fields(measure, path, fields, found)
+            field_mismatch(equivalence, path, fields, found)
         }
         (Value::Array(items), Value::Array(found)) if items.len() == found.len() => {
-            let order = measure.order(path, items);
+            let order = equivalence.sort_keys(path, items);
             let (items, found) = (ordered(items, order), ordered(found, order));
             let mut pairs = items.into_iter().zip(found).enumerate();
             pairs.find_map(|(at, (expected, actual))| {
-                first_unlike(measure, &format!("{path}[{at}]"), expected, actual)
+                first_mismatch(equivalence, &format!("{path}[{at}]"), expected, actual)
             })
         }
         _ => (expected != actual).then(mismatch),
     }
 }
 
-fn unlike_fields(
-    measure: &impl Measure,
+fn field_mismatch(
+    equivalence: &impl Equivalence,
     path: &str,
     expected: &Map<String, Value>,
     actual: &Map<String, Value>,
-) -> Option<Unlike> {
+) -> Option<Mismatch> {
     let within = |field: &str| format!("{path}.{field}");
     let mut fields = expected
         .iter()
-        .filter(|(field, _)| measure.counts(path, expected, field));
+        .filter(|(field, _)| equivalence.is_compared(path, expected, field));
     let mismatch = fields.find_map(|(field, value)| match actual.get(field) {
-        Some(found) => first_unlike(measure, &within(field), value, found),
-        None if measure.may_be_missing(value) => None,
-        None => Some(Unlike {
+        Some(found) => first_mismatch(equivalence, &within(field), value, found),
+        None if equivalence.may_be_missing(value) => None,
+        None => Some(Mismatch {
             path: within(field),
             expected: value.clone(),
             got: Value::Null,
@@ -96,10 +96,10 @@ fn unlike_fields(
     });
     mismatch.or_else(|| {
         let mut added = actual.iter().filter(|(field, _)| {
-            !expected.contains_key(*field) && measure.counts(path, expected, field)
+            !expected.contains_key(*field) && equivalence.is_compared(path, expected, field)
         });
-        let (field, found) = added.find(|(_, found)| !measure.may_be_added(found))?;
-        Some(Unlike {
+        let (field, found) = added.find(|(_, found)| !equivalence.may_be_added(found))?;
+        Some(Mismatch {
             path: within(field),
             expected: Value::Null,
             got: found.clone(),

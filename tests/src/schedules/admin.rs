@@ -65,7 +65,7 @@ impl Generator {
     /// Sends a few requests, usually to the active controller.
     pub(super) fn administer(&mut self) {
         if self.view.active().is_empty() && !self.rng.chance(1, 5) {
-            return self.tell(
+            return self.execute(
                 json!({ "cmd": "run", "ms": 4000, "step": 100, "until": { "active": true } }),
             );
         }
@@ -77,28 +77,28 @@ impl Generator {
             let (op, mut request) = match self.rng.below(100) {
                 0..17 => (
                     "createTopics",
-                    json!({ "topics": self.some(2, Self::configured_topic) }),
+                    json!({ "topics": self.list_of(2, Self::configured_topic) }),
                 ),
                 17..30 => (
                     "createPartitions",
-                    json!({ "topics": self.some(2, Self::new_partitions) }),
+                    json!({ "topics": self.list_of(2, Self::new_partitions) }),
                 ),
                 30..52 => (
                     "incrementalAlterConfigs",
-                    json!({ "resources": self.some(2, Self::config_resource) }),
+                    json!({ "resources": self.list_of(2, Self::config_resource) }),
                 ),
                 52..64 => (
                     "createAcls",
-                    json!({ "creations": self.some(6, Self::acl) }),
+                    json!({ "creations": self.list_of(6, Self::acl) }),
                 ),
                 64..72 => (
                     "deleteAcls",
-                    json!({ "filters": self.some(2, Self::acl_filter) }),
+                    json!({ "filters": self.list_of(2, Self::acl_filter) }),
                 ),
                 72..84 => ("alterUserScramCredentials", self.credentials()),
                 84..96 => (
                     "alterClientQuotas",
-                    json!({ "entries": self.some(3, Self::quota_entry) }),
+                    json!({ "entries": self.list_of(3, Self::quota_entry) }),
                 ),
                 _ => {
                     // Partitions of one topic then differ in their number of replicas.
@@ -129,7 +129,7 @@ impl Generator {
     }
 
     /// Up to `most` items, and rarely none.
-    fn some(&mut self, most: u64, item: impl Fn(&mut Self) -> Value) -> Value {
+    fn list_of(&mut self, most: u64, item: impl Fn(&mut Self) -> Value) -> Value {
         let count = if self.rng.chance(1, 25) {
             0
         } else {
@@ -213,7 +213,7 @@ impl Generator {
         let count = self.usually(&[2, 3, 4, 4, 5, 6, 9], &[0, -1, 1, 20]);
         let assignments = if self.rng.chance(1, 2) {
             let replicas = self.one_of(&[1, 2, 2]);
-            self.some(
+            self.list_of(
                 2,
                 |generator| json!({ "brokerIds": generator.assigned(replicas) }),
             )
@@ -234,7 +234,7 @@ impl Generator {
             ),
             _ => (2, self.known_topic(), &TOPIC_KEYS[..]),
         };
-        let configs = self.some(3, |generator| {
+        let configs = self.list_of(3, |generator| {
             let operation = generator.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
             // The lists are at the beginning of the tables.
             let lists = if kind == 2 { 3 } else { 6 };
@@ -297,7 +297,7 @@ impl Generator {
 
     fn credentials(&mut self) -> Value {
         let deletions: Value = (0..self.rng.below(3)).map(|_| self.credential()).collect();
-        let upsertions = self.some(3, |generator| {
+        let upsertions = self.list_of(3, |generator| {
             let mut upsertion = generator.credential();
             upsertion["iterations"] = generator
                 .usually(&[4096, 8192, 16_384], &[4095, 16_385, -1])
@@ -349,7 +349,7 @@ impl Generator {
         } else {
             (3, &of_clients[..], &of_ips[..])
         };
-        let ops = self.some(most, |generator| {
+        let ops = self.list_of(most, |generator| {
             json!({
                 "key": generator.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
                 "value": generator.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),

@@ -13,20 +13,20 @@ impl Generator {
         if let Some(node) = self.pick(&leaders) {
             // A controller rarely receives records that it has not written itself.
             if self.profile.has_controllers && !self.rng.chance(1, 6) {
-                return self.ask_a_controller();
+                return self.send_controller_request();
             }
             let (epoch, noops) = (self.view.of(node).epoch, 1 + self.rng.below(4));
             if !self.profile.has_controllers && self.rng.chance(1, 3) {
                 return self.append_any(node, epoch);
             }
-            self.tell(json!({ "cmd": "append", "node": node, "epoch": epoch, "noops": noops }));
+            self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "noops": noops }));
         }
     }
 
     /// Appends a batch with many records or many bytes.
-    pub(super) fn append_much(&mut self) {
+    pub(super) fn append_large_batch(&mut self) {
         if self.profile.has_controllers && self.rng.chance(2, 3) {
-            return self.write_much();
+            return self.write_many_records();
         }
         let leaders = self.view.leaders();
         let Some(node) = self.pick(&leaders) else {
@@ -36,7 +36,7 @@ impl Generator {
         if self.rng.chance(1, 2) {
             let noops = self.one_of(&[100, 700, 3_000, 20_000]);
             return self
-                .tell(json!({ "cmd": "append", "node": node, "epoch": epoch, "noops": noops }));
+                .execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "noops": noops }));
         }
         if self.profile.has_controllers {
             return;
@@ -45,11 +45,11 @@ impl Generator {
         let records: Vec<Value> = (0..count)
             .map(|at| config_record("topic", &"v".repeat(length), at))
             .collect();
-        self.tell(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
+        self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
     /// Writes many records through a controller.
-    fn write_much(&mut self) {
+    fn write_many_records(&mut self) {
         let Some(node) = self.active_or_another() else {
             return;
         };
@@ -70,12 +70,12 @@ impl Generator {
     pub(super) fn of_controller(&mut self, node: i32, mut command: Value) {
         command["cmd"] = "controller".into();
         command["node"] = node.into();
-        self.tell(command);
+        self.execute(command);
     }
 
     /// Appends records with strings that are too long, alone or together with others. Then appends normal records,
     /// whose timestamps show the batch to which they belong.
-    pub(super) fn append_the_unwritable(&mut self) {
+    pub(super) fn append_unwritable(&mut self) {
         if self.profile.has_controllers && self.rng.chance(4, 5) {
             let Some(node) = self.active_or_another() else {
                 return;
@@ -108,7 +108,9 @@ impl Generator {
             if self.profile.has_controllers {
                 records.retain(|record| record["data"]["value"] != "v");
             }
-            self.tell(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
+            self.execute(
+                json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }),
+            );
         }
         if self.rng.chance(1, 2) {
             let ms = self.one_of(&[1, 7, 30]);
@@ -128,12 +130,12 @@ impl Generator {
                 let high_watermark = self.view.of(node).high_watermark;
                 command["offset"] = self.rng.below(high_watermark as u64 + 2).into();
             }
-            self.tell(command);
+            self.execute(command);
         }
     }
 
     /// Creates checkpoints with any offset and epoch, deletes the start of a log, or removes its end.
-    pub(super) fn keep_or_lose(&mut self) {
+    pub(super) fn snapshot_or_truncate(&mut self) {
         match self.rng.below(10) {
             0..5 => self.snapshot_of_any_offset(),
             5..7 => self.move_clock(60_000),
@@ -142,13 +144,13 @@ impl Generator {
                 if let Some(node) = self.pick(&all) {
                     let end = self.view.of(node).log_end.max(0) as u64;
                     let keep = self.rng.below(end + 2);
-                    self.tell(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
+                    self.execute(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
                 }
             }
             _ => {
                 let all = self.view.up();
                 if let Some(node) = self.pick(&all) {
-                    self.tell(json!({ "cmd": "restart", "node": node, "wipe": true }));
+                    self.execute(json!({ "cmd": "restart", "node": node, "wipe": true }));
                 }
             }
         }
@@ -183,7 +185,7 @@ impl Generator {
             2 if !self.profile.has_controllers => command["records"] = self.records().into(),
             _ => command["noops"] = 2.into(),
         }
-        self.tell(command);
+        self.execute(command);
     }
 }
 

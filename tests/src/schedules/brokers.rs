@@ -9,7 +9,7 @@ const TOPICS: [&str; 5] = ["a", "b", "c.d", "c_d", "e"];
 
 impl Generator {
     /// Sends one request, usually to the active controller.
-    pub(super) fn ask_for_brokers(&mut self) {
+    pub(super) fn send_broker_request(&mut self) {
         if self.view.active().is_empty() && !self.rng.chance(1, 20) {
             return;
         }

@@ -5,7 +5,7 @@ use std::fmt;
 use serde_json::{Map, Value};
 
 use super::kafka::is_endless;
-use crate::recorded::same::{Measure, Unlike, first_unlike};
+use crate::recorded::same::{Equivalence, Mismatch, first_mismatch};
 
 /// The first difference between two lists of answers.
 #[derive(Clone, Debug, PartialEq)]
@@ -13,12 +13,12 @@ pub struct Difference {
     /// Index of the command, counted from 0.
     pub index: usize,
     /// The position in the answer, and the values of Kafka and of kraftsim.
-    pub unlike: Unlike,
+    pub unlike: Mismatch,
 }
 
 impl fmt::Display for Difference {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Unlike {
+        let Mismatch {
             path,
             expected,
             got,
@@ -39,7 +39,7 @@ pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
         if is_endless(kafka) && is_endless(ours) {
             return None;
         }
-        let mismatch = first_unlike(&ByAnswer, "", kafka, ours)?;
+        let mismatch = first_mismatch(&ResponseEquivalence, "", kafka, ours)?;
         Some(Difference {
             index,
             unlike: mismatch,
@@ -48,7 +48,7 @@ pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
     found.or_else(|| {
         (kafka.len() != ours.len()).then(|| Difference {
             index: kafka.len().min(ours.len()),
-            unlike: Unlike {
+            unlike: Mismatch {
                 path: "the number of answers".to_owned(),
                 expected: kafka.len().into(),
                 got: ours.len().into(),
@@ -62,10 +62,10 @@ const UNCOMPARED: [&str; 3] = ["errorMessage", "kafka", "clientSoftwareVersion"]
 
 /// Compares answers of `kraftsim drive` with those of the driver of Kafka's own classes. For errors and faults, only
 /// the kind is compared, not the text.
-struct ByAnswer;
+struct ResponseEquivalence;
 
-impl Measure for ByAnswer {
-    fn at_once(&self, path: &str, kafka: &Value, ours: &Value) -> Option<bool> {
+impl Equivalence for ResponseEquivalence {
+    fn compare_whole(&self, path: &str, kafka: &Value, ours: &Value) -> Option<bool> {
         let (kafka, ours) = (kafka.as_str()?, ours.as_str()?);
         let until = |end: char, text: &str| text.split(end).next().unwrap_or_default().to_owned();
         let is_error = path.rsplit('.').next() == Some("error");
@@ -84,7 +84,7 @@ impl Measure for ByAnswer {
             .then(|| until(',', kafka) == until(',', ours))
     }
 
-    fn counts(&self, path: &str, kafka: &Map<String, Value>, field: &str) -> bool {
+    fn is_compared(&self, path: &str, kafka: &Map<String, Value>, field: &str) -> bool {
         if kafka.get("call").is_some_and(|call| call == "fault") {
             return field == "call" || field == "fatal";
         }
@@ -95,7 +95,7 @@ impl Measure for ByAnswer {
         !UNCOMPARED.contains(&field)
     }
 
-    fn order(&self, path: &str, _: &[Value]) -> Option<fn(&Value) -> String> {
+    fn sort_keys(&self, path: &str, _: &[Value]) -> Option<fn(&Value) -> String> {
         let is_set = path.ends_with("grantingVoters") || path.ends_with("observers");
         is_set.then_some(ToString::to_string as fn(&Value) -> String)
     }
@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_compared_and_what_is_not() {
+    fn only_relevant_fields_are_compared() {
         let epochs = |epoch: i32| json!({ "ok": true, "nodes": [{ "epoch": epoch }] });
         assert_eq!(differ(epochs(1), epochs(1)), None);
         assert_eq!(differ(epochs(1), epochs(2)).unwrap(), ".nodes[0].epoch");

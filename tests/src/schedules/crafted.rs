@@ -82,7 +82,7 @@ impl Crafted<'_> {
         }
     }
 
-    fn someone(&mut self) -> i32 {
+    fn any_node_id(&mut self) -> i32 {
         match self.rng.below(12) {
             0 => -1,
             1 => 99,
@@ -140,9 +140,9 @@ impl Crafted<'_> {
             "replica"
         };
         let (candidate, receiver) = (
-            self.someone(),
+            self.any_node_id(),
             if self.rng.chance(1, 8) {
-                self.someone()
+                self.any_node_id()
             } else {
                 node
             },
@@ -177,7 +177,7 @@ impl Crafted<'_> {
         if leader >= 0 && self.rng.chance(7, 10) {
             leader
         } else {
-            self.someone()
+            self.any_node_id()
         }
     }
 
@@ -216,7 +216,7 @@ impl Crafted<'_> {
     }
 
     fn fetch(&mut self, node: i32, version: i16) -> Value {
-        let replica = self.someone();
+        let replica = self.any_node_id();
         let (log_end, last_epoch) = (self.view.of(node).log_end, self.view.last_epoch(node));
         let lag = self.rng.below(4) as i64;
         let mut partition = json!({
@@ -258,7 +258,7 @@ impl Crafted<'_> {
     }
 
     fn fetch_snapshot(&mut self, node: i32, version: i16) -> Value {
-        let replica = self.someone();
+        let replica = self.any_node_id();
         let known = self.view.of(node).snapshot;
         let (offset, epoch) = known
             .as_deref()
@@ -286,7 +286,7 @@ impl Crafted<'_> {
     }
 
     fn add(&mut self, version: i16) -> Value {
-        let voter = self.someone();
+        let voter = self.any_node_id();
         let mut body = json!({
             "clusterId": self.cluster(), "timeoutMs": *self.rng.pick(&[0, 100, 1000]).unwrap_or(&0),
             "voterId": voter, "voterDirectoryId": self.directory(voter), "listeners": self.endpoints(voter),
@@ -298,12 +298,12 @@ impl Crafted<'_> {
     }
 
     fn remove(&mut self) -> Value {
-        let voter = self.someone();
+        let voter = self.any_node_id();
         json!({ "clusterId": self.cluster(), "voterId": voter, "voterDirectoryId": self.directory(voter) })
     }
 
     fn update(&mut self, node: i32) -> Value {
-        let voter = self.someone();
+        let voter = self.any_node_id();
         let (min, max) = *self
             .rng
             .pick(&[(0, 1), (0, 1), (0, 0), (1, 1), (2, 3)])

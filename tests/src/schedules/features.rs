@@ -29,13 +29,13 @@ impl Generator {
                 }
             }
             let ms = self.one_of(&[0, 100, 1000]);
-            self.tell(json!({ "cmd": "run", "ms": ms, "step": 50 }));
+            self.execute(json!({ "cmd": "run", "ms": ms, "step": 50 }));
         }
         match self.rng.below(6) {
             0 => self.of_leader("resign"),
             1 => {
                 self.of_leader("resign");
-                self.tell(json!({ "cmd": "poll", "node": node }));
+                self.execute(json!({ "cmd": "poll", "node": node }));
             }
             _ => {}
         }
@@ -54,7 +54,7 @@ impl Generator {
         self.of_controller(node, command);
         if self.rng.chance(1, 3) {
             let ms = self.one_of(&[0, 50, 600]);
-            self.tell(json!({ "cmd": "run", "ms": ms, "step": 50 }));
+            self.execute(json!({ "cmd": "run", "ms": ms, "step": 50 }));
         }
     }
 

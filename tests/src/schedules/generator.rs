@@ -58,25 +58,25 @@ impl Generator {
         generator.begin(init);
         for step in 0..steps {
             if step % 40 == 39 {
-                generator.change_weather();
+                generator.change_connectivity();
             }
             generator.step();
         }
         for node in generator.profile.all() {
-            generator.tell(json!({ "cmd": "log", "node": node, "hex": node % 2 == 1 }));
+            generator.execute(json!({ "cmd": "log", "node": node, "hex": node % 2 == 1 }));
         }
         for node in generator.profile.all() {
-            generator.tell(json!({ "cmd": "state", "node": node }));
+            generator.execute(json!({ "cmd": "state", "node": node }));
         }
         (generator.schedule, generator.answers)
     }
 
     fn begin(&mut self, init: Value) {
         let starts = init["start"] != false;
-        self.tell(init);
+        self.execute(init);
         if !starts {
             for node in self.profile.all() {
-                self.tell(json!({ "cmd": "restart", "node": node }));
+                self.execute(json!({ "cmd": "restart", "node": node }));
             }
         }
         if self.profile.pace == Pace::Runs {
@@ -85,23 +85,23 @@ impl Generator {
             } else {
                 json!({ "role": "Leader" })
             };
-            self.tell(json!({ "cmd": "run", "ms": 5000, "step": 50, "until": until }));
-            self.tell(json!({ "cmd": "run", "ms": 100, "step": 50 }));
+            self.execute(json!({ "cmd": "run", "ms": 5000, "step": 50, "until": until }));
+            self.execute(json!({ "cmd": "run", "ms": 100, "step": 50 }));
         }
     }
 
-    pub(super) fn tell(&mut self, command: Value) {
-        self.say(command);
+    pub(super) fn execute(&mut self, command: Value) {
+        self.send(command);
         // After a fault, the controller of a node continues by the wall clock if it has delayed work.
-        while let (true, Some(node)) = (self.puts_off, self.view.doomed().first()) {
-            self.say(json!({ "cmd": "crash", "node": node }));
+        while let (true, Some(node)) = (self.puts_off, self.view.failed().first()) {
+            self.send(json!({ "cmd": "crash", "node": node }));
         }
     }
 
-    fn say(&mut self, command: Value) {
+    fn send(&mut self, command: Value) {
         let answer = self.session.obey(&command);
-        let parsed = self.view.absorb(&command, &answer);
-        self.late.absorb(&parsed);
+        let parsed = self.view.observe(&command, &answer);
+        self.late.observe(&parsed);
         self.schedule.push(command);
         self.answers.push(answer);
     }
@@ -121,7 +121,7 @@ impl Generator {
         self.one_of(&all)
     }
 
-    fn change_weather(&mut self) {
+    fn change_connectivity(&mut self) {
         self.calm = self.rng.chance(7, 10);
         self.cut = Vec::new();
         if self.rng.chance(4, 10) {
@@ -141,21 +141,21 @@ impl Generator {
     fn step(&mut self) {
         let percent = if self.calm { 20 } else { 30 };
         if self.rng.chance(percent, 100) {
-            return self.let_something_happen();
+            return self.inject_event();
         }
         match self.profile.pace {
-            Pace::Steps => self.go_on_by_steps(),
+            Pace::Steps => self.take_single_steps(),
             Pace::Runs => {
                 if self.rng.chance(1, 2) {
-                    self.run_a_while();
+                    self.run_briefly();
                 } else {
-                    self.go_on_by_steps();
+                    self.take_single_steps();
                 }
             }
         }
     }
 
-    fn let_something_happen(&mut self) {
+    fn inject_event(&mut self) {
         let families = self.profile.families.clone();
         let Some(family) = self.pick(&families) else {
             return self.disturb();
@@ -164,44 +164,44 @@ impl Generator {
             return self.disturb();
         }
         match family {
-            Family::Late => self.be_late(),
+            Family::Late => self.delay_or_repeat(),
             Family::Voters => self.change_voters_quickly(),
-            Family::Snapshots => self.keep_or_lose(),
+            Family::Snapshots => self.snapshot_or_truncate(),
             Family::KraftVersion => self.upgrade_kraft_version(),
             Family::Features => self.update_several_features(),
             Family::Brokers => {
                 for _ in 0..=self.rng.below(3) {
-                    self.ask_for_brokers();
+                    self.send_broker_request();
                 }
             }
             Family::Admin => self.administer(),
             Family::Clock => self.jump(),
-            Family::Large => self.append_much(),
-            Family::Refused => self.append_the_unwritable(),
-            Family::Odd => self.do_something_odd(),
-            Family::Crashes => self.end_a_process(),
+            Family::Large => self.append_large_batch(),
+            Family::Refused => self.append_unwritable(),
+            Family::Odd => self.send_rare_command(),
+            Family::Crashes => self.crash_any(),
         }
     }
 
-    fn go_on_by_steps(&mut self) {
+    fn take_single_steps(&mut self) {
         let what = self.rng.below(100);
         let busy = self.view.busy();
         if !self.view.flights.is_empty() && what < 52 {
             self.handle_message();
         } else if !busy.is_empty() && what < 88 {
             let node = self.one_of(&busy);
-            self.tell(json!({ "cmd": "poll", "node": node }));
+            self.execute(json!({ "cmd": "poll", "node": node }));
         } else if what < 92 {
             let up = self.view.up();
             if let Some(node) = self.pick(&up) {
-                self.tell(json!({ "cmd": "poll", "node": node }));
+                self.execute(json!({ "cmd": "poll", "node": node }));
             }
         } else {
             self.advance();
         }
     }
 
-    fn run_a_while(&mut self) {
+    fn run_briefly(&mut self) {
         let ms = self.one_of(&[0, 0, 50, 100, 200, 600, 1700]);
         let step = self.one_of(&[10, 50, 50, 100]);
         let mut command = json!({ "cmd": "run", "ms": ms, "step": step });
@@ -212,7 +212,7 @@ impl Generator {
                 .map(|node| json!({ "node": node }))
                 .collect();
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     fn handle_message(&mut self) {
@@ -252,7 +252,7 @@ impl Generator {
             }
             _ => {}
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     fn advance(&mut self) {
@@ -272,10 +272,10 @@ impl Generator {
 
     /// Advances the clock. Usually all nodes are then polled.
     pub(super) fn move_clock(&mut self, ms: i64) {
-        self.tell(json!({ "cmd": "advance", "ms": ms }));
+        self.execute(json!({ "cmd": "advance", "ms": ms }));
         if self.rng.chance(9, 10) {
             for node in self.view.up() {
-                self.tell(json!({ "cmd": "poll", "node": node }));
+                self.execute(json!({ "cmd": "poll", "node": node }));
             }
         }
     }
@@ -286,13 +286,13 @@ impl Generator {
             0..30 => self.append(),
             30..36 => self.of_leader("resign"),
             36..46 => self.snapshot(),
-            46..60 => self.end_a_process(),
+            46..60 => self.crash_any(),
             60..70 => self.bring_up(),
             70..80 => self.change_voters(),
-            80..90 => self.ask_a_controller(),
+            80..90 => self.send_controller_request(),
             90..94 => self.hold_or_release(),
             94..95 => self.shut_down(),
-            _ => self.do_something_odd(),
+            _ => self.send_rare_command(),
         }
     }
 
@@ -300,11 +300,11 @@ impl Generator {
         let leaders = self.view.leaders();
         if let Some(node) = self.pick(&leaders) {
             let epoch = self.view.of(node).epoch;
-            self.tell(json!({ "cmd": command, "node": node, "epoch": epoch }));
+            self.execute(json!({ "cmd": command, "node": node, "epoch": epoch }));
         }
     }
 
-    pub(super) fn ask_a_controller(&mut self) {
+    pub(super) fn send_controller_request(&mut self) {
         if !self.profile.has_controllers {
             return self.append();
         }
@@ -327,7 +327,7 @@ impl Generator {
                 command["set"] = json!({ "log.cleaner.threads": self.rng.below(5).to_string() });
             }
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     /// Usually the active controller. Sometimes, and if there is none, another one.
@@ -347,12 +347,12 @@ impl Generator {
         };
         let held = self.view.of_up(|state| is_held(state.controller.as_ref()));
         if let Some(node) = self.pick(&held) {
-            self.tell(json!({ "cmd": "release", "node": node }));
+            self.execute(json!({ "cmd": "release", "node": node }));
             return;
         }
         let up = self.view.up();
         if let (true, Some(node)) = (self.profile.has_controllers, self.pick(&up)) {
-            self.tell(json!({ "cmd": "hold", "node": node }));
+            self.execute(json!({ "cmd": "hold", "node": node }));
         }
     }
 }

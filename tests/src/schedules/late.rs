@@ -28,7 +28,7 @@ impl Late {
         self.kept.insert(id);
     }
 
-    pub(super) fn absorb(&mut self, answer: &Answer) {
+    pub(super) fn observe(&mut self, answer: &Answer) {
         let is_request = |sent: &&Sent| sent.kind == MessageKind::Request;
         let mut requests: Vec<Sent> = answer.sent.iter().filter(is_request).cloned().collect();
         requests.retain(|sent| sent.api != "API_VERSIONS");
@@ -39,13 +39,13 @@ impl Late {
 }
 
 impl Generator {
-    pub(super) fn be_late(&mut self) {
+    pub(super) fn delay_or_repeat(&mut self) {
         let flights = &self.view.flights;
         self.late.kept.retain(|id| flights.contains_key(id));
         let kept: Vec<u64> = self.late.kept.iter().copied().collect();
         if let (Some(id), true) = (self.pick(&kept), self.rng.chance(1, 2)) {
             self.late.kept.remove(&id);
-            return self.tell(json!({ "cmd": "deliver", "id": id }));
+            return self.execute(json!({ "cmd": "deliver", "id": id }));
         }
         self.send_again();
     }
@@ -67,11 +67,11 @@ impl Generator {
         if self.rng.chance(1, 3) {
             return self.twice(&command);
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     fn twice(&mut self, command: &Value) {
-        self.tell(command.clone());
-        self.tell(command.clone());
+        self.execute(command.clone());
+        self.execute(command.clone());
     }
 }

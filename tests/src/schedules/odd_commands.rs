@@ -7,15 +7,15 @@ use super::crafted::Crafted;
 use super::made_records;
 
 impl Generator {
-    pub(super) fn do_something_odd(&mut self) {
+    pub(super) fn send_rare_command(&mut self) {
         match self.rng.below(100) {
             0..35 => self.craft(),
             35..50 => self.run(),
             50..60 => self.prescribe(),
             60..75 if self.profile.has_controllers => self.update_several_features(),
             75..80 => self.look(),
-            80..90 => self.say_nonsense(),
-            _ => self.snapshot_of_anything(),
+            80..90 => self.send_invalid_command(),
+            _ => self.snapshot_with_any_records(),
         }
     }
 
@@ -39,7 +39,7 @@ impl Generator {
             cluster_id: &self.cluster_id,
         };
         let request = crafted.request(node);
-        self.tell(request);
+        self.execute(request);
     }
 
     fn run(&mut self) {
@@ -73,7 +73,7 @@ impl Generator {
             ];
             command["until"] = self.rng.pick(&conditions).cloned().unwrap_or_default();
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     fn prescribe(&mut self) {
@@ -83,7 +83,7 @@ impl Generator {
             .map(|_| self.rng.below(2000) as i64 - 200)
             .collect();
         let node = self.pick(&all);
-        self.tell(json!({ "cmd": "draws", "node": node, "values": values }));
+        self.execute(json!({ "cmd": "draws", "node": node, "values": values }));
     }
 
     fn look(&mut self) {
@@ -95,11 +95,11 @@ impl Generator {
             json!({ "cmd": "state" }),
         ];
         let look = self.rng.pick(&looks).cloned().unwrap_or_default();
-        self.tell(look);
+        self.execute(look);
     }
 
     /// Commands that are refused or have no effect.
-    fn say_nonsense(&mut self) {
+    fn send_invalid_command(&mut self) {
         let all = self.profile.all();
         let node = self.pick(&all).unwrap_or(1);
         let epoch = self.view.of(node).epoch;
@@ -127,7 +127,7 @@ impl Generator {
             json!({ "cmd": "no such command" }),
         ];
         let command = self.rng.pick(&nonsense).cloned().unwrap_or_default();
-        self.tell(command);
+        self.execute(command);
     }
 
     pub(super) fn records(&mut self) -> Vec<Value> {
@@ -141,10 +141,10 @@ impl Generator {
     /// Appends records of any type. Only a listener that ignores its records survives this.
     pub(super) fn append_any(&mut self, node: i32, epoch: i32) {
         let records = self.records();
-        self.tell(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
+        self.execute(json!({ "cmd": "append", "node": node, "epoch": epoch, "records": records }));
     }
 
-    fn snapshot_of_anything(&mut self) {
+    fn snapshot_with_any_records(&mut self) {
         let known = self.view.with_high_watermark();
         if let Some(node) = self.pick(&known) {
             let epoch = self.view.last_epoch(node);
@@ -152,7 +152,7 @@ impl Generator {
             if !self.profile.has_controllers && self.rng.chance(2, 3) {
                 command["records"] = self.records().into();
             }
-            self.tell(command);
+            self.execute(command);
         }
     }
 }

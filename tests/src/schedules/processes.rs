@@ -7,7 +7,7 @@ use super::Generator;
 use super::crafted::directory_id;
 
 impl Generator {
-    pub(super) fn end_a_process(&mut self) {
+    pub(super) fn crash_any(&mut self) {
         let up = self.view.up();
         let all = self.profile.all();
         if up.len() < all.len() && self.rng.chance(1, 2) {
@@ -38,7 +38,7 @@ impl Generator {
             }
             _ => {}
         }
-        self.tell(command);
+        self.execute(command);
     }
 
     pub(super) fn bring_up(&mut self) {
@@ -49,7 +49,7 @@ impl Generator {
             if self.rng.chance(1, 20) {
                 command["wipe"] = true.into();
             }
-            self.tell(command);
+            self.execute(command);
         }
     }
 
@@ -60,7 +60,7 @@ impl Generator {
             if self.rng.chance(1, 3) {
                 command["timeout"] = self.one_of(&[0, 100, 60_000]).into();
             }
-            self.tell(command);
+            self.execute(command);
         }
     }
 
@@ -83,11 +83,11 @@ impl Generator {
             let body = json!({ "topics": [{ "topicName": "__cluster_metadata", "partitions": partitions }] });
             ("DESCRIBE_QUORUM", body)
         };
-        self.tell(json!({ "cmd": "request", "node": node, "api": api, "body": body }));
+        self.execute(json!({ "cmd": "request", "node": node, "api": api, "body": body }));
     }
 
     fn addition(&mut self) -> Value {
-        let voter = self.a_voter_or_not(false);
+        let voter = self.pick_by_membership(false);
         let timeout = self.one_of(&[1000, 1000, 100, 30_000]);
         let mut body = json!({
             "clusterId": self.cluster_id, "timeoutMs": timeout, "voterId": voter,
@@ -101,12 +101,12 @@ impl Generator {
     }
 
     fn removal(&mut self) -> Value {
-        let voter = self.a_voter_or_not(true);
+        let voter = self.pick_by_membership(true);
         json!({ "clusterId": self.cluster_id, "voterId": voter, "voterDirectoryId": directory_id(voter) })
     }
 
     /// Chooses a voter or a non-voter. Usually the result is of the requested kind.
-    fn a_voter_or_not(&mut self, is_voter: bool) -> i32 {
+    fn pick_by_membership(&mut self, is_voter: bool) -> i32 {
         let leaders = self.view.leaders();
         let voters = leaders.first().map(|node| self.view.of(*node).voters);
         let voters = voters.unwrap_or_default();
@@ -152,7 +152,7 @@ impl Generator {
                         let kind = self.one_of(&["request", "response"]);
                         command["drop"] = json!([{ "api": api, "kind": kind }]);
                     }
-                    self.tell(command);
+                    self.execute(command);
                 }
                 _ => {}
             }

@@ -222,7 +222,7 @@ impl Profile {
             init["features"] = json!({ "eligible.leader.replicas.version": 1 });
         }
         if self.setting == Setting::Odd {
-            settings::twist(self, line, &mut init, rng);
+            settings::add_unusual(self, line, &mut init, rng);
         }
         init
     }

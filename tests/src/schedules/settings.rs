@@ -34,7 +34,7 @@ pub(super) fn plain(profile: &Profile, rng: &mut Rng) -> Value {
 }
 
 /// Adds unusual settings to a cluster.
-pub(super) fn twist(profile: &Profile, line: Line, init: &mut Value, rng: &mut Rng) {
+pub(super) fn add_unusual(profile: &Profile, line: Line, init: &mut Value, rng: &mut Rng) {
     properties(line, &mut init["props"], rng);
     if rng.chance(3, 10) {
         let names = [

@@ -38,7 +38,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_does_not_matter_goes() {
+    fn irrelevant_commands_are_removed() {
         let schedule: Vec<Value> = (0..40).map(|n| json!(n)).collect();
         let both = |kept: &[Value]| kept.contains(&json!(7)) && kept.contains(&json!(31));
         let shrunk = shrink(&schedule, 1000, both);

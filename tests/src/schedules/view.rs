@@ -28,7 +28,7 @@ pub(super) struct Flight {
 
 impl View {
     /// Updates the view from the answer to `command`.
-    pub(super) fn absorb(&mut self, command: &Value, answer: &Value) -> Answer {
+    pub(super) fn observe(&mut self, command: &Value, answer: &Value) -> Answer {
         let answer = Answer::deserialize(answer).expect("kraftsim answers in the driver's form");
         if let (Some("registerBroker"), Some(number), Some(broker)) =
             (command["op"].as_str(), answer.op, command["id"].as_i64())
@@ -55,14 +55,14 @@ impl View {
         }
         for state in &answer.changed {
             for operation in &state.ops {
-                self.absorb_result(operation);
+                self.observe_result(operation);
             }
             self.states.insert(state.node, state.clone());
         }
         answer
     }
 
-    fn absorb_result(&mut self, operation: &Finished) {
+    fn observe_result(&mut self, operation: &Finished) {
         let result = &operation.result;
         if let (Some(broker), Some(text)) =
             (self.registrations.remove(&operation.op), result.as_str())
@@ -129,10 +129,10 @@ impl View {
     }
 
     /// The nodes whose processes ended by a fault and were not removed.
-    pub(super) fn doomed(&self) -> Vec<i32> {
+    pub(super) fn failed(&self) -> Vec<i32> {
         let has_failed = |state: &NodeState| !state.up && state.role.is_some();
-        let doomed = self.states.iter().filter(|(_, state)| has_failed(state));
-        doomed.map(|(node, _)| *node).collect()
+        let failed = self.states.iter().filter(|(_, state)| has_failed(state));
+        failed.map(|(node, _)| *node).collect()
     }
 
     /// The nodes with work to do.

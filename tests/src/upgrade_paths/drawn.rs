@@ -38,15 +38,15 @@ pub fn drawn(number: u64) -> Path {
         }
     };
     let mut steps = Vec::new();
-    for leg in path.legs {
-        match leg.step {
-            Step::Roll(exchange, _) => {
+    for entry in path.legs {
+        match entry.step {
+            Step::Roll(changes, _) => {
                 let mut order = CONTROLLERS;
                 rng.shuffle(&mut order);
-                let release = common(&exchange);
+                let release = common(&changes);
                 steps.extend(order.map(|id| rolled(id, release)));
             }
-            Step::Restart(exchange, _) => steps.push(restarted(common(&exchange))),
+            Step::Restart(changes, _) => steps.push(restarted(common(&changes))),
             step => steps.push(step),
         }
     }
@@ -72,7 +72,8 @@ fn is_answered(path: &Path) -> bool {
             Step::UpdateFeature { .. } | Step::AddVoter(_) | Step::RemoveVoter(_)
         )
     };
-    path.metadata_version.is_none_or(answers) || !path.legs.iter().any(|leg| is_request(&leg.step))
+    path.metadata_version.is_none_or(answers)
+        || !path.legs.iter().any(|entry| is_request(&entry.step))
 }
 
 pub(super) fn legs(steps: Vec<Step>) -> Vec<Leg> {
@@ -88,16 +89,16 @@ pub(super) fn legs(steps: Vec<Step>) -> Vec<Leg> {
 /// All nodes are stopped, and started on a release.
 pub(super) fn restarted(release: Release) -> Step {
     let releases = CONTROLLERS.map(|id| (id, release));
-    Step::Restart(exchange(releases.into()), StartOrder::ByChance)
+    Step::Restart(node_changes(releases.into()), StartOrder::ByChance)
 }
 
 /// One node is stopped, and started on a release.
 pub(super) fn rolled(id: NodeId, release: Release) -> Step {
     let releases = BTreeMap::from([(id, release)]);
-    Step::Roll(exchange(releases), RollOrder::Given(vec![id]))
+    Step::Roll(node_changes(releases), RollOrder::Given(vec![id]))
 }
 
-fn exchange(releases: BTreeMap<NodeId, Release>) -> Exchange {
+fn node_changes(releases: BTreeMap<NodeId, Release>) -> Exchange {
     Exchange {
         releases,
         ..Exchange::default()
@@ -105,8 +106,8 @@ fn exchange(releases: BTreeMap<NodeId, Release>) -> Exchange {
 }
 
 /// What all nodes get.
-fn common(exchange: &Exchange) -> Release {
-    let first = exchange.releases.values().next();
+fn common(changes: &Exchange) -> Release {
+    let first = changes.releases.values().next();
     fetched(*first.expect("a drawn path names every node's release"))
 }
 

@@ -81,8 +81,8 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
         }
         for seed in 1..=timings {
             plan.seed = seed;
-            let foreseen = PathOutcome::rehearsed(&rehearse(&plan), &names);
-            let differences = verdict.real.unlike(&foreseen);
+            let predicted = PathOutcome::rehearsed(&rehearse(&plan), &names);
+            let differences = verdict.real.mismatches(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
                 verdict.foreseen_by = Some(Timing { seed, network });
@@ -126,6 +126,6 @@ fn plan(path: &Path, recording: &Recording) -> Result<(Plan, Names), String> {
     });
     let mut plan = Plan::new(nodes.collect());
     plan.phase_limit = PHASE_LIMIT;
-    plan.steps = path.legs.iter().map(|leg| leg.step.clone()).collect();
+    plan.steps = path.legs.iter().map(|entry| entry.step.clone()).collect();
     Ok((plan, names))
 }

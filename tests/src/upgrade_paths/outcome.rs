@@ -35,9 +35,13 @@ struct Voter {
 impl PathOutcome {
     /// What real Kafka did, as it was recorded; `phases` are its actions, the last looks behind those of the steps.
     pub fn recorded(recording: &Recording, phases: &[&[Done]]) -> Self {
-        let (steps, looks) = phases.split_at(phases.len().saturating_sub(1));
+        let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
         let last_of_each = steps.iter().filter_map(|phase| phase.last());
-        let mut output = looks.iter().copied().flatten().flat_map(|done| &done.said);
+        let mut output = queries
+            .iter()
+            .copied()
+            .flatten()
+            .flat_map(|done| &done.said);
         let levels = output.clone().filter_map(|line| {
             let level = field(line, "FinalizedVersionLevel:")?;
             Some((field(line, "Feature:")?.to_owned(), level.to_owned()))
@@ -55,7 +59,7 @@ impl PathOutcome {
         PathOutcome {
             phases: last_of_each.map(recorded_phase).collect(),
             ended: ended.map(|server| NodeId(server.node)).collect(),
-            features: without_chance(levels),
+            features: without_random_parts(levels),
             voters: sorted(voters.iter().map(|voter| NodeId(voter.id))),
             log: records(&log),
         }
@@ -81,7 +85,7 @@ impl PathOutcome {
         });
         let mut log = Log::default();
         for batch in last
-            .and_then(counting_disk)
+            .and_then(reference_disk)
             .map(batches_on)
             .into_iter()
             .flatten()
@@ -91,17 +95,17 @@ impl PathOutcome {
         PathOutcome {
             phases: phases.iter().map(rehearsed_phase).collect(),
             ended: ended.map(|(id, _)| *id).collect(),
-            features: without_chance(levels),
+            features: without_random_parts(levels),
             voters: facts.map(|facts| facts.voters.clone()).unwrap_or_default(),
             log: records(&log),
         }
     }
 
     /// What differs from what was foreseen, part by part.
-    pub fn unlike(&self, foreseen: &PathOutcome) -> Vec<String> {
-        let mut foreseen = foreseen.clone();
+    pub fn mismatches(&self, predicted: &PathOutcome) -> Vec<String> {
+        let mut predicted = predicted.clone();
         let mut differences = Vec::new();
-        for (number, (recorded, simulated)) in self.phases.iter().zip(&foreseen.phases).enumerate()
+        for (number, (recorded, simulated)) in self.phases.iter().zip(&predicted.phases).enumerate()
         {
             if recorded != simulated {
                 differences.push(format!(
@@ -118,30 +122,30 @@ impl PathOutcome {
         differ(
             "ended by themselves",
             format!("{:?}", self.ended),
-            format!("{:?}", foreseen.ended),
+            format!("{:?}", predicted.ended),
         );
         if self.voters.is_empty() {
             // Nobody answered: nobody leads, or not those who ask controllers (below 3.7-IV0). The log tells all the same.
-            foreseen.features = BTreeMap::new();
-            foreseen.voters = Vec::new();
+            predicted.features = BTreeMap::new();
+            predicted.voters = Vec::new();
         }
         differ(
             "features",
             format!("{:?}", self.features),
-            format!("{:?}", foreseen.features),
+            format!("{:?}", predicted.features),
         );
         differ(
             "voters",
             format!("{:?}", self.voters),
-            format!("{:?}", foreseen.voters),
+            format!("{:?}", predicted.voters),
         );
-        let same = self.log.iter().zip(&foreseen.log);
+        let same = self.log.iter().zip(&predicted.log);
         let same = same
             .take_while(|(recorded, simulated)| recorded == simulated)
             .count();
         let next = |log: &[String]| log.get(same).cloned().unwrap_or("nothing more".to_owned());
         let place = format!("record {} of the log", same + 1);
-        differ(&place, next(&self.log), next(&foreseen.log));
+        differ(&place, next(&self.log), next(&predicted.log));
         differences
     }
 }
@@ -172,7 +176,7 @@ fn phase(is_active: bool, granted: Option<bool>) -> String {
 }
 
 /// The disk whose log counts: the leader's, else the one with the longest log of the newest epoch.
-fn counting_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
+fn reference_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
     if let Some(leader) = last.leader {
         return last.nodes.get(&leader).map(|node| &node.disk);
     }
@@ -183,7 +187,9 @@ fn counting_disk(last: &PhaseOutcome) -> Option<&SimDisk> {
     })
 }
 
-fn without_chance(levels: impl Iterator<Item = (String, String)>) -> BTreeMap<String, String> {
+fn without_random_parts(
+    levels: impl Iterator<Item = (String, String)>,
+) -> BTreeMap<String, String> {
     levels
         .filter(|(name, level)| name != "kraft.version" && level != "0")
         .collect()

@@ -52,7 +52,7 @@ pub fn in_words(path: &Path) -> String {
     path.legs.dedup_by(|next, roll| {
         let (
             Step::Roll(more, RollOrder::Given(ids)),
-            Step::Roll(exchange, RollOrder::Given(order)),
+            Step::Roll(changes, RollOrder::Given(order)),
         ) = (&next.step, &mut roll.step)
         else {
             return false;
@@ -60,10 +60,10 @@ pub fn in_words(path: &Path) -> String {
         let is_same = more
             .releases
             .values()
-            .eq(exchange.releases.values().take(1))
+            .eq(changes.releases.values().take(1))
             && !order.contains(&ids[0]);
         if is_same {
-            exchange.releases.extend(more.releases.clone());
+            changes.releases.extend(more.releases.clone());
             order.extend(ids);
         }
         is_same

@@ -42,8 +42,8 @@ pub fn spec(id: &str, path: &Path) -> Value {
     }
     let mut actions = vec![format, start("controllers", Some(path.start.release))];
     let mut directories = Directories::default();
-    for leg in &path.legs {
-        actions.extend(actions_of(&leg.step, path.quorum, &mut directories));
+    for entry in &path.legs {
+        actions.extend(actions_of(&entry.step, path.quorum, &mut directories));
     }
     actions.extend([
         tool("features", &["describe"]),
@@ -74,12 +74,12 @@ impl Directories {
 
 fn actions_of(step: &Step, quorum: QuorumKind, directories: &mut Directories) -> Vec<Value> {
     match step {
-        Step::Restart(exchange, _) => vec![
+        Step::Restart(changes, _) => vec![
             json!({"stop": "controllers", "how": "term", "elect": false}),
-            start("controllers", exchange.releases.values().next().copied()),
+            start("controllers", changes.releases.values().next().copied()),
         ],
-        Step::Roll(exchange, _) => {
-            let releases = exchange.releases.iter();
+        Step::Roll(changes, _) => {
+            let releases = changes.releases.iter();
             releases
                 .flat_map(|(id, release)| [stop(*id, "term"), start(vec![id.0], Some(*release))])
                 .collect()
@@ -210,7 +210,7 @@ fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
             };
             (again, 2)
         }
-        (Deed::Tool(tool), _) => (asked(tool)?, 1),
+        (Deed::Tool(tool), _) => (requested_step(tool)?, 1),
         _ => return None,
     })
 }
@@ -231,7 +231,7 @@ fn version_named(name: &str, tool: Release) -> Option<MetadataVersion> {
     Some(known.metadata_version_named(name)?.version)
 }
 
-fn asked(tool: &Tool) -> Option<Step> {
+fn requested_step(tool: &Tool) -> Option<Step> {
     let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
     let has_arg = |word: &str| args.contains(&word);
     if has_arg("add-controller") {
@@ -261,7 +261,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_path_is_read_as_it_was_told() {
+    fn a_path_round_trips_through_its_spec() {
         for number in 0..200 {
             let path = drawn(number);
             let spec = spec("x", &path);
@@ -281,7 +281,7 @@ mod tests {
             let kills = path
                 .legs
                 .iter()
-                .filter(|leg| matches!(leg.step, Step::Kill(_)));
+                .filter(|entry| matches!(entry.step, Step::Kill(_)));
             assert_eq!(kills.count(), 1, "{path}");
         }
     }

@@ -39,7 +39,7 @@ fn cell_name(number: u64) -> String {
 }
 
 /// Lets real servers go the path of a number, and keeps what came of it.
-fn ask_kafka(number: u64, folder: &Path) -> Result<(), String> {
+fn record_path(number: u64, folder: &Path) -> Result<(), String> {
     let id = cell_name(number);
     let cell = folder.join(&id);
     if cell.join("result.json").is_file() {
@@ -85,7 +85,7 @@ fn kept(mut result: Value) -> Value {
 fn verdicts(request: &Request) -> Result<Vec<(String, PathVerdict)>, String> {
     let numbers = request.draw.map_or(0..0, |range| range.from..range.to);
     for number in numbers.clone() {
-        ask_kafka(number, &request.folder)?;
+        record_path(number, &request.folder)?;
     }
     let mut cells = cells_in(&request.folder).map_err(|error| error.to_string())?;
     let drawn: Vec<String> = numbers.map(cell_name).collect();

@@ -14,7 +14,7 @@ use files::json::{ByteStrings, Fields, Secrets};
 pub(super) const TOPIC: &str = "__cluster_metadata";
 pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 
-pub(super) fn shown(message: &Message, version: i16) -> Value {
+pub(super) fn to_json(message: &Message, version: i16) -> Value {
     let mut fields = Fields::new(Secrets::Shown).with_bytes(ByteStrings::Counted);
     wire::show(message, version, &mut fields);
     fields.finish()
@@ -22,11 +22,11 @@ pub(super) fn shown(message: &Message, version: i16) -> Value {
 
 /// The body of a request.
 pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
-    let mut body = shown(&Message::Request(request.clone()), version);
+    let mut body = to_json(&Message::Request(request.clone()), version);
     match (request, rules.raft.pre_vote) {
         (Request::Vote(_), PreVote::Absent) => {
             if let Some(partition) = body.pointer_mut("/topics/0/partitions/0") {
-                call_candidate(partition);
+                use_candidate_names(partition);
             }
         }
         (Request::ApiVersions, _) => {
@@ -38,7 +38,7 @@ pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
 }
 
 /// From 4.0 on, the fields of the candidate have the names of the replica's fields. Here the old names are restored.
-fn call_candidate(partition: &mut Value) {
+fn use_candidate_names(partition: &mut Value) {
     let Some(fields) = partition.as_object_mut() else {
         return;
     };
@@ -54,10 +54,10 @@ fn call_candidate(partition: &mut Value) {
 
 /// The JSON of a response, without Kafka's error texts.
 pub(super) fn response(response: &Response, version: i16, context: &ScheduleContext) -> Value {
-    let mut body = shown(&Message::Response(response.clone()), version);
-    leave_out(&mut body, "errorMessage");
+    let mut body = to_json(&Message::Response(response.clone()), version);
+    remove_key(&mut body, "errorMessage");
     if let Some(partition) = body.pointer_mut("/topics/0/partitions/0") {
-        leave_out(partition, "errorMessage");
+        remove_key(partition, "errorMessage");
     }
     match response {
         Response::FetchSnapshot(fetch) => {
@@ -70,7 +70,7 @@ pub(super) fn response(response: &Response, version: i16, context: &ScheduleCont
         }
         Response::ApiVersions(versions) => {
             // The surrounding server lists all its features, not only the one of raft.
-            leave_out(&mut body, "supportedFeatures");
+            remove_key(&mut body, "supportedFeatures");
             if versions.kraft_version.is_some() {
                 let features = context.supported_features().into_iter();
                 let features: Vec<Value> = features
@@ -86,7 +86,7 @@ pub(super) fn response(response: &Response, version: i16, context: &ScheduleCont
     body
 }
 
-fn leave_out(body: &mut Value, name: &str) {
+fn remove_key(body: &mut Value, name: &str) {
     if let Some(fields) = body.as_object_mut() {
         fields.shift_remove(name);
     }

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use crate::Ask;
+use crate::ClientRequest;
 use raft::message::{
     AddRaftVoterRequest, ApiKey, BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest,
     FetchSnapshotRequest, RemoveRaftVoterRequest, Request, UpdateRaftVoterRequest, VoteRequest,
@@ -17,7 +17,7 @@ use super::bodies::{TOPIC, TOPIC_ID};
 use super::exceptions::Exception;
 
 /// Reads the request in a command.
-pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Ask, Exception> {
+pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {
     let name = command.get("api").ok_or(Exception::NullPointer("api"))?;
     let name = name.as_str().unwrap_or_default();
     let known = ApiKey::ALL.into_iter().find(|api| api.name() == name);
@@ -46,15 +46,15 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Ask, Exception> {
         ApiKey::ApiVersions => None,
     };
     Ok(match (request, api) {
-        (Some(request), _) => Ask::Raft(request),
+        (Some(request), _) => ClientRequest::Raft(request),
         (
             None,
             ApiKey::Vote | ApiKey::BeginQuorumEpoch | ApiKey::EndQuorumEpoch | ApiKey::Fetch,
         ) => {
             let cluster_id = body.value["clusterId"].as_str().map(Into::into);
-            Ask::Misaddressed { api, cluster_id }
+            ClientRequest::Misaddressed { api, cluster_id }
         }
-        (None, _) => Ask::Unavailable(format!("{name} of other topics")),
+        (None, _) => ClientRequest::Unavailable(format!("{name} of other topics")),
     })
 }
 

@@ -1,4 +1,4 @@
-use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, Remainder, RunPlan, Until};
+use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, RestartDirectory, RunPlan, Until};
 use raft::message::ApiKey;
 use records::NodeId;
 use serde_json::Value;
@@ -35,15 +35,15 @@ pub(super) const NAMES: [&str; 20] = [
 /// Reads the command in a line. `init` is handled by the session.
 pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveCommand, Exception> {
     let fields = Fields::of_command(command)?;
-    let id = || fields.needed("id", Fields::number);
+    let id = || fields.required("id", Fields::number);
     let name = command["cmd"].as_str().unwrap_or_default();
     if NAMES.contains(&name) {
         // This check comes before errors about missing fields, because a field may be present with a wrong name.
-        fields.all_are_known()?;
+        fields.check_no_unknown()?;
     }
     let parsed = match name {
         "advance" => DriveCommand::Advance {
-            ms: fields.needed("ms", Fields::integer)?,
+            ms: fields.required("ms", Fields::integer)?,
         },
         "deliver" => DriveCommand::Deliver {
             id: id()?,
@@ -81,7 +81,7 @@ fn of_node(
 ) -> Result<DriveCommand, Exception> {
     let rules = &context.rules;
     let node = fields.node()?;
-    let epoch = || fields.needed("epoch", Fields::number);
+    let epoch = || fields.required("epoch", Fields::number);
     let keep_below = || fields.integer("keep_below");
     Ok(match name {
         "poll" => DriveCommand::Poll(node),
@@ -127,7 +127,7 @@ fn of_node(
         "release" => DriveCommand::Release(node),
         "draws" => DriveCommand::Draws {
             node,
-            values: fields.needed("values", Fields::integers)?,
+            values: fields.required("values", Fields::integers)?,
         },
         "crash" => DriveCommand::Crash {
             node,
@@ -137,9 +137,9 @@ fn of_node(
             node,
             keep_below: keep_below()?,
             remainder: match (fields.flag("wipe")?, fields.flag("new_directory")?) {
-                (Some(true), Some(true)) => Remainder::Replaced,
-                (Some(true), _) => Remainder::Wiped,
-                _ => Remainder::Kept,
+                (Some(true), Some(true)) => RestartDirectory::Replaced,
+                (Some(true), _) => RestartDirectory::Wiped,
+                _ => RestartDirectory::Kept,
             },
         },
     })
@@ -170,7 +170,7 @@ fn node_of(command: &Value) -> NodeId {
 }
 
 fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
-    let drop = fields.each_inside("drop")?;
+    let drop = fields.objects("drop")?;
     let until = fields.inside("until")?;
     Ok(RunPlan {
         ms: fields.integer("ms")?.unwrap_or(0),
@@ -199,7 +199,7 @@ fn condition(fields: &Fields<'_>) -> Result<Until, Exception> {
         high_watermark: fields.integer("high_watermark")?,
         active: fields.flag("active")?,
     };
-    fields.all_are_known()?;
+    fields.check_no_unknown()?;
     Ok(until)
 }
 
@@ -217,6 +217,6 @@ fn drop_rule(fields: &Fields<'_>) -> Result<DropCommand, Exception> {
         kind: fields.word("kind", &kinds)?,
         data: fields.flag("data")?,
     };
-    fields.all_are_known()?;
+    fields.check_no_unknown()?;
     Ok(rule)
 }

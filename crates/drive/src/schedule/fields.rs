@@ -64,7 +64,7 @@ const OF_COMMANDS: [&str; 52] = [
 ];
 
 /// The fields of a JSON object in a command. Each field must have the correct type. A field that was never read is
-/// unknown, and [`Fields::all_are_known`] reports it.
+/// unknown, and [`Fields::check_no_unknown`] reports it.
 pub(super) struct Fields<'a> {
     /// The command, or the part of it, for error messages.
     place: String,
@@ -129,7 +129,7 @@ impl<'a> Fields<'a> {
     }
 
     /// A required field. Without it, Kafka's driver would find a null.
-    pub(super) fn needed<T>(
+    pub(super) fn required<T>(
         &self,
         name: &'static str,
         read: impl FnOnce(&Self, &'static str) -> Result<Option<T>, Exception>,
@@ -205,7 +205,7 @@ impl<'a> Fields<'a> {
     }
 
     /// The fields of each object in a list.
-    pub(super) fn each_inside(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
+    pub(super) fn objects(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
         let objects = self.list(name, "objects", Value::as_object)?;
         let place = |at: usize| format!("`{name}[{at}]` of {}", self.place);
         let objects = objects.into_iter().flatten().enumerate();
@@ -223,7 +223,7 @@ impl<'a> Fields<'a> {
     }
 
     /// Checks that every field was read, so that there are no unknown fields.
-    pub(super) fn all_are_known(&self) -> Result<(), Exception> {
+    pub(super) fn check_no_unknown(&self) -> Result<(), Exception> {
         let read = self.read.borrow();
         let mut names = self.object.keys();
         let Some(unknown) = names.find(|name| !read.contains(&name.as_str())) else {

@@ -19,7 +19,7 @@ pub(super) fn of_command(
     let mut records = given
         .into_iter()
         .flatten()
-        .map(|given| one(given, rules))
+        .map(|given| read_record(given, rules))
         .collect::<Result<Vec<_>, _>>()?;
     let noops = fields.integer("noops")?.unwrap_or(0);
     if noops > limits::RECORDS {
@@ -32,11 +32,11 @@ pub(super) fn of_command(
     Ok(records)
 }
 
-fn one(given: &Value, rules: &Rules) -> Result<VersionedRecord, Exception> {
+fn read_record(given: &Value, rules: &Rules) -> Result<VersionedRecord, Exception> {
     let fields = Fields::of_object("a record", given)?;
-    let name = fields.needed("type", Fields::text)?;
+    let name = fields.required("type", Fields::text)?;
     let (_, data) = (fields.number::<i16>("version")?, fields.get("data"));
-    fields.all_are_known()?;
+    fields.check_no_unknown()?;
     let kind = RecordKind::ALL.iter().find(|kind| kind.type_name() == name);
     // An unknown higher version is read like the newest one.
     let is_known = kind.is_some_and(|kind| valid_versions(rules.features.line, *kind).is_some());
@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn every_record_comes_back_from_its_json() {
+    fn every_record_round_trips_through_json() {
         let rules = rules();
         for kind in RecordKind::ALL {
             let Some((lowest, highest)) = valid_versions(rules.features.line, *kind) else {
@@ -95,7 +95,7 @@ mod tests {
                     record: kind.default_record(),
                 };
                 let given = as_json(&record, Secrets::Shown);
-                assert_eq!(one(&given, &rules), Ok(record), "{given}");
+                assert_eq!(read_record(&given, &rules), Ok(record), "{given}");
             }
         }
     }
@@ -107,7 +107,7 @@ mod tests {
             "partitionId": 3, "topicId": topic, "isr": [1, 2], "leader": -1, "removingReplicas": null,
             "leaderRecoveryState": 200, "directories": [topic], "lastKnownElr": [7],
         } });
-        let record = one(&given, &rules()).unwrap();
+        let record = read_record(&given, &rules()).unwrap();
         let object = as_json(&record, Secrets::Shown);
         assert_eq!(object["data"]["isr"], json!([1, 2]));
         assert_eq!(object["data"]["leaderRecoveryState"], 72);
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn an_invalid_record_is_refused_with_the_exception_class_of_kafka() {
-        let refused = |given: Value| one(&given, &rules()).unwrap_err().to_string();
+        let refused = |given: Value| read_record(&given, &rules()).unwrap_err().to_string();
         let class = |text: String| text.split(':').next().unwrap().to_owned();
         let feature = |data: Value| json!({ "type": "FEATURE_LEVEL_RECORD", "data": data });
         assert_eq!(
@@ -136,7 +136,7 @@ mod tests {
         );
         // Unknown higher versions are not part of this test.
         assert!(
-            one(
+            read_record(
                 &json!({ "type": "NO_OP_RECORD", "version": 7, "data": {} }),
                 &rules()
             )

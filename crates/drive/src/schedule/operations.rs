@@ -41,7 +41,7 @@ pub(super) fn of_controller(
         "heartbeat" => heartbeat(fields)?,
         "createTopic" => new_topic(fields)?,
         "setConfig" => return set_configs(fields),
-        other => return given_whole(other, fields, context),
+        other => return controller_method(other, fields, context),
     };
     // Kafka's driver assigns the number of the operation before it checks for missing fields.
     Ok(match request {
@@ -196,7 +196,7 @@ fn set_configs(fields: &Fields<'_>) -> Result<ControllerOperation, Exception> {
 }
 
 /// Reads an operation that is a method of Kafka's controller, with its request in the JSON of Kafka's own converters.
-fn given_whole(
+fn controller_method(
     operation: &str,
     fields: &Fields<'_>,
     context: &ScheduleContext,

@@ -1,4 +1,6 @@
-use crate::{AnswerDetail, Brief, CommandAnswer, FlightPayload, LogBytes, MessageSide, Sent};
+use crate::{
+    CommandResponse, CommandResult, FlightPayload, LogBytes, MessageSide, MessageSummary, Sent,
+};
 use raft_log::batch::Batch;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -9,7 +11,7 @@ use super::{bodies, calls, states};
 /// Adds a response to its JSON line.
 pub(super) fn fill(
     line: &mut Map<String, Value>,
-    response: &CommandAnswer,
+    response: &CommandResponse,
     context: &ScheduleContext,
 ) {
     match &response.outcome {
@@ -39,11 +41,11 @@ pub(super) fn fill(
     line.insert("sent".into(), sent.into());
 }
 
-fn fill_detail(line: &mut Map<String, Value>, detail: &AnswerDetail, context: &ScheduleContext) {
+fn fill_detail(line: &mut Map<String, Value>, detail: &CommandResult, context: &ScheduleContext) {
     let mut put = |key: &str, value: Value| drop(line.insert(key.to_owned(), value));
     match detail {
-        AnswerDetail::Done => {}
-        AnswerDetail::SetUp { directory_ids } => {
+        CommandResult::Done => {}
+        CommandResult::SetUp { directory_ids } => {
             let ids: Map<String, Value> = directory_ids
                 .iter()
                 .map(|(node, id)| (node.to_string(), id.to_string().into()))
@@ -51,44 +53,44 @@ fn fill_detail(line: &mut Map<String, Value>, detail: &AnswerDetail, context: &S
             put("directory_ids", ids.into());
             put("kafka", context.rules.release.to_string().into());
         }
-        AnswerDetail::Polled {
+        CommandResult::Polled {
             handled,
             next_poll_within,
         } => {
             put("handled", (*handled).into());
             put("next_poll_within", (*next_poll_within).into());
         }
-        AnswerDetail::Lost => put("lost", true.into()),
-        AnswerDetail::Ran { did, reached } => {
+        CommandResult::Lost => put("lost", true.into()),
+        CommandResult::Ran { did, reached } => {
             put("did", did.as_slice().into());
             if let Some(reached) = reached {
                 put("reached", (*reached).into());
             }
         }
-        AnswerDetail::State { nodes, in_flight } => {
+        CommandResult::State { nodes, in_flight } => {
             let nodes: Vec<Value> = nodes
                 .iter()
                 .map(|node| states::state(node, context))
                 .collect();
             put("nodes", nodes.into());
-            let briefs = in_flight
+            let summaries = in_flight
                 .iter()
-                .map(|message| Value::Object(brief(message)));
-            put("in_flight", briefs.collect());
+                .map(|message| Value::Object(summary(message)));
+            put("in_flight", summaries.collect());
         }
-        AnswerDetail::Log { batches, bytes } => {
+        CommandResult::Log { batches, bytes } => {
             put(
                 "batches",
                 batches.iter().map(|entry| batch(entry, *bytes)).collect(),
             );
         }
-        AnswerDetail::Operation(number) => put("op", (*number).into()),
-        AnswerDetail::Appended { last_offset } => put("last_offset", (*last_offset).into()),
-        AnswerDetail::Snapshot { created } => put("created", (*created).into()),
+        CommandResult::Operation(number) => put("op", (*number).into()),
+        CommandResult::Appended { last_offset } => put("last_offset", (*last_offset).into()),
+        CommandResult::Snapshot { created } => put("created", (*created).into()),
     }
 }
 
-fn brief(brief: &Brief) -> Map<String, Value> {
+fn summary(brief: &MessageSummary) -> Map<String, Value> {
     let mut object = Map::new();
     object.insert("id".into(), brief.id.into());
     let kind = match brief.kind {
@@ -106,7 +108,7 @@ fn brief(brief: &Brief) -> Map<String, Value> {
 }
 
 fn message(sent: &Sent, context: &ScheduleContext) -> Value {
-    let mut object = brief(&sent.brief);
+    let mut object = summary(&sent.brief);
     object.insert("version".into(), sent.version.into());
     object.insert("correlation".into(), sent.correlation.into());
     let (body, batches) = match &sent.payload {

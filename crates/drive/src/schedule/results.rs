@@ -27,11 +27,11 @@ pub(super) fn result(response: &ControllerResponse, rules: &Rules) -> Value {
             .map(|(name, outcome)| (name, api_error(outcome)))
             .collect(),
         ControllerResponse::Configs { resource, outcome } => {
-            Value::from_iter([configured(resource, outcome)])
+            Value::from_iter([config_result(resource, outcome)])
         }
         ControllerResponse::ConfigsAltered(resources) => resources
             .iter()
-            .map(|(resource, outcome)| configured(resource, outcome))
+            .map(|(resource, outcome)| config_result(resource, outcome))
             .collect(),
         _ => rpc_response(response, line).unwrap_or_default(),
     }
@@ -59,7 +59,7 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
         (_, ControllerResponse::Reassigned { .. }) if !line.is_since(Line::V4_1) => version = 0,
         _ => {}
     }
-    let mut json = bodies::shown(&Message::Controller(message.into()), version);
+    let mut json = bodies::to_json(&Message::Controller(message.into()), version);
     // Stored schedules have these keys in another order than Kafka's schemas.
     move_to_end(&mut json, "allowReplicationFactorChange");
     for list in ["filterResults", "entries"] {
@@ -78,7 +78,7 @@ fn move_to_end(json: &mut Value, key: &str) {
     }
 }
 
-fn configured(resource: &ConfigResource, outcome: &Result<(), ApiError>) -> (String, Value) {
+fn config_result(resource: &ConfigResource, outcome: &Result<(), ApiError>) -> (String, Value) {
     let kind = resource.kind.name();
     let name = format!("ConfigResource(type={kind}, name='{}')", resource.name);
     (name, api_error(outcome).into())
@@ -126,7 +126,10 @@ pub(super) fn refusal(error: &RequestError) -> Option<Value> {
     };
     let code = Errors(ErrorCode::InvalidUpdateVersion.code());
     let message = empty_request().error_response(code, Some(&error.to_string()))?;
-    Some(bodies::shown(&Message::Controller(message.into()), NEWEST))
+    Some(bodies::to_json(
+        &Message::Controller(message.into()),
+        NEWEST,
+    ))
 }
 
 /// The class of the exception that Kafka's controller returns, and our own text.

@@ -58,7 +58,7 @@ impl DrivenSchedule {
             return None;
         }
         Some(match serde_json::from_str(line) {
-            Ok(command) => self.obey(&command),
+            Ok(command) => self.execute(&command),
             Err(error) => {
                 let text = format!("invalid JSON in column {}", error.column());
                 self.refused_line(&Exception::malformed(text))
@@ -73,7 +73,7 @@ impl DrivenSchedule {
     }
 
     /// Executes one command.
-    pub fn obey(&mut self, command: &Value) -> Value {
+    pub fn execute(&mut self, command: &Value) -> Value {
         let mut response = Map::new();
         let name = command["cmd"].as_str().unwrap_or_default();
         response.insert("cmd".into(), name.into());
@@ -87,7 +87,7 @@ impl DrivenSchedule {
             }
             (Some(drive), _) => match commands::parse(command, &self.context) {
                 Ok(command) => {
-                    let result = drive.obey(command);
+                    let result = drive.execute(command);
                     responses::fill(&mut response, &result, &self.context);
                 }
                 Err(error) => {
@@ -148,7 +148,7 @@ impl DrivenSchedule {
     fn refuse(&mut self, response: &mut Map<String, Value>, error: &Exception) {
         self.bad_input = error.bad_input().or(self.bad_input.take());
         if let Some(drive) = &mut self.drive {
-            responses::fill(response, &drive.look(), &self.context);
+            responses::fill(response, &drive.take_pending(), &self.context);
         } else {
             response.insert("now".into(), self.early_ms.into());
             response.insert("sent".into(), json!([]));

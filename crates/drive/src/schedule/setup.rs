@@ -13,7 +13,7 @@ use super::limits;
 /// Reads the `init` command.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {
     let fields = Fields::of_command(command)?;
-    let nodes = fields.needed("nodes", ids)?;
+    let nodes = fields.required("nodes", ids)?;
     let observers = ids(&fields, "observers")?.unwrap_or_default();
     let known = distinct(&nodes, &observers)?;
     let mut defaults = Setup::new(rules.clone(), nodes);
@@ -73,7 +73,7 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> 
         rules: defaults.rules,
         nodes: defaults.nodes,
     };
-    fields.all_are_known()?;
+    fields.check_no_unknown()?;
     Ok(setup)
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::{NodeState, OperationOutcome, Purpose, ReplicaStanding};
+use crate::{NodeState, OperationOutcome, Purpose, ReplicaState};
 use serde::Serialize;
 use serde_json::Value;
 
@@ -75,7 +75,7 @@ pub(super) fn state(state: &NodeState, context: &ScheduleContext) -> Value {
     })
 }
 
-fn replica(state: &ReplicaStanding) -> Replica<'_> {
+fn replica(state: &ReplicaState) -> Replica<'_> {
     let voters: Vec<String> = state.voters.iter().map(ToString::to_string).collect();
     Replica {
         role: state.role,

@@ -3,7 +3,7 @@
 //! Reading order: [`NodesArgs`] (the arguments), `formats` and `container` (the user's files), `node_source`, `lines`
 //! and `setting` (the properties in them), `validation`, `directories`, `collected`, `host_copy` and `metadata_logs` (where the data
 //! is), `entry_point` and `storage` (what an image or a start script does to it), `Subject` (a node with its data),
-//! [`standing`] (the content of the directories). `collect` writes what `collected` reads, with `collect_format` and `redaction`.
+//! [`node_files`] (the content of the directories). `collect` writes what `collected` reads, with `collect_format` and `redaction`.
 
 pub(crate) mod collect;
 pub(crate) mod collect_format;
@@ -17,13 +17,13 @@ mod formats;
 mod host_copy;
 mod lines;
 mod metadata_logs;
+pub mod node_files;
 mod node_source;
 mod not_checked;
 mod redaction;
 mod segments;
 mod setting;
 mod sharing;
-pub mod standing;
 mod storage;
 pub mod subject;
 mod validation;
@@ -48,6 +48,8 @@ pub use self::entry_point_exit::EntryPointExit;
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
 pub use self::subject::Subject;
+#[doc(hidden)]
+pub use crate::compat::{Gathered, standing};
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Args)]
@@ -61,7 +63,7 @@ pub struct NodesArgs {
     /// Where a node's directories are now: a directory or an archive (.tar, .tar.gz, .tar.xz) with the log directory, one
     /// above it, or a copy of the host's tree. Without it they are read under the paths of the configuration
     #[arg(long, value_name = "ID=DIR|TAR")]
-    pub data: Vec<Gathered>,
+    pub data: Vec<DataLocation>,
     /// A node that was never formatted: directories of its configuration may be missing, which is otherwise an error
     #[arg(long, value_name = "ID", allow_negative_numbers = true, value_delimiter = ',', value_parser = unformatted_id)]
     pub unformatted: Vec<i32>,
@@ -94,12 +96,12 @@ fn cluster_id(text: &str) -> Result<String, &'static str> {
 
 /// `ID=DIR|TAR`
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Gathered {
+pub struct DataLocation {
     pub node: NodeId,
     pub path: String,
 }
 
-impl FromStr for Gathered {
+impl FromStr for DataLocation {
     type Err = String;
 
     fn from_str(text: &str) -> Result<Self, String> {
@@ -110,7 +112,7 @@ impl FromStr for Gathered {
         if path.is_empty() {
             return Err("no directory or archive is named".to_owned());
         }
-        Ok(Gathered {
+        Ok(DataLocation {
             node: NodeId(id),
             path: path.to_owned(),
         })
@@ -378,7 +380,7 @@ fn check_formatted(subject: &Subject) -> Result<(), Diagnosis> {
         || subject
             .found
             .iter()
-            .any(standing::StandingFile::is_meta_properties)
+            .any(node_files::NodeFile::is_meta_properties)
     {
         return Ok(());
     }

@@ -2,7 +2,7 @@
 
 use world::SimDisk;
 
-use super::standing::files;
+use super::node_files::files;
 use super::subject::Subject;
 
 pub(super) fn share_files(subjects: &mut [Subject]) {

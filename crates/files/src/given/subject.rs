@@ -16,11 +16,11 @@ use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::entry_point_exit::EntryPointExit;
+use super::node_files::{NodeFile, files};
 use super::node_source::{NodeSource, Presence};
 use super::not_checked::NotChecked;
 use super::segments::SeenSegments;
 use super::setting::Setting;
-use super::standing::{StandingFile, files};
 use super::{entry_point, formats, validation};
 use crate::segment_end::Unread;
 use terminal::Diagnosis;
@@ -35,7 +35,7 @@ pub struct Subject {
     pub unread_folders: BTreeMap<String, Unread>,
     /// Set if its directories come from an archive of `collect`.
     pub collection: Option<Collection>,
-    pub found: Vec<StandingFile>,
+    pub found: Vec<NodeFile>,
     /// Whether one of its directories holds a symbolic link.
     pub has_links: bool,
     /// Whether one of its directories holds `.lock`, which is not copied to the simulated disk.

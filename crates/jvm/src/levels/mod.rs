@@ -26,7 +26,7 @@ pub(crate) struct Levels {
     builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; Line::ALL.len()],
 }
 
-fn ask(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
+fn query(launcher: &Launcher, folder: &Path) -> Result<(), DriverError> {
     let classes = folder.join("classes");
     fs::write(&classes, launcher.class_path.kafka_files().join("\n")).map_err(cache::unwritable)?;
     let output = launcher
@@ -53,7 +53,7 @@ impl Levels {
     /// Asks a JVM, unless the cache has the answer for this digest.
     pub(crate) fn read(launcher: &Launcher) -> Result<Self, DriverError> {
         let folder = cache::folder(&format!("levels-{}", launcher.digest()), |folder| {
-            ask(launcher, folder)
+            query(launcher, folder)
         })?;
         let text = fs::read_to_string(folder.join(FILE_NAME)).ok();
         let listing = text.and_then(|text| Listing::parse(text.leak()));

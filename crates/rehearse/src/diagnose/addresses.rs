@@ -87,7 +87,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
 
 /// How well an address matches the configuration of its voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Fit {
+enum AddressMatch {
     Own,
     /// The address works only through name resolution or port forwarding that the given files do not show.
     Assumed,
@@ -95,14 +95,14 @@ enum Fit {
     Wrong,
 }
 
-fn fit(config: &NodeConfig, address: &Address) -> Fit {
+fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
     let mut listeners = config.server().controller_listeners();
     let listener = listeners.find(|listener| listener.port == i32::from(address.port));
     let listener = match listener {
         // An advertised port needs port forwarding. The simulation itself shows the effect of any other wrong port.
-        None if config.reached_at(address) != Reach::No => return Fit::Assumed,
+        None if config.reached_at(address) != Reach::No => return AddressMatch::Assumed,
         Some(listener) if !has_address(config, address) => listener,
-        _ => return Fit::Own,
+        _ => return AddressMatch::Own,
     };
     let bound = listener
         .host
@@ -110,11 +110,15 @@ fn fit(config: &NodeConfig, address: &Address) -> Fit {
         .filter(|_| !listener.binds_everywhere())
         .and_then(ip);
     match (bound, ip(&address.host)) {
-        (Some(own), Some(sought)) if own.is_loopback() && sought.is_loopback() => Fit::Wrong,
-        (Some(own), sought) if own.is_loopback() || sought.is_some() => Fit::Assumed,
-        (None, Some(sought)) if sought.is_loopback() && listener.binds_everywhere() => Fit::Own,
-        _ if config.reached_at(address) == Reach::Exact => Fit::Own,
-        _ => Fit::Assumed,
+        (Some(own), Some(sought)) if own.is_loopback() && sought.is_loopback() => {
+            AddressMatch::Wrong
+        }
+        (Some(own), sought) if own.is_loopback() || sought.is_some() => AddressMatch::Assumed,
+        (None, Some(sought)) if sought.is_loopback() && listener.binds_everywhere() => {
+            AddressMatch::Own
+        }
+        _ if config.reached_at(address) == Reach::Exact => AddressMatch::Own,
+        _ => AddressMatch::Assumed,
     }
 }
 
@@ -154,24 +158,25 @@ pub(super) fn before_start<'a>(
         .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == longest)
     {
         let voters = config(facts.node).map_or(Vec::new(), |config| at_start(facts, config));
-        let fit_of = |(id, address): &(NodeId, Address)| {
-            config(*id).map_or(Fit::Own, |config| fit(config, address))
+        let match_of = |(id, address): &(NodeId, Address)| {
+            config(*id).map_or(AddressMatch::Own, |config| address_match(config, address))
         };
         let verified = voters
             .iter()
-            .filter(|voter| fit_of(voter) == Fit::Own)
+            .filter(|voter| match_of(voter) == AddressMatch::Own)
             .count();
         let decides = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
-            let is_wrong = fit_of(voter) == Fit::Wrong && (decides || facts.kraft_version == 0);
+            let is_wrong =
+                match_of(voter) == AddressMatch::Wrong && (decides || facts.kraft_version == 0);
             // The others can elect a leader without this voter, until it wins an election itself.
             let is_closed = facts.kraft_version == 0
                 && config(voter.0).is_some_and(|own| is_closed(own, &voter.1, voters.len()));
             let is_wrong = is_wrong || is_closed;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
-            } else if fit_of(voter) != Fit::Own && quorum.facts.len() > 1 {
+            } else if match_of(voter) != AddressMatch::Own && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
                 decides_leader |= decides;
             }
@@ -200,7 +205,8 @@ fn is_misplaced(quorum: &Quorum<'_>, voter: &(NodeId, Address)) -> bool {
     let own = quorum.world.machine(voter.0).map(Machine::config);
     other_owner(quorum, voter).is_some()
         || own.is_some_and(|own| {
-            own.reached_at(&voter.1) == Reach::No || fit(own, &voter.1) == Fit::Wrong
+            own.reached_at(&voter.1) == Reach::No
+                || address_match(own, &voter.1) == AddressMatch::Wrong
         })
 }
 
@@ -228,8 +234,8 @@ fn finding(
     }
     let place = source.voters.as_ref().map(|(place, _)| place.clone());
     finding
-        .seen_at(place)
-        .with_procedures([listen_there(quorum, voters)])
+        .with_evidence(place)
+        .with_procedures([move_listeners(quorum, voters)])
 }
 
 /// `controller.quorum.voters` with these voters, at the addresses of the given nodes; `None` if one of them has no known address.
@@ -277,7 +283,7 @@ pub(super) fn list(
 }
 
 /// A procedure that moves the controller listener of each unreachable voter to the address in the voters record.
-fn listen_there(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
+fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
     let (mut edits, mut title) = (Vec::new(), Vec::new());
     for (id, address) in voters.iter().filter(|voter| is_misplaced(quorum, voter)) {
         if let Some(machine) = quorum.world.machine(*id) {

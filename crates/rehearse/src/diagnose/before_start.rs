@@ -55,7 +55,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
                 machine.metadata_dir()
             );
             let finding = Finding::of(Cause::LogElsewhere, log.node, &fact)
-                .seen_at(Some(whole(log.folder())));
+                .with_evidence(Some(whole(log.folder())));
             findings.push(
                 finding
                     .with_procedures(log_elsewhere(&quorum, machine, &log.dir))
@@ -189,7 +189,7 @@ fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Findin
         });
         Finding::new(Cause::DamagedFile, damage.to_string())
             .about(Some(log.node), "")
-            .seen_at(Some(whole(damage.file.clone())))
+            .with_evidence(Some(whole(damage.file.clone())))
             .with_procedures(renamed)
             .with_procedures(aside)
             .with_procedures(replaced.into_iter().flatten())

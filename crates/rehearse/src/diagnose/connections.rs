@@ -56,7 +56,7 @@ fn advertised_loopback(
     // Two controllers with one port cannot both be at the loopback address of one machine.
     let is_elsewhere = |other: &ServerConfig| {
         isolated.contains(&other.node_id)
-            || are_apart(server, other)
+            || are_on_different_hosts(server, other)
             || other
                 .controller_listeners()
                 .any(|listener| listener.port == advertised.port)
@@ -138,7 +138,7 @@ fn has_local_quorum(server: &ServerConfig) -> bool {
 }
 
 /// Whether both are static voters at different IP addresses.
-fn are_apart(first: &ServerConfig, other: &ServerConfig) -> bool {
+fn are_on_different_hosts(first: &ServerConfig, other: &ServerConfig) -> bool {
     let ip = |id| {
         first
             .quorum_voter(id)?
@@ -247,7 +247,7 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
         ));
     }
     let is_own = address(own).as_ref() == Some(&at)
-        || (isolated.contains(&from.node_id) || are_apart(from, to))
+        || (isolated.contains(&from.node_id) || are_on_different_hosts(from, to))
             && theirs.host.as_deref().is_some_and(is_loopback);
     is_own.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
 }

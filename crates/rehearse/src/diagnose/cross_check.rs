@@ -55,8 +55,8 @@ impl CrossCheck {
         let mut assumptions = Vec::from_iter(assumed);
         // In a rolling restart, the leader learns each new address in time.
         for step in &plan.steps {
-            if let Step::Restart(exchange, _) = step {
-                let (_, assumed) = addresses::before_start(&quorum, |id| exchange.configs.get(&id));
+            if let Step::Restart(changes, _) = step {
+                let (_, assumed) = addresses::before_start(&quorum, |id| changes.configs.get(&id));
                 let new = assumed.filter(|new| !assumptions.contains(new));
                 assumptions.extend(new);
             }
@@ -105,7 +105,7 @@ impl CrossCheck {
         let mut configs: BTreeMap<NodeId, NodeConfig> =
             edited.map(|config| (config.node_id(), config)).collect();
         let later = plan.steps.iter().filter_map(|step| match step {
-            Step::Restart(exchange, _) | Step::Roll(exchange, _) => Some(exchange.configs.clone()),
+            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.clone()),
             _ => None,
         });
         for changed in std::iter::once(BTreeMap::new()).chain(later) {
@@ -199,7 +199,7 @@ fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     let finding = Finding::new(Cause::OtherVoters, description).about(Some(id), "");
     Some(
         finding
-            .seen_at(Some(place.clone()))
+            .with_evidence(Some(place.clone()))
             .with_procedures(quorum.world.machine(id).map(resync)),
     )
 }

@@ -33,7 +33,7 @@ pub(super) fn set(node: NodeId, key: &str, value: Option<String>) -> Edit {
     Edit::Set { node, key, value }
 }
 
-fn aside(node: NodeId, dir: &str, name: &str) -> Edit {
+fn move_aside(node: NodeId, dir: &str, name: &str) -> Edit {
     let file = path::join(dir, name);
     Edit::Remove { node, file }
 }
@@ -229,7 +229,7 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
             .all(|file| !file.name.contains('/'))
     };
     if new.iter().any(is_empty) {
-        let condition = meant_to_be_empty(&[format!("{named} of node {id}")]);
+        let condition = empty_condition(&[format!("{named} of node {id}")]);
         procedures = procedures
             .into_iter()
             .map(|procedure| procedure.only_if(&condition))
@@ -238,7 +238,7 @@ pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<Recover
     procedures
 }
 
-pub(super) fn meant_to_be_empty(dirs: &[String]) -> String {
+pub(super) fn empty_condition(dirs: &[String]) -> String {
     let prefix = if dirs.len() > 1 { "each of " } else { "" };
     format!(
         "{prefix}{} is meant to be empty, and is not a wrong path or a volume that failed to mount",
@@ -267,7 +267,7 @@ pub(super) fn resync(machine: &Machine) -> RecoveryProcedure {
         "move {} of node {id} aside, so that it fetches the log again",
         path::join(dir, LOG)
     );
-    RecoveryProcedure::new(title, vec![aside(id, dir, LOG)]).and(&start_last(id))
+    RecoveryProcedure::new(title, vec![move_aside(id, dir, LOG)]).and(&start_last(id))
 }
 
 /// Creates a new, empty metadata log for the whole cluster. Doing so on only some controllers would create a second cluster.
@@ -297,7 +297,7 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
             steps.push(Step::AddVoter(id));
         }
         edits.extend(
-            [LOG, legacy::FILE_NAME, META].map(|name| aside(id, machine.metadata_dir(), name)),
+            [LOG, legacy::FILE_NAME, META].map(|name| move_aside(id, machine.metadata_dir(), name)),
         );
         edits.push(Edit::Format(format));
     }

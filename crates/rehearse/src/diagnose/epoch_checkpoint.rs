@@ -34,7 +34,8 @@ pub(super) fn contradicted(machine: &Machine, facts: &NodeFacts) -> Option<Findi
     let procedure =
         RecoveryProcedure::new(format!("move {file} of node {node} aside"), vec![remove]);
     let at = Position::Whole;
-    let finding = Finding::of(Cause::DamagedFile, node, &fact).seen_at(Some(Place { file, at }));
+    let finding =
+        Finding::of(Cause::DamagedFile, node, &fact).with_evidence(Some(Place { file, at }));
     Some(finding.with_procedures([procedure]))
 }
 

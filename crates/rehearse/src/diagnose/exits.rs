@@ -53,11 +53,11 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let finding = match reason(quorum, machine, facts, down) {
         Reason::Damage(place, why) => {
             let file = path::file_name(&place.file);
-            because(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).seen_at(Some(place.clone()))
+            because(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).with_evidence(Some(place.clone()))
         }
         Reason::Level(place, _, why) => {
             let file = path::file_name(&place.file);
-            because(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).seen_at(Some(place.clone()))
+            because(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).with_evidence(Some(place.clone()))
         }
         Reason::TooEarly => because(
             Cause::StartedTooEarly,
@@ -67,7 +67,7 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
             Cause::NoMetadataVersion,
             "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation",
 )
-        .seen_at(Some(facts.log_place())),
+        .with_evidence(Some(facts.log_place())),
         Reason::Other => because(Cause::OwnWords, &down.to_string()),
     };
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
@@ -194,9 +194,9 @@ fn reason<'a>(
     let error = down.to_string();
     let named = |place: &Place| error.contains(path::file_name(&place.file));
     let is_checkpoint = |place: &Place| place.file.ends_with(".checkpoint");
-    let damage = |is_meant: &dyn Fn(&Place) -> bool| {
+    let damage = |is_selected: &dyn Fn(&Place) -> bool| {
         let mut damage = facts.damage.iter();
-        let found = damage.find(|(place, _)| is_meant(place));
+        let found = damage.find(|(place, _)| is_selected(place));
         found.map(|(place, why)| Reason::Damage(place, why.clone()))
     };
     let mut levels = facts.metadata_versions.iter();

@@ -7,7 +7,7 @@ use releases::Release;
 use super::cause::Cause;
 use super::created::CreatedNode;
 use super::facts::Place;
-use crate::plan::{Edit, Exchange, Plan, StartOrder, Step};
+use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
 use engine::describe;
 
 /// Why a node does not run, or has no leader.
@@ -26,7 +26,7 @@ pub struct Finding {
     pub sentence: String,
     /// The location of the evidence.
     pub evidence: Option<Place>,
-    /// Candidate recovery procedures, the least harmful first. They are not verified: run [`RecoveryProcedure::tried_on`] to test one.
+    /// Candidate recovery procedures, the least harmful first. They are not verified: run [`RecoveryProcedure::applied_to`] to test one.
     pub ways_out: Vec<RecoveryProcedure>,
 }
 
@@ -79,7 +79,7 @@ impl Finding {
         (self.cause, self.about, &self.evidence) == (other.cause, other.about, &other.evidence)
     }
 
-    pub(super) fn seen_at(mut self, place: Option<Place>) -> Self {
+    pub(super) fn with_evidence(mut self, place: Option<Place>) -> Self {
         self.evidence = place;
         self
     }
@@ -110,14 +110,14 @@ impl fmt::Display for Finding {
 }
 
 /// Deduplicates findings. A fact that applies to several nodes becomes one finding about all of them.
-pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Finding> {
-    let mut gathered: Vec<(Finding, BTreeSet<NodeId>)> = Vec::new();
+pub fn deduplicate<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Finding> {
+    let mut groups: Vec<(Finding, BTreeSet<NodeId>)> = Vec::new();
     for finding in findings {
         let same = |(known, _): &&mut (Finding, _)| {
             known.sentence == finding.sentence
                 || (known.fact.is_some() && known.fact == finding.fact)
         };
-        match gathered.iter_mut().find(same) {
+        match groups.iter_mut().find(same) {
             Some((known, nodes)) => {
                 nodes.extend(finding.subject);
                 let procedures = finding.ways_out.iter();
@@ -127,7 +127,7 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
                 let new: Vec<RecoveryProcedure> = new.collect();
                 known.ways_out.extend(new);
             }
-            None => gathered.push((finding.clone(), finding.subject.into_iter().collect())),
+            None => groups.push((finding.clone(), finding.subject.into_iter().collect())),
         }
     }
     let merge = |(mut finding, nodes): (Finding, BTreeSet<NodeId>)| {
@@ -137,7 +137,7 @@ pub fn gathered<'a>(findings: impl IntoIterator<Item = &'a Finding>) -> Vec<Find
         }
         finding
     };
-    gathered.into_iter().map(merge).collect()
+    groups.into_iter().map(merge).collect()
 }
 
 /// A sequence of changes with which an operator may repair a cluster.
@@ -173,7 +173,7 @@ impl RecoveryProcedure {
     }
 
     /// Makes all nodes start on `release`.
-    pub(super) fn on(mut self, release: Release) -> Self {
+    pub(super) fn starting_on(mut self, release: Release) -> Self {
         self.first = Some(release);
         self
     }
@@ -184,7 +184,7 @@ impl RecoveryProcedure {
     }
 
     /// Returns `plan` with this procedure applied.
-    pub fn tried_on(&self, plan: &Plan) -> Plan {
+    pub fn applied_to(&self, plan: &Plan) -> Plan {
         let mut plan = plan.clone();
         let created = self.created.iter();
         let created: Vec<_> = created.filter_map(|node| node.planned(&plan)).collect();
@@ -217,6 +217,6 @@ impl RecoveryProcedure {
 }
 
 /// A restart of all nodes with new releases or configurations.
-pub(super) fn restart_with(exchange: Exchange) -> Step {
-    Step::Restart(exchange, StartOrder::default())
+pub(super) fn restart_with(changes: NodeChanges) -> Step {
+    Step::Restart(changes, StartOrder::default())
 }

@@ -18,7 +18,7 @@ use super::lost_voters::recreate_voters;
 use super::quorum::{Quorum, stored_in};
 use super::shared_procedures::{meta_properties, published};
 use crate::facts::{has_running_leader, key_of};
-use crate::plan::{Exchange, Step};
+use crate::plan::{NodeChanges, Step};
 use engine::describe::nodes;
 use scenario::action::Change;
 use world::{Machine, World};
@@ -65,7 +65,10 @@ fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
             .iter()
             .filter_map(|voter| other_directory(quorum, voter)),
     );
-    let running = voters.iter().filter(|voter| quorum.is_there(voter)).count();
+    let running = voters
+        .iter()
+        .filter(|voter| quorum.is_running(voter))
+        .count();
     let (all, needed) = (voters.len(), voters.len() / 2 + 1);
     if running < needed {
         findings.push(too_few(quorum, node, (running, all, needed)));
@@ -90,7 +93,7 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let finding = Finding::new(Cause::OtherClusterId, description);
     let finding = finding
         .about(Some(id), "")
-        .seen_at(Some(facts.meta_properties()));
+        .with_evidence(Some(facts.meta_properties()));
     let is_in_minority = quorum.cluster_id() != Some(own);
     let machine = quorum.world.machine(id)?;
     let join = joining(machine, quorum.cluster_id()).filter(|_| is_in_minority);
@@ -122,7 +125,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         let procedures = (quorum.facts.len() > 1).then(|| start_last(id));
         let finding = Finding::of(Cause::NoVoterKnown, id, fact);
         return finding
-            .seen_at(Some(log))
+            .with_evidence(Some(log))
             .with_procedures(procedures)
             .with_procedures(reformat(quorum));
     }
@@ -139,7 +142,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     }
     let put_back = list(quorum, &known_by(node), &voters);
     let procedures = put_back.map(|restore| [restore.clone(), raised(quorum, &restore)]);
-    let finding = Finding::of(Cause::NoVoterKnown, id, &fact).seen_at(Some(log));
+    let finding = Finding::of(Cause::NoVoterKnown, id, &fact).with_evidence(Some(log));
     finding.with_procedures(procedures.into_iter().flatten())
 }
 
@@ -169,12 +172,12 @@ fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedur
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
     let procedure = RecoveryProcedure::new(title, put_back.edits.clone()).then(raise);
     let procedure = match first {
-        Some(first) => procedure.on(first),
+        Some(first) => procedure.starting_on(first),
         None => procedure,
     };
-    procedure.then(restart_with(Exchange {
+    procedure.then(restart_with(NodeChanges {
         configs: configs.collect(),
-        ..Exchange::default()
+        ..NodeChanges::default()
     }))
 }
 
@@ -194,7 +197,7 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     let finding = Finding::new(Cause::OtherDirectoryId, description);
     let finding = finding
         .about(Some(id), "")
-        .seen_at(Some(facts.meta_properties()));
+        .with_evidence(Some(facts.meta_properties()));
     let procedure = meta_properties(
         id,
         &facts.metadata_dir,
@@ -228,7 +231,7 @@ fn too_few(
 ) -> Finding {
     let is = |count: usize| if count == 1 { "is" } else { "are" };
     let missing = node.voters().iter();
-    let missing = missing.filter(|voter| !quorum.is_there(voter));
+    let missing = missing.filter(|voter| !quorum.is_running(voter));
     let missing: Vec<NodeId> = missing.map(|voter| voter.voter_key.id).collect();
     let state = |id: &NodeId| match quorum.world.machine(*id) {
         None => "missing",
@@ -254,7 +257,7 @@ fn too_few(
         return finding.with_procedures(recreate_voters(quorum, node, &missing));
     }
     let voters = node.voters();
-    let running = voters.iter().filter(|voter| quorum.is_there(voter));
+    let running = voters.iter().filter(|voter| quorum.is_running(voter));
     let running: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
     let procedure = list(quorum, &known_by(node), &running);
     let procedure = procedure.map(|procedure| {

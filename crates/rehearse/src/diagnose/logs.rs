@@ -5,7 +5,7 @@ use raft_log::quorum_state;
 use records::NodeId;
 
 use super::cause::Cause;
-use super::directories::{format_of, meant_to_be_empty, other_node_id};
+use super::directories::{empty_condition, format_of, other_node_id};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::{Quorum, stored_in, voter_directory};
@@ -33,7 +33,7 @@ pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
 
 /// Reports the records that some logs hold and others lack. The procedures copy one log to the nodes that lack a part of it, because a
 /// shorter log might otherwise win an election.
-pub fn apart(plan: &Plan) -> Vec<Finding> {
+pub fn differing_logs(plan: &Plan) -> Vec<Finding> {
     differing(plan, &Inventory::of(plan))
 }
 
@@ -172,7 +172,7 @@ pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [Rec
     }
     after.dedup();
     procedure.edits = [before, procedure.edits, after].concat();
-    procedure.only_if = (!empty.is_empty()).then(|| meant_to_be_empty(&empty));
+    procedure.only_if = (!empty.is_empty()).then(|| empty_condition(&empty));
     let title = format!("move {} of all nodes aside", quorum_state::FILE_NAME);
     let without_votes = procedure.and(&RecoveryProcedure::new(
         title,

@@ -31,6 +31,8 @@ mod quorum;
 mod shared_procedures;
 mod stuck;
 
+#[doc(hidden)]
+pub use crate::compat::{apart, gathered};
 pub use crate::trial::Trial;
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
@@ -40,9 +42,9 @@ pub(crate) use cross_check::CrossCheck;
 pub(crate) use directories::is_blank;
 pub use directories::new_directory_id;
 pub use facts::{NodeFacts, Place, Position};
-pub use finding::{Finding, RecoveryProcedure, gathered};
+pub use finding::{Finding, RecoveryProcedure, deduplicate};
 pub(crate) use logs::brokers_without_log;
-pub use logs::{apart, majority_end};
+pub use logs::{differing_logs, majority_end};
 pub(crate) use next_restart::NextRestart;
 pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;

@@ -9,7 +9,7 @@ use records::NodeId;
 
 use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::RecoveryProcedure;
-use crate::plan::{Beat, Edit, Plan, StartOrder, Step};
+use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
 use scenario::action::{Format, NodeSelector};
 
 /// Nine nodes have 126 majorities.
@@ -124,7 +124,7 @@ impl RecoveryProcedure {
 
     /// The nodes that it changes, by the ids that they have afterwards.
     pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
-        let plan = self.tried_on(plan);
+        let plan = self.applied_to(plan);
         let all = plan.nodes.iter().map(|node| node.config.node_id());
         let edited = self.edits.iter().flat_map(Edit::nodes);
         let ids = all.filter(|_| self.first.is_some()).chain(edited);
@@ -132,7 +132,7 @@ impl RecoveryProcedure {
     }
 
     /// Whether a node takes part in the first election with the log that it has now.
-    pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
+    pub fn votes_with_current_log(&self, id: NodeId) -> bool {
         let mut own = self.edits.iter().filter(|edit| edit.nodes().contains(&id));
         own.all(|edit| match edit {
             Edit::Set { key, .. } => key != LOG_DIRS && key != METADATA_LOG_DIR,
@@ -147,7 +147,7 @@ impl RecoveryProcedure {
     /// The procedure once for each largest minority of the nodes, which starts after the others have had time for an election.
     /// Random start times can miss the one majority that lacks records.
     pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
-        let plan = self.tried_on(plan);
+        let plan = self.applied_to(plan);
         let ids: Vec<NodeId> = plan
             .configured()
             .nodes
@@ -162,13 +162,13 @@ impl RecoveryProcedure {
                 .zip(&ids)
                 .filter(|(at, _)| late.unbounded_shr(*at) & 1 == 0);
             first
-                .map(|(_, id)| Beat::Start(*id))
-                .chain([Beat::Wait(plan.phase_limit)])
+                .map(|(_, id)| StartEvent::Start(*id))
+                .chain([StartEvent::Wait(plan.phase_limit)])
                 .collect()
         });
         orders
-            .map(|beats| Plan {
-                order: StartOrder::Given(beats),
+            .map(|events| Plan {
+                order: StartOrder::Given(events),
                 ..plan.clone()
             })
             .collect()
@@ -176,7 +176,7 @@ impl RecoveryProcedure {
 
     /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
     pub fn is_possible_on(&self, plan: &Plan) -> bool {
-        let plan = self.tried_on(plan);
+        let plan = self.applied_to(plan);
         let given = || plan.nodes.iter().map(|node| node.config.node_id());
         let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
         let stays = |id: &NodeId| {

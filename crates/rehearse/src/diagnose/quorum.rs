@@ -91,7 +91,7 @@ impl<'a> Quorum<'a> {
     }
 
     /// Whether a running node has the id and the directory id of this voter.
-    pub(super) fn is_there(&self, voter: &VoterNode) -> bool {
+    pub(super) fn is_running(&self, voter: &VoterNode) -> bool {
         self.live.iter().any(|node| voter.is_voter(key_of(*node)))
     }
 }

@@ -13,7 +13,7 @@ use super::finding::{RecoveryProcedure, restart_with};
 use super::quorum::Quorum;
 
 use crate::facts::{level_name, supported};
-use crate::plan::{Edit, Exchange, Step};
+use crate::plan::{Edit, NodeChanges, Step};
 use scenario::action::Change;
 
 /// A procedure that moves a file away. `why` explains what the node does without it.
@@ -72,7 +72,7 @@ pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProc
         "start all nodes on {release}, the oldest release after {current} that supports metadata.version {}",
         level_name(METADATA_VERSION, level)
     );
-    Some(RecoveryProcedure::new(title, Vec::new()).on(release))
+    Some(RecoveryProcedure::new(title, Vec::new()).starting_on(release))
 }
 
 /// A procedure that starts an older release that still supports the level, raises the level, and returns to the requested release.
@@ -113,12 +113,14 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
         level: to,
         change: Change::Upgrade,
     };
-    let procedure = RecoveryProcedure::new(title, edits).on(older).then(raise);
+    let procedure = RecoveryProcedure::new(title, edits)
+        .starting_on(older)
+        .then(raise);
     let configs = quorum.world.machines();
     let configs = configs
         .map(|machine| (machine.id(), machine.config().clone()))
         .collect();
-    Some(procedure.then(restart_with(Exchange { releases, configs })))
+    Some(procedure.then(restart_with(NodeChanges { releases, configs })))
 }
 
 const SNAPSHOT_BYTES: &str = "metadata.log.max.record.bytes.between.snapshots";
@@ -148,7 +150,10 @@ pub(super) fn without_version(
 /// A procedure that starts all nodes on the newest published release.
 pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
     let newest = published().last().filter(|newest| *newest != current)?;
-    Some(RecoveryProcedure::new(format!("start all nodes on {newest}"), Vec::new()).on(newest))
+    Some(
+        RecoveryProcedure::new(format!("start all nodes on {newest}"), Vec::new())
+            .starting_on(newest),
+    )
 }
 
 pub(super) fn supports(release: Release, level: i16) -> bool {

@@ -30,7 +30,7 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
     let procedures = without_version(&quorum, leader.rules().release);
     Some(
         Finding::new(Cause::NoMetadataVersion, description)
-            .seen_at(Some(facts.log_place()))
+            .with_evidence(Some(facts.log_place()))
             .with_procedures(procedures),
     )
 }

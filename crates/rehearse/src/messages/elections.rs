@@ -41,7 +41,7 @@ impl AtRisk<'_> {
     }
 
     /// An unclean election chooses the first replica that is unfenced.
-    fn elects_well(&self, started: impl Fn(NodeId) -> bool) -> bool {
+    fn elects_best_replica(&self, started: impl Fn(NodeId) -> bool) -> bool {
         let elected = self.partition.replicas().find(|id| started(*id));
         elected.is_some_and(|id| !self.behind.contains_key(&id))
     }
@@ -50,7 +50,7 @@ impl AtRisk<'_> {
     fn is_harmed_by(&self, broker: NodeId) -> bool {
         let is_candidate = |id| id == broker || !self.behind.contains_key(&id);
         self.behind.contains_key(&broker)
-            && (self.is_eligible(broker) || !self.elects_well(is_candidate))
+            && (self.is_eligible(broker) || !self.elects_best_replica(is_candidate))
     }
 }
 
@@ -164,7 +164,9 @@ impl Partitions {
             }
             waiting.retain(|id| !brokers.contains(id));
             started.extend(brokers.iter().copied());
-            let elect = open.extract_if(.., |risk| risk.elects_well(|id| started.contains(&id)));
+            let elect = open.extract_if(.., |risk| {
+                risk.elects_best_replica(|id| started.contains(&id))
+            });
             let elect = elect.map(|risk| {
                 (
                     risk.partition.topic.clone(),

@@ -131,7 +131,7 @@ impl Log {
     }
 
     /// Whether a follower with this log would change nothing.
-    pub(super) fn is_like(&self, other: &Log) -> bool {
+    pub(super) fn is_equivalent(&self, other: &Log) -> bool {
         (&self.segments, &self.gaps, &self.epochs) == (&other.segments, &other.gaps, &other.epochs)
     }
 

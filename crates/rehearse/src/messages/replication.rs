@@ -85,7 +85,7 @@ impl Replication {
                 .map(|id| partition.log(self.origin(*at, id)));
             let first = logs.next();
             let is_moving = !partition.record.adding_replicas.is_empty();
-            is_moving || first.is_some_and(|first| logs.any(|log| !log.is_like(first)))
+            is_moving || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
         self.differing = (0..self.given.all.len()).filter(differs).collect();
     }

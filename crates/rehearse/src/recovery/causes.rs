@@ -62,10 +62,10 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
 
 /// Deduplicates and orders the findings. A log that is only behind causes nothing else, although copying another log can be part of a
 /// repair.
-pub(super) fn shown(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
+pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
     let logs_matter =
         now.loses_metadata() || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
-    let mut shown = diagnose::gathered(found);
+    let mut shown = diagnose::deduplicate(found);
     if !logs_matter && is_healthy(verdict.timings) {
         shown.retain(|finding| finding.cause != Cause::LogsApart);
     }

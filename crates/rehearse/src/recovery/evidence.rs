@@ -44,7 +44,7 @@ pub(super) fn withhold(
         procedures.retain(|verified| !verified.procedure.edits.iter().any(is_format));
     }
     procedures.retain(|VerifiedProcedure { schedule, .. }| {
-        let concerned = Concerned::by(schedule);
+        let concerned = AffectedPartitions::by(schedule);
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
             concerned.includes(name, node)
         });
@@ -84,7 +84,7 @@ pub(super) fn condition(verified: &VerifiedProcedure, now: &Trial) -> Option<Str
 
 /// The partitions whose leaders or files a procedure decides. A repair of the metadata log alone concerns none.
 #[derive(Default)]
-struct Concerned {
+struct AffectedPartitions {
     /// All partitions of these nodes: they start late, or their log directories change as a whole.
     nodes: BTreeSet<NodeId>,
     elected: BTreeSet<String>,
@@ -92,9 +92,9 @@ struct Concerned {
     entries: BTreeSet<String>,
 }
 
-impl Concerned {
+impl AffectedPartitions {
     fn by(schedule: &Schedule) -> Self {
-        let (plan, mut concerned) = (&schedule.plan, Concerned::default());
+        let (plan, mut concerned) = (&schedule.plan, AffectedPartitions::default());
         concerned.nodes.extend(schedule.held(0));
         for step in &schedule.steps {
             if let ProcedureStep::Elect(partitions) = step {

@@ -15,7 +15,7 @@ use scenario::action::{ClientAction, MetadataRequest};
 
 use super::step::{Condition, ProcedureStep};
 use crate::facts::has_running_leader;
-use crate::plan::{Beat, Edit, Plan, StartOrder};
+use crate::plan::{Edit, Plan, StartEvent, StartOrder};
 use crate::plan_runner::PlanRunner;
 use crate::quiet::time_to_register;
 
@@ -119,13 +119,13 @@ impl Execution<'_, '_> {
         }
         let mut order = std::mem::take(&mut self.order);
         // The step lasts until the nodes that the order leaves for the end have started too.
-        if let StartOrder::Given(beats) = &mut order {
-            let late: Vec<Beat> = ids
+        if let StartOrder::Given(events) = &mut order {
+            let late: Vec<StartEvent> = ids
                 .iter()
-                .map(|id| Beat::Start(*id))
-                .filter(|beat| !beats.contains(beat))
+                .map(|id| StartEvent::Start(*id))
+                .filter(|event| !events.contains(event))
                 .collect();
-            beats.extend(late);
+            events.extend(late);
         }
         self.runner.start(&ids, &order);
         Some(())

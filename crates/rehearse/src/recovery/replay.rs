@@ -28,7 +28,7 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
             _ => {}
         }
     }
-    let plan = procedure.tried_on(&inputs.plans[0]);
+    let plan = procedure.applied_to(&inputs.plans[0]);
     let mut placement = Placement::of(&plan);
     placement.emptied.extend(given_up);
     placement.has_start_order = steps

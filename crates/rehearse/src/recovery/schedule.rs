@@ -11,7 +11,7 @@ use releases::Release;
 use super::step::{Condition, ProcedureStep};
 use crate::diagnose::{NodeFacts, ProcedureKind, RecoveryProcedure};
 use crate::messages::{Placement, Stage};
-use crate::plan::{Edit, Exchange, Plan, Step};
+use crate::plan::{Edit, NodeChanges, Plan, Step};
 use crate::verdict::{Inputs, named_brokers};
 
 /// The maximum number of partitions per election, so that their list fits on a command line.
@@ -51,7 +51,7 @@ impl Schedule {
         if keeps_stopped || !procedure.is_possible_on(given) {
             return None;
         }
-        let plan = procedure.tried_on(given);
+        let plan = procedure.applied_to(given);
         let (mut placement, given_up) = (Placement::of(&plan), given_up(inputs, procedure));
         placement.emptied.extend(&given_up);
         let partitions = &inputs.inventory.partitions;
@@ -314,8 +314,8 @@ impl Schedule {
     }
 
     fn request(&mut self, procedure: &RecoveryProcedure, step: &Step) {
-        if let Step::Restart(exchange, _) = step {
-            return self.restart(procedure, exchange);
+        if let Step::Restart(changes, _) = step {
+            return self.restart(procedure, changes);
         }
         self.steps.push(ProcedureStep::Request(step.clone()));
         if matches!(step, Step::UpdateFeature { feature, .. } if feature == METADATA_VERSION) {
@@ -326,12 +326,12 @@ impl Schedule {
     }
 
     /// Reverts the settings that the procedure needed only temporarily.
-    fn restart(&mut self, procedure: &RecoveryProcedure, exchange: &Exchange) {
+    fn restart(&mut self, procedure: &RecoveryProcedure, changes: &NodeChanges) {
         let all: Vec<NodeId> = self.releases.keys().copied().collect();
         self.steps.push(ProcedureStep::Stop(all.clone()));
         for edit in &procedure.edits {
             if let Edit::Set { node, key, value } = edit
-                && let Some(config) = exchange.configs.get(node)
+                && let Some(config) = changes.configs.get(node)
                 && config.server().lines.get(key) != value.as_ref()
             {
                 let (node, key, value) =
@@ -340,7 +340,7 @@ impl Schedule {
                     .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
             }
         }
-        self.releases.extend(&exchange.releases);
+        self.releases.extend(&changes.releases);
         self.start(all);
     }
 

@@ -140,13 +140,13 @@ impl Search<'_> {
             let is_joined =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
             if let Some(candidate) = is_joined
-                .then(|| self.tried(&joined(&candidates)))
+                .then(|| self.verify(&joined(&candidates)))
                 .flatten()
             {
                 verified.push(candidate);
             } else {
                 let own = singles.iter().filter(|procedure| procedure.kind() == kind);
-                verified.extend(own.filter_map(|procedure| self.tried(procedure)));
+                verified.extend(own.filter_map(|procedure| self.verify(procedure)));
             }
         }
         let is_mild = |candidate: &VerifiedProcedure| {
@@ -160,7 +160,7 @@ impl Search<'_> {
                 .into_iter()
                 .chain(all_seeds)
                 .map_while(|seeds| self.step_by_step(findings, seeds));
-            let new = procedures.find_map(|procedure| self.tried(&procedure));
+            let new = procedures.find_map(|procedure| self.verify(&procedure));
             verified.extend(new.filter(|new| {
                 verified
                     .iter()
@@ -200,11 +200,11 @@ impl Search<'_> {
     }
 
     /// Verifies a procedure, and returns it if it improves the cluster.
-    fn tried(&self, procedure: &RecoveryProcedure) -> Option<VerifiedProcedure> {
+    fn verify(&self, procedure: &RecoveryProcedure) -> Option<VerifiedProcedure> {
         if self.discards_a_snapshot(procedure) {
             return None;
         }
-        let candidate = self.works(procedure, self.seeds)?;
+        let candidate = self.best_schedule(procedure, self.seeds)?;
         if procedure.words.is_empty() && candidate.schedule.elections().is_none() {
             return None;
         }
@@ -261,7 +261,11 @@ impl Search<'_> {
     }
 
     /// Tries both variants of [`Hold`], and returns the better one after which all nodes are healthy.
-    fn works(&self, procedure: &RecoveryProcedure, seeds: u64) -> Option<VerifiedProcedure> {
+    fn best_schedule(
+        &self,
+        procedure: &RecoveryProcedure,
+        seeds: u64,
+    ) -> Option<VerifiedProcedure> {
         let mut best: Option<VerifiedProcedure> = None;
         for hold in [Hold::Stopped, Hold::AsController] {
             let Some(schedule) = self.schedule(procedure, hold) else {
@@ -313,7 +317,7 @@ impl Search<'_> {
             // A log with a higher epoch wins in the end, but until then such a majority is a second cluster.
             let voters = &results.endings[0].example.phases[0].facts.as_ref()?.voters;
             let mut behind = self.inputs.behind(voters);
-            behind.retain(|id| procedure.lets_vote_as_it_is(*id));
+            behind.retain(|id| procedure.votes_with_current_log(*id));
             if behind.len() > voters.len() / 2 && !trial.loses_metadata() {
                 return None;
             }
@@ -392,7 +396,7 @@ impl Search<'_> {
     fn step_by_step(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
         let (mut parts, mut open) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
-            self.works(&joined(parts), seeds)
+            self.best_schedule(&joined(parts), seeds)
                 .map(|candidate| cost(&candidate.trial))
         };
         let mut best: Option<(_, Vec<RecoveryProcedure>)> = None;

@@ -8,7 +8,7 @@ use records::NodeId;
 use search::cluster::FIRST_BROKER;
 
 use super::outcome::{Outcome, run_in};
-use super::path::{Leg, Path};
+use super::path::{Path, PathStep};
 use super::topology::Topology;
 use crate::Step;
 
@@ -49,25 +49,25 @@ impl BrokerPath {
 
     /// Extends the path with a topic, a roll of the brokers for each controller roll, and the brokers in each restart.
     fn with_broker_steps(&self) -> Path {
-        let without_fault = |step| Leg {
+        let without_fault = |step| PathStep {
             step,
             trouble: None,
         };
         let mut legs = vec![without_fault(Step::CreateTopic("orders".to_owned(), 4))];
-        for mut leg in self.path.legs.iter().cloned() {
+        for mut entry in self.path.legs.iter().cloned() {
             let mut roll = None;
-            match &mut leg.step {
-                Step::Roll(exchange, _) if self.topology.brokers > 0 => {
-                    roll = exchange
+            match &mut entry.step {
+                Step::Roll(changes, _) if self.topology.brokers > 0 => {
+                    roll = changes
                         .releases
                         .values()
                         .next()
                         .map(|release| without_fault(Step::RollBrokers(*release)));
                 }
-                Step::Restart(exchange, _) => {
-                    let release = exchange.releases.values().next().copied();
+                Step::Restart(changes, _) => {
+                    let release = changes.releases.values().next().copied();
                     let brokers = (FIRST_BROKER..).take(self.topology.brokers);
-                    exchange
+                    changes
                         .releases
                         .extend(brokers.filter_map(|id| Some((NodeId(id), release?))));
                 }
@@ -76,7 +76,7 @@ impl BrokerPath {
             legs.extend(
                 roll.take_if(|_| self.topology.brokers_first)
                     .into_iter()
-                    .chain([leg])
+                    .chain([entry])
                     .chain(roll),
             );
         }

@@ -5,8 +5,8 @@ use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::Release;
 
-use super::path::{Checkpoints, Leg, Path, Start};
-use crate::{Exchange, PhaseFault, RollOrder, StartOrder, Step};
+use super::path::{Checkpoints, Path, PathStep, Start};
+use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
 use scenario::action::{Change, DiskPoint, QuorumKind};
 use scenario::limits::MAX_NODES;
 
@@ -61,7 +61,10 @@ impl Path {
         if self.voters == 0 || self.voters.saturating_add(self.observers) > MAX_NODES {
             return Err(PathError::NodeCount);
         }
-        let legs = self.legs.iter().map(|leg| (Some(&leg.step), &leg.trouble));
+        let legs = self
+            .legs
+            .iter()
+            .map(|entry| (Some(&entry.step), &entry.trouble));
         for (step, (action, fault)) in std::iter::once((None, &self.start.trouble))
             .chain(legs)
             .enumerate()
@@ -116,14 +119,14 @@ impl PathBuilder {
 
     /// Restarts one node after the other on a release, the leader last.
     pub fn roll(mut self, release: Release) -> Self {
-        let exchange = self.exchange(release);
-        self.step(Step::Roll(exchange, RollOrder::LeaderLast))
+        let changes = self.node_changes(release);
+        self.step(Step::Roll(changes, RollOrder::LeaderLast))
     }
 
     /// Stops all nodes, and starts them on a release.
     pub fn restart(mut self, release: Release) -> Self {
-        let exchange = self.exchange(release);
-        self.step(Step::Restart(exchange, StartOrder::default()))
+        let changes = self.node_changes(release);
+        self.step(Step::Restart(changes, StartOrder::default()))
     }
 
     /// Raises metadata.version to a level such as `4.4-IV2`.
@@ -144,7 +147,7 @@ impl PathBuilder {
 
     /// Any other step, such as [`Step::AddVoter`] or [`Step::Kill`].
     pub fn step(mut self, step: Step) -> Self {
-        self.path.legs.push(Leg {
+        self.path.legs.push(PathStep {
             step,
             trouble: None,
         });
@@ -167,27 +170,27 @@ impl PathBuilder {
         self.path.check()?;
         // `nodes` may come after a roll.
         let nodes = self.path.nodes();
-        for leg in &mut self.path.legs {
-            if let Step::Roll(exchange, _) | Step::Restart(exchange, _) = &mut leg.step
-                && let Some(release) = exchange.releases.remove(&ALL_NODES)
+        for entry in &mut self.path.legs {
+            if let Step::Roll(changes, _) | Step::Restart(changes, _) = &mut entry.step
+                && let Some(release) = changes.releases.remove(&ALL_NODES)
             {
-                exchange.releases = nodes.iter().map(|id| (*id, release)).collect();
+                changes.releases = nodes.iter().map(|id| (*id, release)).collect();
             }
         }
         Ok(self.path)
     }
 
     fn with_fault(mut self, fault: PhaseFault) -> Self {
-        let last = self.path.legs.last_mut().map(|leg| &mut leg.trouble);
+        let last = self.path.legs.last_mut().map(|entry| &mut entry.trouble);
         *last.unwrap_or(&mut self.path.start.trouble) = Some(fault);
         self
     }
 
-    fn exchange(&mut self, release: Release) -> Exchange {
+    fn node_changes(&mut self, release: Release) -> NodeChanges {
         self.release = release;
-        Exchange {
+        NodeChanges {
             releases: [(ALL_NODES, release)].into(),
-            ..Exchange::default()
+            ..NodeChanges::default()
         }
     }
 

@@ -7,9 +7,9 @@ use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{Mutant, Quirk, Rules};
 
-use super::beyond::Beyond;
 use super::finding::failures_of;
-use super::outcome::{Ending, Outcome, run_in};
+use super::outcome::{Outcome, OutcomeKind, run_in};
+use super::unsupported::UnsupportedOperation;
 use crate::{PhaseVerdict, Step};
 use engine::observer::ResponseCode;
 use invariants::Symptom;
@@ -25,10 +25,10 @@ fn is_bug(cause: &str) -> bool {
 }
 
 impl Outcome {
-    /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that [`Beyond::may_end`]
+    /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that [`UnsupportedOperation::allows`]
     /// allows, if the cluster was healthy before that step and the step explains every exit. It does not include the audit: see
     /// [`Path::verify`](super::Path::verify).
-    pub fn is_stated(&self) -> bool {
+    pub fn is_expected(&self) -> bool {
         self.failures().is_empty()
     }
 
@@ -40,7 +40,7 @@ impl Outcome {
                 .map(|violation| (Failure::of(violation), violation.at))
                 .collect();
         }
-        if self.is_as_asked() {
+        if self.is_as_requested() {
             return Vec::new();
         }
         let mut unsupported = self.path.unsupported();
@@ -48,7 +48,7 @@ impl Outcome {
         let (mut effective, mut phase) = (self.path.clone(), 0);
         effective.legs.retain(|_| {
             phase += 1;
-            !unsupported.contains(&(phase, Beyond::StaticVoters))
+            !unsupported.contains(&(phase, UnsupportedOperation::StaticVoters))
         });
         unsupported.extend(effective.unsupported());
         let phases = &self.rehearsal.phases;
@@ -58,7 +58,7 @@ impl Outcome {
         let excuses = || {
             unsupported
                 .iter()
-                .map(|(_, beyond)| *beyond)
+                .map(|(_, operation)| *operation)
                 .filter(|_| is_excused)
         };
         // An unsupported step excuses only the harm that it does without the injected bugs.
@@ -68,19 +68,19 @@ impl Outcome {
         let mut failures = failures_of(&self.rehearsal);
         failures.retain(|(failure, _)| {
             failure.exit.is_none_or(|reason| {
-                !excuses().any(|beyond| beyond.may_exit(reason))
+                !excuses().any(|operation| operation.allows_exit(reason))
                     || own.iter().all(|(failure, _)| failure.exit != Some(reason))
             })
         });
-        let is_allowed = excuses().any(|beyond| beyond.may_end(self.ending))
+        let is_allowed = excuses().any(|operation| operation.allows(self.ending))
             && (self.ending == released.ending
-                || self.ending < released.ending.min(Ending::NodesDown))
+                || self.ending < released.ending.min(OutcomeKind::NodesDown))
             && !self.ignores_a_granted_update();
         if failures.is_empty() && !is_allowed {
             let last = phases.last().and_then(|phase| phase.facts.as_ref());
             let symptom = match last {
-                _ if self.ending == Ending::NoLeader => Symptom::NoActiveController,
-                Some(facts) if facts.voters != self.path.meant().0.facts.voters => {
+                _ if self.ending == OutcomeKind::NoLeader => Symptom::NoActiveController,
+                Some(facts) if facts.voters != self.path.expected_state().0.facts.voters => {
                     Symptom::VoterChangePending
                 }
                 Some(_) => Symptom::FeatureChangePending,
@@ -105,9 +105,9 @@ impl Outcome {
             .legs
             .iter()
             .zip(&self.rehearsal.phases[1..])
-            .any(|(leg, phase)| {
+            .any(|(entry, phase)| {
                 let (Step::UpdateFeature { feature, level, .. }, Some(facts)) =
-                    (&leg.step, &phase.facts)
+                    (&entry.step, &phase.facts)
                 else {
                     return false;
                 };
@@ -137,15 +137,15 @@ impl Outcome {
         depth: usize,
     ) -> Option<Vec<&'static str>> {
         let unsupported = self.path.unsupported();
-        let leg = (1..).zip(&self.path.legs).position(|(phase, leg)| {
+        let entry = (1..).zip(&self.path.legs).position(|(phase, entry)| {
             // A leader may count an acknowledgement that was in flight when the majority was erased.
             let erases_majority = failure.symptom == Symptom::NoMajority
-                && unsupported.contains(&(phase, Beyond::MajorityLost));
-            matches!(leg.step, Step::Reformat(_))
+                && unsupported.contains(&(phase, UnsupportedOperation::MajorityLost));
+            matches!(entry.step, Step::Reformat(_))
                 && (erases_majority || !self.is_healthy_before(phase))
         })?;
         let mut path = self.path.clone();
-        path.legs.truncate(leg);
+        path.legs.truncate(entry);
         let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
         let mut causes = before.explained(depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);

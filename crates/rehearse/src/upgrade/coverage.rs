@@ -9,13 +9,13 @@ use crate::{PhaseFault, Step};
 
 /// One phase of a path: a step between two releases, and the fault during it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Passage {
+pub struct Transition {
     /// The release before the step. For the first start, it is the release of `kafka-storage`.
     pub from: Release,
     pub to: Release,
     /// One of [`STEPS`].
     pub step: &'static str,
-    /// The fault that fired, if any: one of [`troubles`], such as `crash at sync of quorum-state`.
+    /// The fault that fired, if any: one of [`fault_names`], such as `crash at sync of quorum-state`.
     pub trouble: Option<String>,
 }
 
@@ -31,7 +31,7 @@ pub const STEPS: [&str; 7] = [
 ];
 
 /// The faults that can be injected during a step of a generated path.
-pub fn troubles() -> Vec<String> {
+pub fn fault_names() -> Vec<String> {
     let crashes = CRASH_POINTS.iter();
     let crashes = crashes.map(|(operation, file)| crash(*operation, file));
     crashes.chain([CUT_OFF.to_owned()]).collect()
@@ -43,54 +43,56 @@ fn crash(operation: Operation, file: &str) -> String {
     format!("crash at {} of {file}", operation.name())
 }
 
-/// Counts how many paths contain each [`Passage`].
+/// Counts how many paths contain each [`Transition`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Coverage(BTreeMap<Passage, u64>);
+pub struct Coverage(BTreeMap<Transition, u64>);
 
 impl Coverage {
-    /// Counts the passages of one more path.
+    /// Counts the transitions of one more path.
     pub fn add(&mut self, outcome: &Outcome) {
-        for passage in outcome.passages() {
-            *self.0.entry(passage).or_default() += 1;
+        for transition in outcome.transitions() {
+            *self.0.entry(transition).or_default() += 1;
         }
     }
 
     /// Adds the counts of `other`.
     pub fn merge(&mut self, other: Coverage) {
-        for (passage, count) in other.0 {
-            *self.0.entry(passage).or_default() += count;
+        for (transition, count) in other.0 {
+            *self.0.entry(transition).or_default() += count;
         }
     }
 
-    /// Every passage that occurred, with its count.
-    pub fn passages(&self) -> impl Iterator<Item = (&Passage, u64)> {
-        self.0.iter().map(|(passage, count)| (passage, *count))
+    /// Every transition that occurred, with its count.
+    pub fn transitions(&self) -> impl Iterator<Item = (&Transition, u64)> {
+        self.0
+            .iter()
+            .map(|(transition, count)| (transition, *count))
     }
 }
 
 impl Outcome {
-    /// The passages of the path, in order.
-    pub fn passages(&self) -> Vec<Passage> {
+    /// The transitions of the path, in order.
+    pub fn transitions(&self) -> Vec<Transition> {
         let mut running = self.path.start.release;
-        let mut passages = vec![Passage {
+        let mut transitions = vec![Transition {
             from: self.path.tool,
             to: running,
             step: STEPS[0],
             trouble: self.fired_fault(0, self.path.start.trouble.as_ref()),
         }];
-        for (leg, phase) in self.path.legs.iter().zip(1..) {
+        for (entry, phase) in self.path.legs.iter().zip(1..) {
             let from = running;
-            if let Step::Restart(exchange, _) | Step::Roll(exchange, _) = &leg.step {
-                running = exchange.releases.values().next().copied().unwrap_or(from);
+            if let Step::Restart(changes, _) | Step::Roll(changes, _) = &entry.step {
+                running = changes.releases.values().next().copied().unwrap_or(from);
             }
-            passages.push(Passage {
+            transitions.push(Transition {
                 from,
                 to: running,
-                step: kind(&leg.step),
-                trouble: self.fired_fault(phase, leg.trouble.as_ref()),
+                step: kind(&entry.step),
+                trouble: self.fired_fault(phase, entry.trouble.as_ref()),
             });
         }
-        passages
+        transitions
     }
 
     /// The name of the fault of a phase, or `None` if it did not fire.

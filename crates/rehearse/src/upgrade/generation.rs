@@ -7,9 +7,9 @@ use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use releases::raft::VoterRecords;
 
-use super::path::{Checkpoints, Leg, Path, Start};
-use super::standing::Standing;
-use crate::{Exchange, PhaseFault, RollOrder, StartOrder, Step};
+use super::expected_state::ExpectedState;
+use super::path::{Checkpoints, Path, PathStep, Start};
+use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
 use scenario::action::{Change, DiskPoint, QuorumKind};
 
 /// Which operations a generated path may contain.
@@ -18,7 +18,7 @@ pub enum Scope {
     /// Only operations that Kafka's documentation supports.
     Supported,
     /// At most one unsupported operation in addition.
-    Beyond,
+    UnsupportedOperation,
 }
 
 /// The disk operations at which a process can crash, at their first to fourth occurrence.
@@ -40,12 +40,12 @@ const MAX_ATTEMPTS: usize = 16;
 
 impl Path {
     /// Generates the path of a seed from the releases in [`Release::DRAWN`].
-    pub fn drawn(seed: u64, scope: Scope) -> Self {
-        Path::drawn_among(seed, scope, &Release::DRAWN)
+    pub fn generate(seed: u64, scope: Scope) -> Self {
+        Path::generate_with(seed, scope, &Release::DRAWN)
     }
 
     /// Generates the path of a seed from `releases`, which must not be empty.
-    pub fn drawn_among(seed: u64, scope: Scope, releases: &[Release]) -> Self {
+    pub fn generate_with(seed: u64, scope: Scope, releases: &[Release]) -> Self {
         let mut generator = Generator {
             rng: Rng::from_seed(seed).fork("upgrade path"),
             scope,
@@ -99,12 +99,12 @@ impl Generator<'_> {
             },
             legs: Vec::new(),
         };
-        let mut state = Standing::formatted(&path);
+        let mut state = ExpectedState::formatted(&path);
         let started = state.start(path.start.release);
         self.accepts(started.is_ok()).then_some(())?;
         path.start.trouble = self.fault(&path);
         for _ in 0..self.rng.below(MAX_STEPS + 1) {
-            path.legs.extend(self.leg(&path, &mut state));
+            path.legs.extend(self.path_step(&path, &mut state));
         }
         Some(path)
     }
@@ -114,12 +114,12 @@ impl Generator<'_> {
         if is_supported {
             return true;
         }
-        let accepted = self.scope == Scope::Beyond && !self.has_unsupported_step;
+        let accepted = self.scope == Scope::UnsupportedOperation && !self.has_unsupported_step;
         self.has_unsupported_step |= accepted;
         accepted
     }
 
-    fn leg(&mut self, path: &Path, state: &mut Standing) -> Option<Leg> {
+    fn path_step(&mut self, path: &Path, state: &mut ExpectedState) -> Option<PathStep> {
         for _ in 0..MAX_ATTEMPTS {
             let step = self.step(path, state);
             let mut next = state.clone();
@@ -136,7 +136,7 @@ impl Generator<'_> {
                 } else {
                     self.fault(path)
                 };
-                return Some(Leg {
+                return Some(PathStep {
                     step,
                     trouble: fault,
                 });
@@ -145,11 +145,11 @@ impl Generator<'_> {
         None
     }
 
-    fn step(&mut self, path: &Path, state: &Standing) -> Step {
+    fn step(&mut self, path: &Path, state: &ExpectedState) -> Step {
         let node = self.pick(&path.nodes());
         match self.rng.below(20) {
-            0..8 => Step::Roll(self.exchange(path), RollOrder::LeaderLast),
-            8..10 => Step::Restart(self.exchange(path), StartOrder::ByChance),
+            0..8 => Step::Roll(self.node_changes(path), RollOrder::LeaderLast),
+            8..10 => Step::Restart(self.node_changes(path), StartOrder::ByChance),
             10..13 => update(
                 METADATA_VERSION,
                 state.release.rules().features.latest_production.0,
@@ -158,7 +158,7 @@ impl Generator<'_> {
             13 => {
                 let source = match self.scope {
                     Scope::Supported => state.release,
-                    Scope::Beyond => self.release(),
+                    Scope::UnsupportedOperation => self.release(),
                 };
                 let level = self.version(source);
                 let change = if Some(level.0) < state.facts.metadata_version {
@@ -175,11 +175,11 @@ impl Generator<'_> {
         }
     }
 
-    fn exchange(&mut self, path: &Path) -> Exchange {
+    fn node_changes(&mut self, path: &Path) -> NodeChanges {
         let release = self.release();
-        Exchange {
+        NodeChanges {
             releases: path.nodes().into_iter().map(|id| (id, release)).collect(),
-            ..Exchange::default()
+            ..NodeChanges::default()
         }
     }
 

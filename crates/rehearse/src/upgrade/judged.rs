@@ -31,8 +31,8 @@ impl JudgedOutcome {
         };
         let decisive = judged.decisive();
         let mut violations = decisive.violations().to_vec();
-        if !decisive.is_stated() {
-            violations.extend(violations.is_empty().then(|| wrong_ending(decisive)));
+        if !decisive.is_expected() {
+            violations.extend(violations.is_empty().then(|| unexpected_outcome(decisive)));
             judged.causes = decisive.causes();
         }
         let mut remarks = judged
@@ -58,7 +58,7 @@ impl JudgedOutcome {
     pub fn decisive(&self) -> &Outcome {
         self.audited
             .as_ref()
-            .filter(|audited| !audited.is_stated())
+            .filter(|audited| !audited.is_expected())
             .unwrap_or(&self.outcome)
     }
 
@@ -73,7 +73,7 @@ impl JudgedOutcome {
     }
 }
 
-fn wrong_ending(outcome: &Outcome) -> Violation {
+fn unexpected_outcome(outcome: &Outcome) -> Violation {
     let property = LIVENESS_PROPERTIES
         .iter()
         .find(|property| property.id == "LIVE-1")

@@ -2,10 +2,10 @@ use std::fmt;
 
 use node::ExitReason;
 
-use super::beyond::Beyond;
+use super::expected_state::ExpectedState;
 use super::path::Path;
-use super::standing::Standing;
 use super::topology::Topology;
+use super::unsupported::UnsupportedOperation;
 use crate::step_audit::StepAudit;
 use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
 use engine::observer::ResponseCode;
@@ -19,8 +19,8 @@ use scenario::document::Scenario;
 pub struct Outcome {
     pub path: Path,
     /// The first operation on the path that Kafka's documentation does not support.
-    pub beyond: Option<Beyond>,
-    pub ending: Ending,
+    pub beyond: Option<UnsupportedOperation>,
+    pub ending: OutcomeKind,
     pub rehearsal: Rehearsal,
     /// The known bugs that were injected or fixed.
     pub quirks: Quirks,
@@ -29,7 +29,7 @@ pub struct Outcome {
 
 /// The outcome of a path. If several variants apply, it is the most severe one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Ending {
+pub enum OutcomeKind {
     AsAsked,
     Refused,
     NotAsAsked,
@@ -39,55 +39,57 @@ pub enum Ending {
     Violated,
 }
 
-impl Ending {
-    pub const ALL: [Ending; 7] = [
-        Ending::AsAsked,
-        Ending::Refused,
-        Ending::NotAsAsked,
-        Ending::NodesDown,
-        Ending::AllDown,
-        Ending::NoLeader,
-        Ending::Violated,
+impl OutcomeKind {
+    pub const ALL: [OutcomeKind; 7] = [
+        OutcomeKind::AsAsked,
+        OutcomeKind::Refused,
+        OutcomeKind::NotAsAsked,
+        OutcomeKind::NodesDown,
+        OutcomeKind::AllDown,
+        OutcomeKind::NoLeader,
+        OutcomeKind::Violated,
     ];
 
     /// The value that identifies the outcome in JSON and in stored results. Use [`Self::label`] for human output.
     pub fn name(self) -> &'static str {
         match self {
-            Ending::AsAsked => "as asked",
-            Ending::Refused => "refused",
-            Ending::NotAsAsked => "not as asked",
-            Ending::NodesDown => "nodes down",
-            Ending::AllDown => "all down",
-            Ending::NoLeader => "no leader",
-            Ending::Violated => "violated",
+            OutcomeKind::AsAsked => "as asked",
+            OutcomeKind::Refused => "refused",
+            OutcomeKind::NotAsAsked => "not as asked",
+            OutcomeKind::NodesDown => "nodes down",
+            OutcomeKind::AllDown => "all down",
+            OutcomeKind::NoLeader => "no leader",
+            OutcomeKind::Violated => "violated",
         }
     }
 
     /// The outcome in a few words, for human output.
     pub fn label(self) -> &'static str {
         match self {
-            Ending::AsAsked => "as requested",
-            Ending::NotAsAsked => "not as requested",
+            OutcomeKind::AsAsked => "as requested",
+            OutcomeKind::NotAsAsked => "not as requested",
             _ => self.name(),
         }
     }
 
     /// Describes the state of a cluster with this outcome.
-    pub fn sentence(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
-            Ending::AsAsked => {
+            OutcomeKind::AsAsked => {
                 "One controller is active, every process runs, features and voters are as requested, and every invariant holds."
             }
-            Ending::Refused => {
+            OutcomeKind::Refused => {
                 "The same, but a controller refused a request, and features and voters are as they were before it."
             }
-            Ending::NotAsAsked => {
+            OutcomeKind::NotAsAsked => {
                 "A controller is active, every process runs, no request was refused, and yet features or voters are not as requested."
             }
-            Ending::NodesDown => "A controller is active, and the processes of other nodes exit.",
-            Ending::AllDown => "Every process exits.",
-            Ending::NoLeader => "Processes run, and no controller becomes active.",
-            Ending::Violated => {
+            OutcomeKind::NodesDown => {
+                "A controller is active, and the processes of other nodes exit."
+            }
+            OutcomeKind::AllDown => "Every process exits.",
+            OutcomeKind::NoLeader => "Processes run, and no controller becomes active.",
+            OutcomeKind::Violated => {
                 "An invariant does not hold: what was committed is lost, or was never written."
             }
         }
@@ -99,26 +101,32 @@ impl Ending {
             .nodes
             .values()
             .any(|node| node.refusal.is_some() || node.hangs.is_some());
-        let (expected, _) = path.meant();
+        let (expected, _) = path.expected_state();
         match last.verdict {
-            _ if !rehearsal.violations.is_empty() => Ending::Violated,
-            PhaseVerdict::NoLeader => Ending::NoLeader,
-            PhaseVerdict::Exited => Ending::AllDown,
+            _ if !rehearsal.violations.is_empty() => OutcomeKind::Violated,
+            PhaseVerdict::NoLeader => OutcomeKind::NoLeader,
+            PhaseVerdict::Exited => OutcomeKind::AllDown,
             PhaseVerdict::Active if is_down || !last.audit.brokers.not_serving.is_empty() => {
-                Ending::NodesDown
+                OutcomeKind::NodesDown
             }
-            PhaseVerdict::Active if last.audit.brokers.under_replicated > 0 => Ending::NotAsAsked,
-            PhaseVerdict::Active if last.facts.as_ref() == Some(&expected.facts) => Ending::AsAsked,
-            PhaseVerdict::Active if is_as_refused(path, rehearsal) => Ending::Refused,
-            PhaseVerdict::Active => Ending::NotAsAsked,
+            PhaseVerdict::Active if last.audit.brokers.under_replicated > 0 => {
+                OutcomeKind::NotAsAsked
+            }
+            PhaseVerdict::Active if last.facts.as_ref() == Some(&expected.facts) => {
+                OutcomeKind::AsAsked
+            }
+            PhaseVerdict::Active if is_explained_by_refusal(path, rehearsal) => {
+                OutcomeKind::Refused
+            }
+            PhaseVerdict::Active => OutcomeKind::NotAsAsked,
         }
     }
 }
 
 /// Whether a request was refused, and the steps that were granted lead to the final features and voters.
-fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
-    let mut possible = vec![Standing::formatted(path)];
-    for (leg, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
+fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
+    let mut possible = vec![ExpectedState::formatted(path)];
+    for (entry, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
         // A request that timed out may have taken effect, but one that reached no active controller has not.
         let is_granted = phase
             .codes
@@ -132,7 +140,7 @@ fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
             possible.clone()
         };
         for state in &mut possible {
-            state.take(&leg.step).ok();
+            state.take(&entry.step).ok();
         }
         for state in skipped {
             if possible.iter().all(|other| other.facts != state.facts) {
@@ -149,33 +157,37 @@ fn is_as_refused(path: &Path, rehearsal: &Rehearsal) -> bool {
         && possible.iter().any(|state| Some(&state.facts) == facts)
 }
 
-impl Beyond {
+impl UnsupportedOperation {
     /// Whether a path with this operation may have this outcome. `docs/random-testing.md#upgrade-paths` shows how often it does. No
     /// operation excuses a violation.
-    pub fn may_end(self, ending: Ending) -> bool {
-        use Ending::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
-        let endings: &[Ending] = match self {
-            Beyond::OlderThanTool | Beyond::UnknownLevel => {
+    pub fn allows(self, ending: OutcomeKind) -> bool {
+        use OutcomeKind::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
+        let endings: &[OutcomeKind] = match self {
+            UnsupportedOperation::OlderThanTool | UnsupportedOperation::UnknownLevel => {
                 &[AsAsked, Refused, NotAsAsked, NodesDown, AllDown, NoLeader]
             }
-            Beyond::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
+            UnsupportedOperation::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
             // The level stays what it was, and a server that comes later may not know it.
-            Beyond::UnsupportedLevel | Beyond::Downgrade => {
+            UnsupportedOperation::UnsupportedLevel | UnsupportedOperation::Downgrade => {
                 &[AsAsked, Refused, NodesDown, AllDown, NoLeader]
             }
-            Beyond::StaticVoters => &[AsAsked, Refused],
-            Beyond::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
-            Beyond::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
+            UnsupportedOperation::StaticVoters => &[AsAsked, Refused],
+            UnsupportedOperation::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
+            UnsupportedOperation::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
         };
         endings.contains(&ending)
     }
 
     /// Whether a process on such a path may exit for this reason.
-    pub(super) fn may_exit(self, reason: ExitReason) -> bool {
+    pub(super) fn allows_exit(self, reason: ExitReason) -> bool {
         let is_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
         match self {
-            Beyond::OlderThanTool => is_level || reason == ExitReason::NoMetadataVersion,
-            Beyond::UnknownLevel | Beyond::UnsupportedLevel | Beyond::Downgrade => is_level,
+            UnsupportedOperation::OlderThanTool => {
+                is_level || reason == ExitReason::NoMetadataVersion
+            }
+            UnsupportedOperation::UnknownLevel
+            | UnsupportedOperation::UnsupportedLevel
+            | UnsupportedOperation::Downgrade => is_level,
             _ => false,
         }
     }
@@ -200,7 +212,7 @@ pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
 
 /// Like [`run_with`], and a copy of each of these invariants must hold from the first start on.
 ///
-/// A violation of one of them ends the path as [`Ending::Violated`], and has no known [cause](Outcome::causes).
+/// A violation of one of them ends the path as [`OutcomeKind::Violated`], and has no known [cause](Outcome::causes).
 pub fn run_with_invariants(
     path: &Path,
     seed: u64,
@@ -233,8 +245,8 @@ pub(super) fn run_in(
     let rehearsal = rehearse_in(cluster, &path.plan(seed, quirks), audit);
     Outcome {
         path: path.clone(),
-        beyond: path.meant().1,
-        ending: Ending::of(path, &rehearsal),
+        beyond: path.expected_state().1,
+        ending: OutcomeKind::of(path, &rehearsal),
         rehearsal,
         quirks: quirks.clone(),
         topology,
@@ -244,8 +256,8 @@ pub(super) fn run_in(
 impl Outcome {
     /// Whether the cluster ended as requested. This does not imply that its faults fired: see [`Self::unfired_faults`].
     /// Nor does it include the audit: see [`Path::verify`].
-    pub fn is_as_asked(&self) -> bool {
-        self.ending == Ending::AsAsked
+    pub fn is_as_requested(&self) -> bool {
+        self.ending == OutcomeKind::AsAsked
     }
 
     /// The same path in an [audited](Topology::is_audited) run; `None` unless it is supported and has ended as requested.
@@ -254,7 +266,7 @@ impl Outcome {
             is_audited: true,
             ..self.topology
         };
-        (self.beyond.is_none() && self.is_as_asked())
+        (self.beyond.is_none() && self.is_as_requested())
             .then(|| run_in(&self.path, topology, self.rehearsal.seed, &self.quirks, &[]))
     }
 
@@ -280,7 +292,7 @@ impl Outcome {
         self.unfired_faults().into_iter().map(|(step, fault)| {
             let during = step.checked_sub(1).map_or_else(
                 || "the first start".to_owned(),
-                |leg| format!("step {step} ({})", self.path.legs[leg].step),
+                |entry| format!("step {step} ({})", self.path.legs[entry].step),
             );
             format!("did not happen during {during}: {fault}")
         })

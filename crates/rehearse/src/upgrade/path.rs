@@ -36,7 +36,7 @@ pub struct Path {
     pub checkpoints: Checkpoints,
     /// The first start of all nodes.
     pub start: Start,
-    pub legs: Vec<Leg>,
+    pub legs: Vec<PathStep>,
 }
 
 /// How often nodes write a snapshot of their metadata.
@@ -57,7 +57,7 @@ pub struct Start {
 
 /// A step, and the fault to inject during it.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Leg {
+pub struct PathStep {
     pub step: Step,
     pub trouble: Option<PhaseFault>,
 }
@@ -71,20 +71,20 @@ impl Path {
 
     /// Every release on the path, the tool's included.
     pub fn releases(&self) -> BTreeSet<Release> {
-        let exchanged = self.legs.iter().flat_map(|leg| match &leg.step {
-            Step::Restart(exchange, _) | Step::Roll(exchange, _) => {
-                exchange.releases.values().copied().collect()
+        let changed = self.legs.iter().flat_map(|entry| match &entry.step {
+            Step::Restart(changes, _) | Step::Roll(changes, _) => {
+                changes.releases.values().copied().collect()
             }
             Step::RollBrokers(release) => vec![*release],
             _ => Vec::new(),
         });
-        exchanged.chain([self.tool, self.start.release]).collect()
+        changed.chain([self.tool, self.start.release]).collect()
     }
 
     /// The faults, each with the number of its phase.
     pub(super) fn faults(&self) -> impl Iterator<Item = (usize, &PhaseFault)> {
-        let of_legs = self.legs.iter().map(|leg| &leg.trouble);
-        let all = std::iter::once(&self.start.trouble).chain(of_legs);
+        let of_steps = self.legs.iter().map(|entry| &entry.trouble);
+        let all = std::iter::once(&self.start.trouble).chain(of_steps);
         all.enumerate()
             .filter_map(|(at, fault)| Some((at, fault.as_ref()?)))
     }
@@ -95,7 +95,7 @@ impl Path {
         plan.quirks = quirks.clone();
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = ATTEMPTS;
-        plan.steps = self.legs.iter().map(|leg| leg.step.clone()).collect();
+        plan.steps = self.legs.iter().map(|entry| entry.step.clone()).collect();
         let faults = self.faults().map(|(at, fault)| (at, fault.clone()));
         plan.troubles = faults.collect();
         plan
@@ -147,9 +147,9 @@ impl fmt::Display for Path {
             None => Ok(()),
         };
         write_fault(f, &self.start.trouble)?;
-        for leg in &self.legs {
-            write!(f, "; {}", leg.step)?;
-            write_fault(f, &leg.trouble)?;
+        for entry in &self.legs {
+            write!(f, "; {}", entry.step)?;
+            write_fault(f, &entry.trouble)?;
         }
         Ok(())
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::path::{Checkpoints, Leg, Path};
+use super::path::{Checkpoints, Path, PathStep};
 use crate::{PhaseFault, Step};
 
 impl Path {
@@ -39,8 +39,8 @@ impl Path {
         paths.push(changed(&|path| path.checkpoints = Checkpoints::Hourly));
         paths.push(changed(&|path| path.metadata_version = None));
         paths.push(changed(&|path| path.tool = path.start.release));
-        let is_supported = self.meant().1.is_none();
-        paths.retain(|path| path != self && (!is_supported || path.meant().1.is_none()));
+        let is_supported = self.expected_state().1.is_none();
+        paths.retain(|path| path != self && (!is_supported || path.expected_state().1.is_none()));
         paths
     }
 
@@ -57,7 +57,7 @@ impl Path {
             PhaseFault::Crash(id, _) => left.contains(id),
             PhaseFault::LeadersCutOff => true,
         };
-        self.legs.retain(|leg| match &leg.step {
+        self.legs.retain(|entry| match &entry.step {
             Step::AddVoter(id)
             | Step::RemoveVoter(id)
             | Step::Kill(id)
@@ -73,10 +73,10 @@ impl Path {
             | Step::CreateTopic(..) => true,
         });
         self.start.trouble = self.start.trouble.take().filter(is_left);
-        for Leg { step, trouble } in &mut self.legs {
+        for PathStep { step, trouble } in &mut self.legs {
             *trouble = trouble.take().filter(is_left);
-            if let Step::Restart(exchange, _) | Step::Roll(exchange, _) = step {
-                exchange.releases.retain(|id, _| left.contains(id));
+            if let Step::Restart(changes, _) | Step::Roll(changes, _) = step {
+                changes.releases.retain(|id, _| left.contains(id));
             }
         }
     }

@@ -1,26 +1,26 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
-use super::beyond::Beyond;
-use super::outcome::{Ending, Outcome};
+use super::outcome::{Outcome, OutcomeKind};
+use super::unsupported::UnsupportedOperation;
 
 /// Counts paths by their first unsupported operation and their outcome.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Table(BTreeMap<(Option<Beyond>, Ending), u64>);
+pub struct Table(BTreeMap<(Option<UnsupportedOperation>, OutcomeKind), u64>);
 
 impl Table {
     /// Counts one more path. A path with an unsupported operation counts only if its outcome is expected, because the effect of a known
     /// bug says nothing about the operation.
     pub fn add(&mut self, outcome: &Outcome) {
-        if outcome.beyond.is_none() || outcome.is_stated() {
+        if outcome.beyond.is_none() || outcome.is_expected() {
             *self.0.entry((outcome.beyond, outcome.ending)).or_default() += 1;
         }
     }
 
     /// The cells that occurred, each with its number of paths.
-    pub fn cells(&self) -> impl Iterator<Item = (Option<Beyond>, Ending, u64)> {
+    pub fn cells(&self) -> impl Iterator<Item = (Option<UnsupportedOperation>, OutcomeKind, u64)> {
         let cells = self.0.iter();
-        cells.map(|((beyond, ending), count)| (*beyond, *ending, *count))
+        cells.map(|((operation, ending), count)| (*operation, *ending, *count))
     }
 
     /// Adds the counts of `other`.
@@ -31,12 +31,14 @@ impl Table {
     }
 }
 
-impl FromIterator<(Option<Beyond>, Ending, u64)> for Table {
-    fn from_iter<I: IntoIterator<Item = (Option<Beyond>, Ending, u64)>>(cells: I) -> Self {
+impl FromIterator<(Option<UnsupportedOperation>, OutcomeKind, u64)> for Table {
+    fn from_iter<I: IntoIterator<Item = (Option<UnsupportedOperation>, OutcomeKind, u64)>>(
+        cells: I,
+    ) -> Self {
         Table(
             cells
                 .into_iter()
-                .map(|(beyond, ending, count)| ((beyond, ending), count))
+                .map(|(operation, ending, count)| ((operation, ending), count))
                 .collect(),
         )
     }
@@ -45,15 +47,18 @@ impl FromIterator<(Option<Beyond>, Ending, u64)> for Table {
 /// Formats the table as Markdown. An empty cell is an outcome that is not allowed, and 0 is one that is allowed but did not occur.
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let endings = Ending::ALL.map(Ending::label).join(" | ");
+        let endings = OutcomeKind::ALL.map(OutcomeKind::label).join(" | ");
         writeln!(f, "| the operator | {endings} |")?;
-        writeln!(f, "|---{}|", "|---".repeat(Ending::ALL.len()))?;
-        let rows = std::iter::once(None).chain(Beyond::ALL.map(Some));
-        for beyond in rows {
-            let description = beyond.map_or("does only what is supported", Beyond::description);
-            let cells = Ending::ALL.map(|ending| {
-                let is_allowed = beyond.is_none_or(|beyond| beyond.may_end(ending));
-                match self.0.get(&(beyond, ending)) {
+        writeln!(f, "|---{}|", "|---".repeat(OutcomeKind::ALL.len()))?;
+        let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
+        for operation in rows {
+            let description = operation.map_or(
+                "does only what is supported",
+                UnsupportedOperation::description,
+            );
+            let cells = OutcomeKind::ALL.map(|ending| {
+                let is_allowed = operation.is_none_or(|operation| operation.allows(ending));
+                match self.0.get(&(operation, ending)) {
                     Some(count) => count.to_string(),
                     None if is_allowed => "0".to_owned(),
                     None => String::new(),

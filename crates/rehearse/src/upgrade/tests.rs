@@ -1,4 +1,4 @@
-use super::{Beyond, Ending, Leg, Path, Scope, Table, run};
+use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
 use crate::Step;
 use engine::playback as scenarios;
 use engine::playback::Options;
@@ -6,9 +6,13 @@ use scenario::parse;
 
 #[test]
 fn a_path_is_a_scenario_with_the_same_hash() {
-    for (seed, scope) in (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::Beyond)])
-    {
-        let outcome = run(&Path::drawn(seed, scope), seed);
+    for (seed, scope) in (1..=12).flat_map(|seed| {
+        [
+            (seed, Scope::Supported),
+            (seed, Scope::UnsupportedOperation),
+        ]
+    }) {
+        let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
         let scenario = parse(&text).expect("a path's run can be read again");
         let again = scenarios::run(&scenario, &Options::default(), &mut |_| {
@@ -23,10 +27,10 @@ fn a_path_is_a_scenario_with_the_same_hash() {
 fn simpler_paths_are_smaller_and_stay_supported() {
     let weight = |path: &Path| path.to_string().len();
     for seed in 0..200 {
-        let path = Path::drawn(seed, Scope::Supported);
-        assert_eq!(path.meant().1, None, "{path}");
+        let path = Path::generate(seed, Scope::Supported);
+        assert_eq!(path.expected_state().1, None, "{path}");
         for simpler in path.simpler() {
-            assert_eq!(simpler.meant().1, None, "{simpler}");
+            assert_eq!(simpler.expected_state().1, None, "{simpler}");
             assert!(weight(&simpler) <= weight(&path), "{simpler} of {path}");
         }
     }
@@ -34,19 +38,19 @@ fn simpler_paths_are_smaller_and_stay_supported() {
 
 #[test]
 fn human_output_uses_standard_terms_and_stored_values_stay() {
-    let texts = |ending: Ending| [ending.name(), ending.label()];
-    assert_eq!(texts(Ending::AsAsked), ["as asked", "as requested"]);
+    let texts = |ending: OutcomeKind| [ending.name(), ending.label()];
+    assert_eq!(texts(OutcomeKind::AsAsked), ["as asked", "as requested"]);
     assert_eq!(
-        texts(Ending::NotAsAsked),
+        texts(OutcomeKind::NotAsAsked),
         ["not as asked", "not as requested"]
     );
-    assert_eq!(texts(Ending::NoLeader), ["no leader"; 2]);
+    assert_eq!(texts(OutcomeKind::NoLeader), ["no leader"; 2]);
     assert_eq!(
-        Beyond::MajorityLost.words(),
+        UnsupportedOperation::MajorityLost.name(),
         "formats a majority of the voters anew"
     );
     assert_eq!(
-        Beyond::MajorityLost.description(),
+        UnsupportedOperation::MajorityLost.description(),
         "reformats a majority of the voters"
     );
     let table = Table::default().to_string();
@@ -58,25 +62,25 @@ fn human_output_uses_standard_terms_and_stored_values_stay() {
 
 #[test]
 fn an_unsupported_operation_is_reported() {
-    let is_removal = |leg: &Leg| matches!(leg.step, Step::RemoveVoter(_));
+    let is_removal = |entry: &PathStep| matches!(entry.step, Step::RemoveVoter(_));
     let found = (0..200).find_map(|seed| {
-        let path = Path::drawn(seed, Scope::Beyond);
-        let is_wanted = path.meant().1 == Some(Beyond::StaticVoters);
+        let path = Path::generate(seed, Scope::UnsupportedOperation);
+        let is_wanted = path.expected_state().1 == Some(UnsupportedOperation::StaticVoters);
         (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
     });
     let (seed, path) = found.expect("some path ends with the removal of a static voter");
     let outcome = run(&path, seed);
-    assert_eq!(outcome.ending, Ending::Refused, "{outcome}");
+    assert_eq!(outcome.ending, OutcomeKind::Refused, "{outcome}");
 }
 
 /// KAFKA-20839 occurs if new leaders are cut off on a release that has the bug.
 #[test]
 fn a_known_bug_is_reported_as_the_cause() {
     let outcome = run(
-        &Path::drawn(SEED_OF_KAFKA_20839, Scope::Supported),
+        &Path::generate(SEED_OF_KAFKA_20839, Scope::Supported),
         SEED_OF_KAFKA_20839,
     );
-    assert_eq!(outcome.ending, Ending::Violated, "{outcome}");
+    assert_eq!(outcome.ending, OutcomeKind::Violated, "{outcome}");
     assert_eq!(outcome.known_bugs(), ["KAFKA-20839"]);
 }
 

@@ -30,7 +30,7 @@ impl Topology {
     }
 
     /// Generates the topology of a seed. Half of the seeds have combined nodes, with or without a separate broker.
-    pub fn drawn(seed: u64) -> Self {
+    pub fn generate(seed: u64) -> Self {
         let mut rng = Rng::from_seed(seed).fork("topology");
         let is_combined = rng.chance(1, 2);
         let brokers = if is_combined {

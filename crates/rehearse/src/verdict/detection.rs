@@ -13,7 +13,7 @@ use super::brokers::{Unavailable, When};
 use super::inputs::Inputs;
 use super::problem::{Problem, ProblemKind};
 use super::text::LostRange;
-use crate::diagnose::gathered;
+use crate::diagnose::deduplicate;
 use crate::facts::deciding_feature;
 use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
 
@@ -36,12 +36,12 @@ pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
         .chain(all_logs_torn(given, plan))
         .chain(exits)
         .chain(
-            gathered(check.faults.iter().chain(&given.next_restart.faults))
+            deduplicate(check.faults.iter().chain(&given.next_restart.faults))
                 .into_iter()
                 .map(ProblemKind::Fault),
         )
         .chain(
-            gathered(check.warnings.iter().chain(&given.next_restart.warnings))
+            deduplicate(check.warnings.iter().chain(&given.next_restart.warnings))
                 .into_iter()
                 .map(ProblemKind::Irregularity),
         )

@@ -176,8 +176,10 @@ impl<'a> Verdict<'a> {
     }
 
     /// Whether the kind of any problem satisfies a predicate.
-    pub fn has(&self, is_meant: impl Fn(&ProblemKind) -> bool) -> bool {
-        self.problems.iter().any(|problem| is_meant(&problem.kind))
+    pub fn has(&self, is_selected: impl Fn(&ProblemKind) -> bool) -> bool {
+        self.problems
+            .iter()
+            .any(|problem| is_selected(&problem.kind))
     }
 
     /// Whether every run was made and compared with the input, and no loss was found. Messages may be unchecked.

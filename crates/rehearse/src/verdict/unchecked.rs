@@ -119,7 +119,7 @@ pub(super) fn all(
 
 /// What the runs leave out, if they have a real node.
 pub(super) fn on_real_nodes(timings: &Timings) -> Option<Unchecked> {
-    let mut runs = timings.endings.iter().map(|ending| &ending.example);
+    let mut runs = timings.endings.iter().map(|group| &group.example);
     runs.any(|run| run.remarks.skipped.contains(&Skip::RealNode))
         .then(|| Unchecked {
             name: "real-nodes",

@@ -22,7 +22,7 @@ pub(crate) use self::uncommitted::Uncommitted;
 use super::history::History;
 use super::relation::{Prefix, Relation, Witness};
 use super::source::Source;
-use crate::loss::{Loss, matters};
+use crate::loss::{Loss, changes_state};
 
 /// What the phases of one run have found.
 pub(crate) struct RunAudit<'a> {
@@ -191,7 +191,7 @@ pub(crate) fn lost_span<'a>(
     let mut spans = Vec::from_iter(unread);
     let mut is_loss = !spans.is_empty();
     for batch in batches {
-        is_loss = is_loss || matters(batch) && !uncommitted.has(batch);
+        is_loss = is_loss || changes_state(batch) && !uncommitted.has(batch);
         spans.push((batch.base_offset(), batch.last_offset()));
     }
     let span = spans

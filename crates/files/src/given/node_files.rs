@@ -9,6 +9,9 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{legacy, partition_metadata};
 use world::SimDisk;
 
+#[doc(hidden)]
+pub use crate::compat::StandingFile;
+
 /// Maximum size of a text file whose content is printed.
 const MAX_TEXT_BYTES: usize = 4096;
 /// Maximum number of records of one log that are printed, apart from its last batch.
@@ -22,14 +25,14 @@ const TEXT_FILES: [&str; 4] = [
 
 /// A file with a readable name and its content.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct StandingFile {
+pub struct NodeFile {
     /// Path relative to the folder of the node's `server.properties`, if the file is below it, or else the whole
     /// path.
     pub name: String,
     pub content: Bytes,
 }
 
-impl StandingFile {
+impl NodeFile {
     /// Whether this is the `meta.properties` file.
     pub fn is_meta_properties(&self) -> bool {
         path::file_name(&self.name) == meta_properties::FILE_NAME
@@ -49,7 +52,7 @@ impl StandingFile {
 }
 
 /// All files in the directories of a node, sorted by name. The folders of topic partitions are left out.
-pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<StandingFile> {
+pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> Vec<NodeFile> {
     let listed = list(disk, config, config_path).into_iter();
     listed.filter_map(|file| file.read(disk)).collect()
 }
@@ -58,7 +61,7 @@ pub fn files(disk: &mut impl Disk, config: &ServerConfig, config_path: &str) -> 
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub struct ListedFile {
-    /// See [`StandingFile::name`].
+    /// See [`NodeFile::name`].
     pub name: String,
     pub size: u64,
     path: String,
@@ -66,14 +69,14 @@ pub struct ListedFile {
 
 impl ListedFile {
     /// Reading a copy in memory cannot fail. A node that could not be copied completely is not rehearsed.
-    fn read(&self, disk: &mut impl Disk) -> Option<StandingFile> {
-        Some(StandingFile {
+    fn read(&self, disk: &mut impl Disk) -> Option<NodeFile> {
+        Some(NodeFile {
             name: self.name.clone(),
             content: disk.read(&self.path).ok()?,
         })
     }
 
-    /// See [`StandingFile::text`].
+    /// See [`NodeFile::text`].
     pub fn text(&self, disk: &mut impl Disk) -> Option<String> {
         let file = (self.size <= MAX_TEXT_BYTES as u64).then(|| self.read(disk))??;
         file.text().map(str::to_owned)

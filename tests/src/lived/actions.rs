@@ -1,8 +1,8 @@
 //! Translates the recorded actions into commands of a scenario.
 
-use super::header::{Quorum, ids, quorum_settings, word_of};
+use super::header::{Quorum, ids, quorum_settings, quoted};
 use super::log::PARTITION;
-use super::player::{Player, Said, leader};
+use super::player::{Player, StepResult, leader};
 use super::recording::{Item, items};
 use crate::recorded::Batch;
 use crate::recorded::lived::{
@@ -12,7 +12,7 @@ use records::NodeId;
 
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.
-    pub(super) fn act(&mut self, entry: &Done) -> Said<()> {
+    pub(super) fn act(&mut self, entry: &Done) -> StepResult<()> {
         let mut left = items(entry);
         match &entry.action.deed {
             Deed::Format(action) => self.format(action)?,
@@ -26,7 +26,7 @@ impl Player<'_, '_, '_> {
                 };
                 let nodes = self.nodes(&action.signal);
                 if !nodes.is_empty() {
-                    self.say(&format!("{verb} {}", ids(&nodes)))?;
+                    self.execute(&format!("{verb} {}", ids(&nodes)))?;
                 }
             }
             Deed::Wipe(action) => self.wipe(action)?,
@@ -40,12 +40,12 @@ impl Player<'_, '_, '_> {
             }
             Deed::Save(action) => self.save(&action.save)?,
         }
-        self.come_about(&left)?;
+        self.await_effect(&left)?;
         self.quiet(&entry.action)
     }
 
     /// Delays registrations that came later in the recording.
-    pub(super) fn hold_unregistered(&mut self, left: &[Item<'_>]) -> Said<()> {
+    pub(super) fn hold_unregistered(&mut self, left: &[Item<'_>]) -> StepResult<()> {
         for item in left {
             if let Item::Own(batch) = item {
                 for id in batch.registered() {
@@ -59,12 +59,12 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits, because the recorder waited until nothing was appended to the log for some time.
-    fn quiet(&mut self, action: &Action) -> Said<()> {
+    fn quiet(&mut self, action: &Action) -> StepResult<()> {
         if !matches!(action.deed, Deed::Tool(_) | Deed::Start(_) | Deed::Stop(_)) {
             return Ok(());
         }
         let millis = (action.quiet.unwrap_or(0.7) * 1000.0) as u64;
-        self.say(&format!("run {millis}ms")).map(|_| ())
+        self.execute(&format!("run {millis}ms")).map(|_| ())
     }
 
     /// The controllers that an action names.
@@ -91,9 +91,9 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    fn wipe(&mut self, action: &WipeNodes) -> Said<()> {
+    fn wipe(&mut self, action: &WipeNodes) -> StepResult<()> {
         for id in self.nodes(&action.wipe) {
-            self.say(&match action.what.as_deref() {
+            self.execute(&match action.what.as_deref() {
                 Some("metadata") => format!("remove {id}:__cluster_metadata-0"),
                 _ => format!("wipe {id}"),
             })?;
@@ -101,7 +101,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    fn format(&mut self, action: &FormatNodes) -> Said<()> {
+    fn format(&mut self, action: &FormatNodes) -> StepResult<()> {
         let nodes = &self.nodes(&action.format);
         if nodes.is_empty() {
             return Ok(());
@@ -129,7 +129,7 @@ impl Player<'_, '_, '_> {
         let features = action.features.iter();
         words.extend(features.map(|feature| format!("feature {feature}")));
         let command = words.join(" ");
-        for line in self.say(&command)? {
+        for line in self.execute(&command)? {
             if !line.contains("formatted with") {
                 self.differ(line);
             }
@@ -169,7 +169,12 @@ impl Player<'_, '_, '_> {
         false
     }
 
-    fn start(&mut self, action: &StartNodes, number: u64, left: &mut Vec<Item<'_>>) -> Said<()> {
+    fn start(
+        &mut self,
+        action: &StartNodes,
+        number: u64,
+        left: &mut Vec<Item<'_>>,
+    ) -> StepResult<()> {
         let down: Vec<NodeId> = self
             .nodes(&action.start)
             .into_iter()
@@ -182,7 +187,7 @@ impl Player<'_, '_, '_> {
             Some(version) => format!("start {} on {version}", ids(&down)),
             None => format!("start {}", ids(&down)),
         };
-        self.say(&command)?;
+        self.execute(&command)?;
         for id in &down {
             self.learn_directory(*id);
             if !left.iter().any(|item| registers(item, *id)) && self.is_held_back(number, *id) {
@@ -203,19 +208,19 @@ impl Player<'_, '_, '_> {
             && left[..place].is_empty()
             && let Item::Leads(wanted, batch) = left[place].clone()
         {
-            self.steer(wanted)?;
-            if self.led_by(wanted)? {
-                self.led(batch)?;
+            self.favour_candidate(wanted)?;
+            if self.await_leader(wanted)? {
+                self.await_activation(batch)?;
             }
             self.heal()?;
             left.remove(place);
         } else if leader(self.session.world()).is_none() {
-            self.say("run 10s")?;
+            self.execute("run 10s")?;
         }
         Ok(())
     }
 
-    fn stop(&mut self, action: &StopNodes, left: &mut Vec<Item<'_>>) -> Said<()> {
+    fn stop(&mut self, action: &StopNodes, left: &mut Vec<Item<'_>>) -> StepResult<()> {
         let all = self.recording.controllers();
         let stopped = action.stopped.iter().copied().map(NodeId);
         let stopped: Vec<NodeId> = stopped
@@ -230,37 +235,37 @@ impl Player<'_, '_, '_> {
         };
         // The next leader must be the same as in the recording. If there was none, there must be none here.
         if let Some((wanted, _)) = next {
-            self.steer(wanted)?;
+            self.favour_candidate(wanted)?;
         } else if self
             .session
             .leader()
             .is_some_and(|id| stopped.contains(&id))
         {
-            self.steer(NodeId(-1))?;
+            self.favour_candidate(NodeId(-1))?;
         }
         let verb = if action.how.as_deref() == Some("term") {
             "stop"
         } else {
             "crash"
         };
-        self.say(&format!("{verb} {}", ids(&stopped)))?;
+        self.execute(&format!("{verb} {}", ids(&stopped)))?;
         self.last_stopped.clone_from(&stopped);
         for id in &stopped {
             self.forget_held(*id);
         }
         if let Some((wanted, batch)) = next {
-            if self.led_by(wanted)? {
-                self.led(batch)?;
+            if self.await_leader(wanted)? {
+                self.await_activation(batch)?;
             }
             left.remove(0);
         }
         self.heal()
     }
 
-    fn configure(&mut self, action: &ConfigureNodes) -> Said<()> {
+    fn configure(&mut self, action: &ConfigureNodes) -> StepResult<()> {
         for id in &self.nodes(&action.configure) {
             for (key, value) in &action.config {
-                self.say(&format!("set {id} {key} {}", word_of(value)))?;
+                self.execute(&format!("set {id} {key} {}", quoted(value)))?;
             }
             let Some(word) = &action.quorum else {
                 continue;
@@ -271,27 +276,27 @@ impl Player<'_, '_, '_> {
                 Quorum::Dynamic => "voters",
             };
             for line in quorum_settings(self.recording, *id, quorum) {
-                self.say(&line)?;
+                self.execute(&line)?;
             }
-            self.say(&format!("set {id} controller.quorum.{other} \"\""))?;
+            self.execute(&format!("set {id} controller.quorum.{other} \"\""))?;
         }
         Ok(())
     }
 
-    fn wait(&mut self, what: &Wait) -> Said<()> {
+    fn wait(&mut self, what: &Wait) -> StepResult<()> {
         match what {
             Wait::Seconds(seconds) => {
                 let millis = (seconds * 1000.0) as u64;
-                self.say(&format!("run {millis}ms")).map(|_| ())
+                self.execute(&format!("run {millis}ms")).map(|_| ())
             }
             Wait::CaughtUp { .. } => self.caught_up(),
             Wait::LogStart { .. } => self.log_starts(&[self.session.leader().unwrap_or(NodeId(1))]),
-            Wait::Snapshots { .. } => self.say("run 3s").map(|_| ()),
+            Wait::Snapshots { .. } => self.execute("run 3s").map(|_| ()),
         }
     }
 
     /// Nodes clean their logs at different times. Waits until these nodes have deleted their first segments.
-    pub(super) fn log_starts(&mut self, nodes: &[NodeId]) -> Said<()> {
+    pub(super) fn log_starts(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         for id in nodes {
             let id = *id;
             let first = format!("{PARTITION}/{:020}.log", 0);
@@ -308,7 +313,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits for the logs that were already cleaned when the recorder saved the directories.
-    fn save(&mut self, label: &str) -> Said<()> {
+    fn save(&mut self, label: &str) -> StepResult<()> {
         let mut cleaned = Vec::new();
         let saved = self.recording.outcome.directories.get(label);
         for (node, files) in saved.into_iter().flatten() {
@@ -326,9 +331,9 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits until every running controller has the whole log of the leader.
-    pub(super) fn caught_up(&mut self) -> Said<()> {
+    pub(super) fn caught_up(&mut self) -> StepResult<()> {
         let Some(leader) = self.session.leader().and_then(|id| self.session.node(id)) else {
-            return self.say("run 3s").map(|_| ());
+            return self.execute("run 3s").map(|_| ());
         };
         let end = leader.replica().log_end_offset();
         for id in self.running() {
@@ -348,12 +353,12 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits for the effects of an action one after the other.
-    pub(super) fn come_about(&mut self, left: &[Item<'_>]) -> Said<()> {
+    pub(super) fn await_effect(&mut self, left: &[Item<'_>]) -> StepResult<()> {
         for item in left {
             match item {
                 Item::Leads(wanted, batch) => {
                     self.elect(*wanted)?;
-                    self.led(batch)?;
+                    self.await_activation(batch)?;
                 }
                 Item::Given(action, from, to) => {
                     self.write(&format!("{action}/{from}-{to}"), "")?;
@@ -363,7 +368,7 @@ impl Player<'_, '_, '_> {
                     if nodes.is_empty() {
                         self.committed(batch.end())?;
                     } else {
-                        self.let_register(&nodes)?;
+                        self.allow_registration(&nodes)?;
                     }
                 }
             }
@@ -372,7 +377,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Gives the recorded records to the active controller.
-    pub(super) fn write(&mut self, path: &str, options: &str) -> Said<()> {
+    pub(super) fn write(&mut self, path: &str, options: &str) -> StepResult<()> {
         let id = self.recording.id();
         // Batches that stay uncommitted are written by an isolated leader.
         let state = if options.is_empty() {
@@ -386,7 +391,7 @@ impl Player<'_, '_, '_> {
                 .is_some_and(node::Node::is_active)
         })?;
         let command = format!("write ../../tests/lived/{id}/result.json/{path}{options}");
-        for line in self.say(&command)? {
+        for line in self.execute(&command)? {
             if line.starts_with("not written") || line.starts_with("warning") {
                 self.differ(line);
             }
@@ -395,7 +400,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits after an election until the first batch of the leader is committed and its controller is active.
-    pub(super) fn led(&mut self, batch: &Batch) -> Said<()> {
+    pub(super) fn await_activation(&mut self, batch: &Batch) -> StepResult<()> {
         self.committed(batch.end())?;
         Ok(())
     }

@@ -8,14 +8,14 @@ use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 use releases::storage::BootstrapFile;
 
-use super::beyond::Beyond;
 use super::path::Path;
-use crate::{Exchange, QuorumFacts, Step};
+use super::unsupported::UnsupportedOperation;
+use crate::{NodeChanges, QuorumFacts, Step};
 use scenario::action::{Change, QuorumKind};
 
 /// The expected state of a cluster after some steps, if Kafka behaves as documented.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Standing {
+pub struct ExpectedState {
     /// The release that all nodes run.
     pub release: Release,
     pub facts: QuorumFacts,
@@ -28,21 +28,21 @@ pub struct Standing {
 impl Path {
     /// The expected final state if every request succeeds, and the first operation on the path that Kafka's documentation does not
     /// support.
-    pub fn meant(&self) -> (Standing, Option<Beyond>) {
-        let mut state = Standing::formatted(self);
-        let mut beyond = state.start(self.start.release).err();
-        for leg in &self.legs {
-            beyond = beyond.or(state.take(&leg.step).err());
+    pub fn expected_state(&self) -> (ExpectedState, Option<UnsupportedOperation>) {
+        let mut state = ExpectedState::formatted(self);
+        let mut operation = state.start(self.start.release).err();
+        for entry in &self.legs {
+            operation = operation.or(state.take(&entry.step).err());
         }
-        (state, beyond)
+        (state, operation)
     }
 
     /// Every unsupported operation on the path, with the number of its phase.
-    pub(super) fn unsupported(&self) -> Vec<(usize, Beyond)> {
-        let mut state = Standing::formatted(self);
+    pub(super) fn unsupported(&self) -> Vec<(usize, UnsupportedOperation)> {
+        let mut state = ExpectedState::formatted(self);
         let first = state.start(self.start.release);
         let phases =
-            std::iter::once(first).chain(self.legs.iter().map(|leg| state.take(&leg.step)));
+            std::iter::once(first).chain(self.legs.iter().map(|entry| state.take(&entry.step)));
         phases
             .enumerate()
             .filter_map(|(at, phase)| Some((at, phase.err()?)))
@@ -50,7 +50,7 @@ impl Path {
     }
 }
 
-impl Standing {
+impl ExpectedState {
     pub(super) fn formatted(path: &Path) -> Self {
         let table = path.tool.features();
         let version = path.metadata_version.unwrap_or(table.latest_production);
@@ -62,7 +62,7 @@ impl Standing {
         features.insert(KRAFT_VERSION.to_owned(), kraft_version);
         features.retain(|_, level| *level > 0);
         let nodes = path.nodes();
-        Standing {
+        ExpectedState {
             release: path.start.release,
             facts: QuorumFacts {
                 metadata_version: Some(version.0),
@@ -80,26 +80,26 @@ impl Standing {
     }
 
     /// Switches all nodes to a release.
-    pub(super) fn start(&mut self, release: Release) -> Result<(), Beyond> {
+    pub(super) fn start(&mut self, release: Release) -> Result<(), UnsupportedOperation> {
         self.release = release;
         let rules = release.rules();
         let (tool, formatted) = self.formatted;
         let for_itself = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
         if for_itself && release.base() < tool.base() {
-            return Err(Beyond::OlderThanTool);
+            return Err(UnsupportedOperation::OlderThanTool);
         }
         if formatted > rules.features.latest_production
             || self.facts.unsupported_by(&rules).is_some()
         {
-            return Err(Beyond::UnknownLevel);
+            return Err(UnsupportedOperation::UnknownLevel);
         }
         Ok(())
     }
 
     /// Applies a step to the expected state.
-    pub(super) fn take(&mut self, step: &Step) -> Result<(), Beyond> {
+    pub(super) fn take(&mut self, step: &Step) -> Result<(), UnsupportedOperation> {
         match step {
-            Step::Restart(exchange, _) | Step::Roll(exchange, _) => self.exchange(exchange),
+            Step::Restart(changes, _) | Step::Roll(changes, _) => self.apply_changes(changes),
             Step::UpdateFeature {
                 feature,
                 level,
@@ -130,17 +130,17 @@ impl Standing {
         }
     }
 
-    fn exchange(&mut self, exchange: &Exchange) -> Result<(), Beyond> {
-        let releases: BTreeSet<Release> = exchange.releases.values().copied().collect();
+    fn apply_changes(&mut self, changes: &NodeChanges) -> Result<(), UnsupportedOperation> {
+        let releases: BTreeSet<Release> = changes.releases.values().copied().collect();
         let results = releases.into_iter().map(|release| self.start(release));
         results.fold(Ok(()), Result::and)
     }
 
-    fn voter_change(&self, possible: bool) -> Result<(), Beyond> {
+    fn voter_change(&self, possible: bool) -> Result<(), UnsupportedOperation> {
         if self.facts.level(KRAFT_VERSION) == 0 {
-            Err(Beyond::StaticVoters)
+            Err(UnsupportedOperation::StaticVoters)
         } else if !possible || self.has_no_majority() {
-            Err(Beyond::ImpossibleVoters)
+            Err(UnsupportedOperation::ImpossibleVoters)
         } else {
             Ok(())
         }
@@ -152,7 +152,7 @@ impl Standing {
         voters - self.lost.len() <= voters / 2
     }
 
-    fn reformat(&mut self, id: NodeId) -> Result<(), Beyond> {
+    fn reformat(&mut self, id: NodeId) -> Result<(), UnsupportedOperation> {
         let newest = self.release.rules().features.latest_production;
         let (tool, version) = self.formatted;
         self.formatted = (tool.max(self.release), version.max(newest));
@@ -161,7 +161,7 @@ impl Standing {
         }
         self.lost.insert(id);
         if self.has_no_majority() {
-            return Err(Beyond::MajorityLost);
+            return Err(UnsupportedOperation::MajorityLost);
         }
         if self.facts.level(KRAFT_VERSION) == 0 {
             // It catches up, and is the same voter again.
@@ -170,7 +170,12 @@ impl Standing {
         Ok(())
     }
 
-    fn update(&mut self, feature: &str, level: i16, change: Change) -> Result<(), Beyond> {
+    fn update(
+        &mut self,
+        feature: &str,
+        level: i16,
+        change: Change,
+    ) -> Result<(), UnsupportedOperation> {
         let before = if feature == METADATA_VERSION {
             self.facts.metadata_version.replace(level).unwrap_or(0)
         } else {
@@ -184,12 +189,12 @@ impl Standing {
             .supported_features(UnstableFeatureVersions::Disabled);
         let range = supported.iter().find(|(name, _)| *name == feature);
         if !range.is_some_and(|(_, range)| range.contains(level)) {
-            return Err(Beyond::UnsupportedLevel);
+            return Err(UnsupportedOperation::UnsupportedLevel);
         }
         if feature == KRAFT_VERSION
             && rules.raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent
         {
-            return Err(Beyond::KRaftVersionTooEarly);
+            return Err(UnsupportedOperation::KRaftVersionTooEarly);
         }
         if change != Change::Upgrade || level < before {
             return self.downgrade(feature, (level, before));
@@ -198,14 +203,14 @@ impl Standing {
     }
 
     /// metadata.version can be downgraded only if no level in between changes the metadata records.
-    fn downgrade(&self, feature: &str, (to, from): (i16, i16)) -> Result<(), Beyond> {
+    fn downgrade(&self, feature: &str, (to, from): (i16, i16)) -> Result<(), UnsupportedOperation> {
         let table = self.release.rules().features;
         let mut between = table.metadata_versions.iter().filter(|info| {
             info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)
         });
         let changes = between.any(|info| info.changes_metadata == MetadataChange::Changed);
         if feature != METADATA_VERSION || changes {
-            return Err(Beyond::Downgrade);
+            return Err(UnsupportedOperation::Downgrade);
         }
         Ok(())
     }

@@ -1,0 +1,102 @@
+//! The names of earlier releases. They keep working, and nothing else in this crate uses them.
+
+use records::NodeId;
+use releases::Release;
+
+use crate::Plan;
+use crate::diagnose::{RecoveryProcedure, Trial};
+use crate::upgrade::{Coverage, Outcome, Path, Scope, Topology};
+
+pub use crate::diagnose::{deduplicate as gathered, differing_logs as apart};
+pub use crate::upgrade::{
+    ExpectedState as Standing, OutcomeKind as Ending, PathStep as Leg, Transition as Passage,
+    UnsupportedOperation as Beyond, fault_names as troubles,
+};
+
+/// The names in the crate root, where `Ending` was another type.
+pub(crate) mod root {
+    pub use crate::{
+        NodeChanges as Exchange, RollbackCheck as LookBack, RunGroup as Ending, StartEvent as Beat,
+        describe_releases as on,
+    };
+}
+
+#[doc(hidden)]
+impl Path {
+    pub fn drawn(seed: u64, scope: Scope) -> Self {
+        Self::generate(seed, scope)
+    }
+
+    pub fn drawn_among(seed: u64, scope: Scope, releases: &[Release]) -> Self {
+        Self::generate_with(seed, scope, releases)
+    }
+
+    pub fn meant(&self) -> (Standing, Option<Beyond>) {
+        self.expected_state()
+    }
+}
+
+#[doc(hidden)]
+impl Topology {
+    pub fn drawn(seed: u64) -> Self {
+        Self::generate(seed)
+    }
+}
+
+#[doc(hidden)]
+impl Outcome {
+    pub fn is_as_asked(&self) -> bool {
+        self.is_as_requested()
+    }
+
+    pub fn is_stated(&self) -> bool {
+        self.is_expected()
+    }
+
+    pub fn passages(&self) -> Vec<Passage> {
+        self.transitions()
+    }
+}
+
+#[doc(hidden)]
+impl Coverage {
+    pub fn passages(&self) -> impl Iterator<Item = (&Passage, u64)> {
+        self.transitions()
+    }
+}
+
+#[doc(hidden)]
+impl Ending {
+    pub fn sentence(self) -> &'static str {
+        self.description()
+    }
+}
+
+#[doc(hidden)]
+impl Beyond {
+    pub fn words(self) -> &'static str {
+        self.name()
+    }
+
+    pub fn may_end(self, ending: Ending) -> bool {
+        self.allows(ending)
+    }
+}
+
+#[doc(hidden)]
+impl Trial {
+    pub fn is_well(&self) -> bool {
+        self.is_healthy()
+    }
+}
+
+#[doc(hidden)]
+impl RecoveryProcedure {
+    pub fn tried_on(&self, plan: &Plan) -> Plan {
+        self.applied_to(plan)
+    }
+
+    pub fn lets_vote_as_it_is(&self, id: NodeId) -> bool {
+        self.votes_with_current_log(id)
+    }
+}
