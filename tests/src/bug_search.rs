@@ -46,7 +46,7 @@ const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 /// The first seeds of two ranges are this far apart.
 const BETWEEN_RANGES: u64 = 100_000;
 
-/// A bug in a release. All other known bugs that random runs can meet are removed, so that none of them is the reason for a failure.
+/// A bug in a release. All other known bugs that random runs can trigger are removed, so that none of them is the reason for a failure.
 #[derive(Clone, Copy, Debug)]
 pub struct Bug {
     /// The name for `--with`.
@@ -54,7 +54,7 @@ pub struct Bug {
     pub release: Release,
 }
 
-/// A run that fails with a bug, and holds without it.
+/// A run that fails with a bug, and passes without it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Hit {
     pub profile: String,
@@ -81,7 +81,7 @@ pub struct Search {
     pub found: usize,
     /// Number of seed ranges that were searched.
     pub ranges: usize,
-    /// The most runs in each range.
+    /// The maximum number of runs in each range.
     pub limit: u64,
     /// The commands without which none of the found runs fails.
     pub needs: BTreeSet<String>,

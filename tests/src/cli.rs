@@ -30,13 +30,13 @@ pub fn golden_work(id: &str) -> Work {
     }
 }
 
-/// Unpacks the controllers of a lived-in cluster, as they were saved with this label, to a temporary folder. Returns
-/// the folder and the paths of the configurations.
+/// Unpacks the controllers of a cluster history, as they were saved with this label, to a temporary folder. Returns the folder and the
+/// paths of the configurations.
 pub fn lived_work(cell: &str, label: &str) -> (TempDir, Vec<String>) {
     saved_work(&root().join("tests/lived").join(cell), label)
 }
 
-/// The same of a lived cell anywhere.
+/// Like [`lived_work`], for a cluster history in any folder.
 pub fn saved_work(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
     let archive = cell.join("controllers.tar.xz");
     let work = tempfile::tempdir().expect("a temporary folder");

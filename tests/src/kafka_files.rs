@@ -27,7 +27,7 @@ const TAMPERED: [&str; 9] = [
     "e-boot-", "e-zero-", "e-log-", "e-state-", "e-left-", "e-meta-", "g-empty-", "g-torn-", "x-",
 ];
 
-/// All files of the golden cells and the lived-in clusters. Files with equal names and contents appear only once.
+/// All files of the golden cells and the cluster histories. Files with equal names and contents appear only once.
 pub fn distinct() -> Vec<KafkaFile> {
     let tests = root().join("tests");
     let mut archives = files(&tests.join("golden"), &["input.tar.gz"]);

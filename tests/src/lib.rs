@@ -3,13 +3,12 @@
 //! This crate does not know how kraftsim computes its results. It runs kraftsim like a user (or calls the same
 //! function in this process) and compares the results.
 //!
-//! Modules in reading order: [`repository`] (the paths in the repository), [`recorded`] (typed recordings of real
-//! Kafka), [`agree`] (judges the cells), [`lived`] (judges the lived-in clusters), [`cli`] (command lines and their
-//! output), [`kafka_files`] (the files of real Kafka), [`readers`] (the readers of files), [`hostile`] (unusual
-//! inputs), [`museum`] (Kafka's known bugs and their scenarios), [`mutants`] (planted bugs that random runs must find),
-//! [`bug_search`] (searches both kinds of bugs),
-//! [`schedules`] (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of
-//! real servers, compared with rehearsals), [`tier`] (the length of tests), [`xtask`] (the tools).
+//! Modules in reading order: [`repository`] (the paths in the repository), [`recorded`] (typed recordings of real Kafka), [`agree`]
+//! (judges the cells), [`lived`] (judges the cluster histories), [`cli`] (command lines and their output), [`kafka_files`] (the files
+//! of real Kafka), [`readers`] (the readers of files), [`hostile`] (unusual inputs), [`museum`] (Kafka's known bugs and their
+//! scenarios), [`mutants`] (injected bugs that random runs must find), [`bug_search`] (searches both kinds of bugs), [`schedules`]
+//! (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of real servers, compared with rehearsals),
+//! [`tier`] (the length of tests), [`xtask`] (the tools).
 #![allow(
     clippy::float_arithmetic,
     reason = "recordings of Kafka have times and values as floats"

@@ -14,7 +14,7 @@ use crate::bug_search::{Bug, Searches, seeds_until_found};
 /// The file with the results of the searches.
 pub const RESULTS: &str = "tests/museum-seeds.jsonl";
 
-/// The table stands between this heading and the next one.
+/// The table is between this heading and the next one.
 const HEADING: &str = "## Injectable bugs\n";
 const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";

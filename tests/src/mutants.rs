@@ -1,4 +1,4 @@
-//! Searches planted bugs with random runs, and prints `docs/generated/mutants.md`.
+//! Searches injected bugs with random runs, and prints `docs/generated/mutants.md`.
 
 use std::fmt::Write as _;
 

@@ -17,7 +17,7 @@ pub(super) struct CallRecorder {
     /// The calls of the controller.
     pub calls: Vec<Call>,
     /// The event that the controller ran.
-    pub ran: Option<EventKind>,
+    pub handled_event: Option<EventKind>,
 }
 
 /// How a listener handles an event.
@@ -38,7 +38,7 @@ impl CallRecorder {
             snapshot_batches: rules.listener.snapshot_batches,
             callbacks: Vec::new(),
             calls: Vec::new(),
-            ran: None,
+            handled_event: None,
         }
     }
 }
@@ -90,6 +90,6 @@ impl SeamWatcher for CallRecorder {
     }
 
     fn ran(&mut self, event: EventKind) {
-        self.ran = Some(event);
+        self.handled_event = Some(event);
     }
 }

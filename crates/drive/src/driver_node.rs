@@ -37,7 +37,7 @@ pub(super) struct DriverNode {
     /// read after it.
     unread: VecDeque<(u64, Vec<ReadBatch>)>,
     faults_seen: usize,
-    outlived_seen: usize,
+    fatal_faults_seen: usize,
 }
 
 /// The effect of faults on a process.
@@ -175,8 +175,8 @@ impl DriverNode {
         let mut calls = recorded.calls;
         let faults = &controller.faults()[self.faults_seen..];
         self.faults_seen += faults.len();
-        let outlived = &controller.outlived_faults()[self.outlived_seen..];
-        self.outlived_seen += outlived.len();
+        let outlived = &controller.outlived_faults()[self.fatal_faults_seen..];
+        self.fatal_faults_seen += outlived.len();
         // A fault is counted before the controller renounces because of it.
         let resigns = calls
             .iter()
@@ -200,7 +200,7 @@ impl DriverNode {
         if !outlived.is_empty() {
             self.status = ProcessStatus::Failed;
         }
-        self.mark_read(recorded.ran, outlived.first());
+        self.mark_read(recorded.handled_event, outlived.first());
         for call in calls {
             self.note(call);
         }

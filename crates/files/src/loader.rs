@@ -39,7 +39,7 @@ impl Loader {
         }
     }
 
-    /// The same, for a scenario whose directories are already in memory.
+    /// A loader for a scenario whose directories are already in memory.
     pub fn of_files(scenario: &Path, loaded: BTreeMap<String, Files>) -> Self {
         Loader {
             loaded,

@@ -121,7 +121,7 @@ mod tests {
         for round in 0..8 {
             let path = temp.path().join(round.to_string());
             std::thread::scope(|scope| {
-                // Two writers are two pods whose processes have the same id.
+                // The two writers stand for two pods whose processes have the same id.
                 let writers = [(); 2].map(|()| scope.spawn(|| save_file(&path, &whole).unwrap()));
                 while writers.iter().any(|writer| !writer.is_finished()) {
                     if let Ok(found) = fs::metadata(&path) {

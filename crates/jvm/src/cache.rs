@@ -1,4 +1,4 @@
-//! The folders that are filled once for each user.
+//! The per-user cache of fetched releases and compiled classes.
 
 use std::fs::{self, File};
 use std::io;
@@ -42,7 +42,8 @@ fn manifest(folder: &Path) -> io::Result<String> {
 }
 
 fn is_complete(folder: &Path) -> bool {
-    matches!((fs::read_to_string(folder.join(MANIFEST)), manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
+    let stored = fs::read_to_string(folder.join(MANIFEST));
+    matches!((stored, manifest(folder)), (Ok(stored), Ok(actual)) if stored == actual)
 }
 
 /// The folder with this name, if it is complete.
@@ -50,7 +51,7 @@ pub(crate) fn find(name: &str) -> Option<PathBuf> {
     Some(cache_directory()?.join(name)).filter(|folder| is_complete(folder))
 }
 
-/// The folder with this name. If it is missing or damaged, `fill` writes it, and it appears as a whole.
+/// The folder with this name. If it is missing or damaged, `fill` writes it, and it appears atomically.
 pub(crate) fn folder(
     name: &str,
     fill: impl FnOnce(&Path) -> Result<(), DriverError>,

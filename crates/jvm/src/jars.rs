@@ -70,7 +70,7 @@ impl Jars {
         &self.path
     }
 
-    /// The modelled release that says what is expected of the jars.
+    /// The modelled release whose behaviour is expected of the jars.
     pub fn base(&self) -> Release {
         self.base
     }
@@ -98,7 +98,7 @@ impl Jars {
         !lock(&self.slots).is_empty()
     }
 
-    /// What the user should know about the runs so far, and what no verdict says.
+    /// Notes for the user about the runs so far, which no verdict includes.
     pub fn notes(&self) -> Vec<String> {
         lock(&self.shared.notes).iter().cloned().collect()
     }
@@ -137,7 +137,7 @@ impl Jars {
     /// A process in the JVM of this thread, or else in one that no process uses.
     fn process(&'static self) -> Process {
         let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
-        // A slot that is locked is at work for another thread.
+        // A locked slot is in use by another thread.
         let own = slots
             .iter()
             .find(|slot| slot.try_lock().is_ok_and(|slot| slot.owner == owner));

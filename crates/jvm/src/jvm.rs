@@ -86,7 +86,7 @@ pub(crate) struct Jvm {
     failure: Option<DriverError>,
     /// The files of its nodes.
     _directory: TempDir,
-    /// These tell their other holders that it still runs.
+    /// Other holders of these leases can see from them that the JVM is still running.
     _leases: Vec<Arc<()>>,
 }
 
@@ -109,7 +109,8 @@ impl Jvm {
         std::thread::Builder::new()
             .spawn(move || sender.send(follow(reader, shown)))
             .map_err(failed)?;
-        // Ctrl-C is for kraftsim, which then ends the run in order. A suspended JVM would not notice that, so it gets the signal too.
+        // Ctrl-C is for kraftsim, which then shuts the run down cleanly. A suspended JVM would not notice that, so it gets the signal
+        // too.
         #[cfg(unix)]
         if !options.has_debugger() {
             std::os::unix::process::CommandExt::process_group(&mut java, 0);

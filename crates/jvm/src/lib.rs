@@ -1,4 +1,4 @@
-//! Runs Kafka's own classes in a JVM, as nodes of the simulated world. It is no stable API.
+//! Runs Kafka's own classes in a JVM, as nodes of the simulated world. Its API is not stable.
 //!
 //! Reading order:
 //!

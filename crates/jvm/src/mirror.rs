@@ -1,4 +1,4 @@
-//! Keeps a process's real files and its simulated disk equal. The simulated disk is the truth between two processes.
+//! Keeps a process's real files and its simulated disk equal. Across restarts, the simulated disk is authoritative.
 
 use bytes::Bytes;
 use disk::{Disk, DiskError, EntryKind, path};

@@ -8,7 +8,7 @@ const OPTIONS: &[&str] = &[
     "-XX:Tier3InvocationThreshold=60",
     "-XX:Tier3MinInvocationThreshold=10",
     "-XX:Tier3BackEdgeThreshold=5000",
-    // Reflection generates a class for a method after this many calls, which pays only for the methods of steps.
+    // Reflection generates a class for a method after this many calls, which pays off only for methods that every step calls.
     "-Dsun.reflect.inflationThreshold=500",
     // Nearly all objects die within a step, and a small young generation touches less memory.
     "-Xmn32m",
@@ -90,7 +90,7 @@ impl Options {
             arguments.push("-Xms512m");
         }
         if !self.shows_output() {
-            // Log4j's complaint that it has no backend would pass for the reason of a failure.
+            // Log4j's complaint that it has no backend could be mistaken for the cause of a failure.
             arguments.push("-Dlog4j2.statusLoggerLevel=OFF");
         }
         let own = self.0.iter().filter(|(name, _)| *name == OWN_VARIABLE);

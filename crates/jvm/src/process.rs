@@ -35,7 +35,8 @@ impl Shared {
     }
 }
 
-/// A JVM, or its place after an endless loop has ended it. All processes of a run share one, so that they share its compiled code.
+/// Holds a JVM, and is empty after an endless loop has killed it. All processes of a run share one, so that they share its compiled
+/// code.
 pub(crate) struct Slot {
     pub(crate) owner: ThreadId,
     pub(crate) pipe: Option<Box<dyn Pipe>>,
@@ -90,7 +91,7 @@ impl Process {
         }
     }
 
-    /// Sends a command, and makes its file operations on the disk.
+    /// Sends a command, and applies its file operations to the disk.
     pub(crate) fn execute(
         &mut self,
         mut frame: Vec<u8>,

@@ -20,7 +20,7 @@ pub(crate) enum Item {
     End,
     /// The JVM waits for the result of the last operation.
     Confirm,
-    /// The bridge cannot go on.
+    /// The bridge has failed.
     Failure(String),
     /// The step does not end, and the JVM exits. The text has the top of the stack.
     Hang(String),

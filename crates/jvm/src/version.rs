@@ -5,7 +5,7 @@ use releases::Release;
 
 const OLDEST_LINE: (u32, u32) = (3, 9);
 
-/// The release that says what is expected of a build with this version.
+/// The release whose behaviour is expected of a build with this version.
 pub(crate) fn base_of(version: &str) -> Result<Release, DriverError> {
     nearest(version).ok_or_else(|| {
         DriverError(format!(

@@ -98,8 +98,8 @@ impl Directory {
         Ok(directory)
     }
 
-    /// The mark is written before the log grows, so that `kill -9` cannot leave more log than mark. It is not synced: after a power
-    /// loss, the log may count as foreign.
+    /// The mark is written before the log grows, so that `kill -9` cannot leave the log ahead of the mark. It is not synced: after a
+    /// power loss, the log may count as foreign.
     fn write_mark(&mut self, position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
             let file = if let Some(file) = &mut self.mark {

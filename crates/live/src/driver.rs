@@ -30,7 +30,7 @@ use crate::sockets::{self, Event, Outgoing, Responder};
 
 /// Time for the last messages of a process to reach their sockets.
 const LINGER: Duration = Duration::from_millis(50);
-/// `Time::MAX` is no instant.
+/// `Time::MAX` does not fit into an `Instant`.
 const MAX_SLEEP: Time = Time::from_secs(3_600);
 
 /// The guards that a user can turn off.

@@ -1,4 +1,4 @@
-//! Why a live node does not start, or cannot go on.
+//! Why a live node does not start, or cannot continue.
 
 use std::io;
 

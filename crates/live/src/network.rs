@@ -51,7 +51,7 @@ impl Network {
         }
     }
 
-    /// Refuses what a live node would silently not do. Returns the address of its listener.
+    /// Rejects the settings that a live node would silently ignore. Returns the address of its listener.
     pub(crate) fn listener(self, config: &ServerConfig) -> Result<Address, LiveError> {
         let unsupported = |key, supported| Err(LiveError::Unsupported { key, supported });
         if config.has_role(ProcessRole::Broker) {

@@ -26,7 +26,7 @@ const VERSION: u64 = 1;
 /// The first line is the longest: its files in base64, and the configuration.
 const MAX_LINE_BYTES: u64 = 2 * MAX_RECORDED_FILE_BYTES;
 
-/// All that decides how a node starts.
+/// Everything that determines how a node starts.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[non_exhaustive]
 pub struct Start {
@@ -175,7 +175,7 @@ fn decoded(text: &str, line: u64) -> Result<Bytes, RecordingError> {
         .map_err(|_| RecordingError::Malformed { line, problem })
 }
 
-/// Reads a recording step by step. A last line without its end is what `kill -9` leaves, and is ignored.
+/// Reads a recording step by step. An incomplete last line, as after `kill -9`, is ignored.
 #[derive(Debug)]
 pub struct Reader<R> {
     input: R,

@@ -21,7 +21,7 @@ pub struct LeftoverRegistration {
     pub(crate) blocks: Option<(String, i16)>,
 }
 
-/// Whose registration it is, which decides the remedy.
+/// The kind of node that registered, which determines the remedy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Owner {
     Voter,

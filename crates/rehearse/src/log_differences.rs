@@ -42,7 +42,7 @@ impl Inventory {
                 };
                 differences.push(format!("the logs of {both} diverge {place} offset {own}"));
             } else if self.first_state_change(longest, common_end).is_some() {
-                // A broker wins no election, and fetches what it lacks.
+                // A broker cannot be elected, and fetches the records that it lacks.
                 if log.is_of_controller {
                     behind.entry(common_end).or_default().push(log.node);
                 }

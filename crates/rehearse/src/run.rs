@@ -184,7 +184,7 @@ fn phase(
     }
     let mut outcome = observe_phase(runner, &before, quiet, auditor.inventory);
     crate::feature_update::name_level(step, &mut outcome.answers);
-    // A new disk has no armed crash either, although none has happened.
+    // Replacing a disk also disarms its crash, although the crash has not happened.
     let is_crash = matches!(fault, Some(PhaseFault::Crash(..)));
     outcome.troubled =
         has_fired && (!is_crash || runner.run().observer().crashes_at_disk() > crashes);

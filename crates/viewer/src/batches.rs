@@ -28,7 +28,7 @@ pub(crate) struct Batches {
 
 struct Listed {
     batch: Batch,
-    /// Otherwise the page gets only the header.
+    /// Whether the page gets the records. Otherwise it gets only the header.
     has_records: bool,
 }
 
@@ -86,9 +86,9 @@ impl Batches {
         index
     }
 
-    /// The parts of a file. A text is one part. Otherwise the parts are the indexes of the batches, and at the end the
-    /// negative number of bytes that are no whole batch. These may contain secrets, so the page does not get them.
-    /// `{"omitted": N}` stands for bytes that are left out.
+    /// The parts of a file. A text is one part. Otherwise the parts are the indexes of the batches, and at the end the negative number
+    /// of bytes that do not form a whole batch. These may contain secrets, so the page does not get them. `{"omitted": N}` stands for
+    /// bytes that are left out.
     pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<Value> {
         if !redact::has_batches(path)
             && let Ok(text) = str::from_utf8(bytes)
@@ -233,7 +233,7 @@ impl Batches {
     }
 }
 
-/// A number of things in memory. It always fits.
+/// Converts a count or an index, which always fits.
 pub(crate) fn signed(count: usize) -> i64 {
     i64::try_from(count).unwrap_or(i64::MAX)
 }

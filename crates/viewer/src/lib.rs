@@ -148,7 +148,7 @@ impl Report<'_> {
     }
 }
 
-/// Writes a page without runs. The page makes them from the scenarios, so this build must be alive: see [`has_simulator`].
+/// Writes a page without runs. The page makes them from the scenarios, so this build must include the simulator: see [`has_simulator`].
 pub fn write_playground(out: &mut impl Write, exercises: &[Exercise]) -> io::Result<()> {
     write_page(out, None, &about(exercises, &[], None), |_| Ok(()))
 }

@@ -38,7 +38,7 @@ pub struct Recording<'a> {
 }
 
 impl<'a> Recording<'a> {
-    /// The run as one of `runs` on a page that load files.
+    /// Applies the limits of a page. `runs` is the number of its runs that load files.
     pub(crate) fn on_page(self, report: &Report<'_>, runs: usize) -> PageRun<'a> {
         let failed = report
             .verdict
@@ -180,7 +180,7 @@ impl Serialize for PageRun<'_> {
 }
 
 impl PageRun<'_> {
-    /// The run in a few words.
+    /// The entry of the run in the page's list.
     pub(crate) fn summary(&self) -> impl Serialize {
         let outcome = self.recording.outcome;
         Summary {
@@ -298,7 +298,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
     violations.collect()
 }
 
-/// The commands that printed something else than the text says, with their lines.
+/// The commands that printed something other than their expected output, with their lines.
 fn output_mismatches(
     text: &str,
     scenario: &Scenario,
@@ -322,7 +322,7 @@ fn output_mismatches(
     others.collect()
 }
 
-/// Like the verdict. But a scenario without any expected output cannot differ from it.
+/// Whether the run passed. If the scenario has no expected output, only its expectations count.
 fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
     outcome.verdict() == Verdict::Held
         || (!scenario.has_transcript() && outcome.expectations_hold())

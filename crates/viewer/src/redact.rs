@@ -57,7 +57,7 @@ pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
     Batch::parse("", &bytes.into()).ok()
 }
 
-/// The file without secrets. `None` if they cannot be removed without changing what a controller makes of the file.
+/// The file without secrets. `None` if they cannot be removed without changing how a controller interprets the file.
 pub(crate) fn file(path: &str, content: &Bytes) -> Option<Bytes> {
     let kept_if =
         |is_understood: bool| (is_understood || is_blank(content)).then(|| content.clone());

@@ -6,7 +6,7 @@ use crate::{Embedding, Grid, Verdict};
 #[derive(Clone, Copy, Debug, Default)]
 #[non_exhaustive]
 pub struct Report<'a> {
-    /// Stands on top. The runs then only illustrate it, and get no verdict of their own.
+    /// The verdict at the top of the page. The runs then only illustrate it, and get no verdict of their own.
     pub verdict: Option<&'a Verdict>,
     pub grids: &'a [Grid],
     /// The command that made the runs.

@@ -35,7 +35,7 @@ pub(crate) enum Obstacle {
 }
 
 impl Saved {
-    /// For a run that loaded no files. `shown` is the text of `ran` as the page shows it.
+    /// For a run that loaded no files. `shown` is the text of `executed` as the page shows it.
     pub(crate) fn of(
         shown: &str,
         executed: &Scenario,

@@ -1,5 +1,4 @@
-//! Why nothing worked: what `kraftsim diagnose` says of every moment in which real Kafka had no leader, or in which a
-//! server had ended by itself.
+//! Runs `kraftsim diagnose` on every recorded outage: a state in which real Kafka had no leader, or a server had exited.
 
 use std::path::Path;
 
@@ -13,37 +12,37 @@ use crate::recorded::golden::Phase;
 use crate::recorded::lived::{self, Deed, StartNodes};
 use crate::recorded::{self, ReadError};
 
-/// So many timings are tried of the nodes as they are, and of each way out.
+/// The number of seeds for the unchanged nodes, and for each recovery procedure.
 const SEEDS: &str = "4";
 
-/// A moment without a leader, or with a server that had ended, and what is said of it.
+/// An outage with its diagnosis.
 #[derive(Clone, Debug)]
 pub struct Explained {
     pub cell: String,
-    /// `phase 2`, or `end` of a lived-in cluster.
+    /// `phase 2`, or `end` of a cluster history.
     pub moment: String,
-    /// What real Kafka came to: `no leader`, `exited`, `node 3 exited`.
+    /// The outcome in real Kafka: `no leader`, `exited`, `node 3 exited`.
     pub outcome: String,
     pub diagnosis: Diagnosis,
-    /// Whether real Kafka had a leader after a way out was taken.
+    /// Whether real Kafka had a leader after a recovery procedure.
     pub tried_for_real: bool,
 }
 
-/// What `diagnose --json` prints, as far as it is looked at here.
+/// The fields of `diagnose --json` that are checked here.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct Diagnosis {
     pub findings: Vec<Found>,
     pub ways_out: Vec<Way>,
 }
 
-/// Something that is wrong.
+/// A finding.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Found {
     pub cause: String,
     pub sentence: String,
 }
 
-/// What helps, as tried on copies.
+/// A recovery procedure that was verified on copies.
 #[derive(Clone, Debug, Deserialize)]
 pub struct Way {
     #[serde(rename = "do")]
@@ -57,7 +56,7 @@ impl Explained {
     }
 }
 
-/// What is said of each such moment of a cell of `tests/golden` or `tests/lived`.
+/// Diagnoses each outage in a cell of `tests/golden` or `tests/lived`.
 pub fn explain(kraftsim: &Kraftsim, cell: &Cell) -> Result<Vec<Explained>, String> {
     let failed = |error: ReadError| error.to_string();
     if cell.folder().join("controllers.tar.xz").is_file() {
@@ -93,7 +92,7 @@ fn outcome_of(phase: &Phase) -> Option<String> {
     }
 }
 
-/// Whether a way out was taken after this phase, and led to a leader with all its servers.
+/// Whether a recovery procedure followed this phase, and resulted in a leader with all servers running.
 fn was_recovered(cell: &UnpackedCell, at: usize) -> bool {
     let next = cell.outcome.phases.get(at + 1);
     cell.spec.way_out.is_some() && next.is_some_and(|next| outcome_of(next).is_none())
@@ -111,7 +110,7 @@ pub fn of_phase(
     diagnose(kraftsim, &base, copies)
 }
 
-/// A lived-in cluster that had no leader in the end.
+/// The outage at the end of a cluster history; `None` if the cluster had a leader.
 fn final_outage(
     kraftsim: &Kraftsim,
     cell: &Cell,

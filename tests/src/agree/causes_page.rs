@@ -1,4 +1,4 @@
-//! What `docs/generated/causes.md` holds.
+//! Generates `docs/generated/causes.md`.
 
 use std::fmt::Write as _;
 
@@ -17,7 +17,7 @@ current:
     cargo xtask agree --causes --table tests/golden tests/lived tests/ways-out
 ";
 
-/// The page over all such moments.
+/// The page that lists all outages.
 pub fn causes_page(explained: &[Explained]) -> String {
     let mut page = OPENING.to_owned();
     let count =
@@ -51,7 +51,7 @@ pub fn causes_page(explained: &[Explained]) -> String {
     page
 }
 
-/// The moments whose first finding is of this kind; none for an empty name.
+/// The outages whose first finding has this cause. An empty name selects those without a finding.
 fn of<'a>(explained: &'a [Explained], cause: &str) -> Vec<&'a Explained> {
     let first = |outage: &Explained| {
         let found = outage.diagnosis.findings.first();

@@ -12,7 +12,7 @@ use super::cell::{node_folders, point_at};
 use super::rehearsed::newest_record;
 use crate::recorded::golden::{Fatal, Phase, SpecPhase};
 
-/// Counts the processes that ended by themselves on both sides.
+/// Counts the processes that exited on both sides.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exits {
     /// The model names an exception.

@@ -104,14 +104,14 @@ impl Known {
     }
 
     /// Replaces every known placeholder in a JSON value by its actual value.
-    pub fn turned_back(&self, value: &Value) -> Value {
+    pub fn resolved(&self, value: &Value) -> Value {
         match value {
             Value::String(text) => self.values.get(text).unwrap_or(value).clone(),
-            Value::Array(items) => items.iter().map(|item| self.turned_back(item)).collect(),
+            Value::Array(items) => items.iter().map(|item| self.resolved(item)).collect(),
             Value::Object(fields) => {
                 let resolved = fields
                     .iter()
-                    .map(|(name, value)| (name.clone(), self.turned_back(value)));
+                    .map(|(name, value)| (name.clone(), self.resolved(value)));
                 Value::Object(resolved.collect::<Map<_, _>>())
             }
             _ => value.clone(),
@@ -121,7 +121,7 @@ impl Known {
     /// Replaces the known placeholders in the records of a batch.
     pub fn batch(&self, batch: &Batch) -> Batch {
         let records = batch.records.iter();
-        let resolved = records.map(|record| record.map(|value| self.turned_back(value)));
+        let resolved = records.map(|record| record.map(|value| self.resolved(value)));
         Batch {
             records: resolved.collect(),
             ..batch.clone()
@@ -191,7 +191,7 @@ mod tests {
         );
         assert_eq!(
             known
-                .turned_back(&serde_json::json!({"p": ["<port-1>", "<dir-2>"]}))
+                .resolved(&serde_json::json!({"p": ["<port-1>", "<dir-2>"]}))
                 .to_string(),
             r#"{"p":[9093,"<dir-2>"]}"#
         );

@@ -47,11 +47,19 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
     let brokers = image.cluster().brokers().map(|broker| {
         let earlier = before.cluster().broker(NodeId(broker.broker_id));
         let is_new = earlier.is_none_or(|earlier| earlier.broker_epoch != broker.broker_epoch);
-        let features = broker.features.iter().map(|feature| (&feature.name, (feature.min_supported_version, feature.max_supported_version)));
+        let features = broker.features.iter().map(|feature| {
+            (
+                &feature.name,
+                (feature.min_supported_version, feature.max_supported_version),
+            )
+        });
         let features: BTreeMap<_, _> = features.collect();
         let text = format!(
-            "newly registered {is_new}, fenced {}, shutting down {}, {} log directories, {features:?}",
-            broker.fenced, broker.in_controlled_shutdown, broker.log_dirs.len()
+            "newly registered {is_new}, fenced {}, shutting down {}, \
+                {} log directories, {features:?}",
+            broker.fenced,
+            broker.in_controlled_shutdown,
+            broker.log_dirs.len()
         );
         (format!("broker {}", broker.broker_id), text)
     });
@@ -159,7 +167,7 @@ struct Replay<'r, 'l, 's> {
     session: Session<'l, 's>,
     file: &'r RefCell<Value>,
     last_stopped: Vec<NodeId>,
-    /// Brokers that have lost a log directory. Which replicas lay in it is not reproduced.
+    /// Brokers that have lost a log directory. Which replicas were in it is not reproduced.
     reconfigured: Vec<NodeId>,
 }
 

@@ -26,7 +26,7 @@ pub struct ActionVerdict {
     pub differences: Vec<String>,
 }
 
-/// The result for one lived-in cluster.
+/// The result for one cluster history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LivedVerdict {
     pub title: String,
@@ -72,7 +72,7 @@ impl LivedVerdict {
     }
 }
 
-/// Repeats a recorded life, and compares the results.
+/// Repeats a recorded history, and compares the results.
 pub fn judge(recording: &Recording) -> LivedVerdict {
     let mut verdict = judge_against(recording, recording);
     let mut load = |path: &str| given(recording, path);
@@ -101,7 +101,7 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
     verdict
 }
 
-/// Repeats a recorded life, and compares the results with another recording of the same actions.
+/// Repeats a recorded history, and compares the results with another recording of the same actions.
 pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     let mut load = |path: &str| given(recording, path);
     let begun = Session::begin(&header(recording), &mut load);

@@ -1,5 +1,4 @@
-//! Compares kraftsim with lived-in clusters: recordings of whole lives of real clusters (`tests/lived`), which a
-//! simulated cluster repeats.
+//! Compares kraftsim with cluster histories: long recordings of real clusters (`tests/lived`), which a simulated cluster repeats.
 //!
 //! The actions of a cell are translated one after the other into commands of a scenario, and given to a running
 //! [`simulator::scenario::run::Session`]. Its text is the scenario in `simulations/lived`. Some results depend on

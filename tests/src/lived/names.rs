@@ -18,7 +18,7 @@ impl Names {
         self.directory_on(machine.id(), machine.disk());
     }
 
-    /// The directory id that stands on this disk of a node.
+    /// The directory id that is stored on this disk of a node.
     pub fn directory_on(&mut self, node: NodeId, disk: &SimDisk) {
         let file = disk.look("/data/meta.properties");
         let text = file.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());

@@ -34,7 +34,7 @@ pub(super) struct Player<'r, 'l, 's> {
     held: BTreeSet<NodeId>,
     /// The nodes that the last `stop` stopped.
     pub(super) last_stopped: Vec<NodeId>,
-    /// The exceptions of the simulated processes that ended by themselves.
+    /// The exceptions of the simulated processes that exited.
     pub(super) exceptions: Exceptions,
     /// The differences in the current action.
     pub(super) differences: Vec<String>,

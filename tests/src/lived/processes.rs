@@ -12,7 +12,7 @@ use crate::agree::{Exits, bootstrap_records, source_kind};
 /// The results of one process.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Process {
-    /// The reason for its end, if it ended by itself.
+    /// The reason for its end, if it exited.
     pub fault: Option<String>,
     /// The activations that wrote bootstrap records, with the number of these records and their source.
     pub bootstraps: Vec<(u64, String)>,
@@ -74,7 +74,7 @@ pub(super) fn simulated(journal: &[JournalEntry]) -> Processes {
     processes
 }
 
-/// The exceptions of the simulated processes that ended by themselves, by node and number of the process.
+/// The exceptions of the simulated processes that exited, by node and number of the process.
 #[derive(Debug, Default)]
 pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
 
@@ -90,7 +90,7 @@ impl Exceptions {
         }
     }
 
-    /// Compares them with those of the recorded processes that also ended by themselves.
+    /// Compares them with those of the recorded processes that also exited.
     pub(super) fn compare(&self, recording: &Recording, differences: &mut Vec<String>) -> Exits {
         let mut exits = Exits::default();
         for (&(id, number), &ours) in &self.0 {

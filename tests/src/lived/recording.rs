@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::recorded::lived::{Deed, Done, Outcome, SavedFile, Spec};
 use crate::recorded::{self, Batch, ReadError};
 
-/// A lived-in cluster: the actions, and the results of real Kafka.
+/// A cluster history: the actions, and the results of real Kafka.
 #[derive(Clone, Debug)]
 pub struct Recording {
     pub folder: PathBuf,

@@ -343,7 +343,7 @@ fn with_ports(text: &str, shared: &Volatile) -> String {
     })
 }
 
-/// What stands behind a flag.
+/// The argument that follows a flag.
 pub(crate) fn after<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
     let place = args.iter().position(|arg| *arg == flag)?;
     args.get(place + 1).copied()

@@ -129,7 +129,7 @@ pub struct Phase {
 pub struct Server {
     /// The release, if the nodes run different releases.
     pub version: Option<String>,
-    /// Whether the server ended by itself.
+    /// Whether the server exited.
     pub exited: bool,
     pub fatal: Option<Fatal>,
     /// The errors in its log.

@@ -1,4 +1,4 @@
-//! Lived-in clusters (`tests/lived`): the request, the actions and the results.
+//! Cluster histories (`tests/lived`): the request, the actions and the results.
 
 use std::collections::BTreeMap;
 
@@ -337,7 +337,7 @@ pub struct Process {
     pub node: i32,
     /// `itself`, or a signal.
     pub ended_by: String,
-    /// The reason, if it ended by itself.
+    /// The reason, if it exited.
     pub fatal: Option<Fatal>,
     /// The lines of its log about activations.
     #[serde(default)]

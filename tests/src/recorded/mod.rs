@@ -1,5 +1,5 @@
-//! Typed recordings of real Kafka: `result.json` and `spec.json` of cells and of lived-in clusters, and answers of
-//! the driver. Output of kraftsim in the same format is read with the same types.
+//! Typed recordings of real Kafka: `result.json` and `spec.json` of cells and of cluster histories, and answers of the driver. Output
+//! of kraftsim in the same format is read with the same types.
 //!
 //! Reading order: [`batches`] (batches and records, which are the same in all recordings), [`golden`]
 //! (`tests/golden`), [`lived`] (`tests/lived`), [`driven`] (answers of `kafka-oracle drive` and `kraftsim drive`),

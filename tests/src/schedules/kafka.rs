@@ -17,7 +17,7 @@ pub struct Kafka {
 
 /// The answers of real Kafka, and whether there is one for every command.
 #[derive(Clone, Debug)]
-pub struct Answered {
+pub struct Responses {
     /// The answers to the first commands, or to all of them.
     pub answers: Vec<Value>,
     pub end: End,
@@ -65,7 +65,7 @@ impl Kafka {
     }
 
     /// Runs a schedule and returns the answers.
-    pub fn run(&mut self, schedule: &[Value]) -> Result<Answered, KafkaError> {
+    pub fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
         let mut jvm = match self.jvm.take() {
             Some(jvm) => jvm,
             None => Jvm::start(&self.version)?,
@@ -107,7 +107,7 @@ impl Jvm {
         })
     }
 
-    fn run(&mut self, schedule: &[Value]) -> Result<Answered, KafkaError> {
+    fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
         let stdin = self.child.stdin.as_mut().ok_or(KafkaError::Ended)?;
         let (answers, waits) = (&mut self.answers, &mut self.waits);
         thread::scope(|scope| {
@@ -124,7 +124,7 @@ impl Jvm {
             if end == End::Whole && *waits {
                 written?;
             }
-            Ok(Answered { answers, end })
+            Ok(Responses { answers, end })
         })
     }
 }

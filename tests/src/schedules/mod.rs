@@ -26,7 +26,7 @@ mod view;
 
 pub use compare::{Difference, first_difference};
 pub use generator::Generator;
-pub use kafka::{Answered, End, Kafka, KafkaError, is_endless};
+pub use kafka::{End, Kafka, KafkaError, Responses, is_endless};
 pub use profile::{Family, Pace, Profile, Setting};
 pub use recording::Recording;
 pub use shrink::shrink;

@@ -62,7 +62,7 @@ pub enum Family {
     Large,
     /// Records that cannot be written.
     Refused,
-    /// Requests made by hand, and nonsense.
+    /// Handcrafted requests and invalid commands.
     Odd,
     /// Processes end and lose their unflushed data.
     Crashes,

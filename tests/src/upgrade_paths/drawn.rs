@@ -1,4 +1,4 @@
-//! Paths of the simulator, as far as real servers can go them here.
+//! Generates upgrade paths that real servers can run.
 
 use std::collections::BTreeMap;
 
@@ -21,8 +21,8 @@ pub const RELEASES: [Release; 6] = [
 pub(super) const CONTROLLERS: [NodeId; 3] = [NodeId(1), NodeId(2), NodeId(3)];
 const MAX_STEPS: usize = 3;
 
-/// The path of a number: one to three steps with three voters, and one `kill -9` somewhere, be it within a roll. Half of the
-/// paths leave once what Kafka's documentation supports. Real servers do not crash at a disk operation of one's choice.
+/// The path of a seed: one to three steps with three voters, and one `kill -9`, possibly within a roll. Half of the paths may contain
+/// one unsupported operation. Real servers cannot be crashed at a chosen disk operation.
 pub fn drawn(number: u64) -> Path {
     let mut rng = Rng::from_seed(number).fork("path of real servers");
     let scope = if rng.chance(1, 2) {
@@ -62,7 +62,7 @@ pub fn drawn(number: u64) -> Path {
     path
 }
 
-/// Without brokers, administrators ask controllers, and these answer from 3.7-IV0 on.
+/// Without brokers, admin requests go to the controllers, which requires 3.7-IV0 or later.
 fn is_answered(path: &Path) -> bool {
     let table = path.tool.rules().features;
     let answers = |version| table.supports(version, Capability::ControllerRegistration);
@@ -105,7 +105,7 @@ fn node_changes(releases: BTreeMap<NodeId, Release>) -> Exchange {
     }
 }
 
-/// What all nodes get.
+/// The release that all nodes are given.
 fn common(changes: &Exchange) -> Release {
     let first = changes.releases.values().next();
     fetched(*first.expect("a drawn path names every node's release"))

@@ -14,22 +14,22 @@ use crate::lived::Recording;
 use crate::lived::header::header;
 use crate::lived::names::Names;
 
-/// How long real servers were waited for.
+/// How long the recorder waited for the real servers.
 const PHASE_LIMIT: Time = Time::from_secs(40);
 
-/// Whether rehearsals foresee what real servers did.
+/// Whether rehearsals predict what real servers did.
 #[derive(Clone, Debug)]
 pub struct PathVerdict {
     pub path: Path,
     /// What real Kafka did.
     pub real: PathOutcome,
-    /// The first timing that ends so.
+    /// The first timing with the same outcome.
     pub foreseen_by: Option<Timing>,
-    /// What differs from the nearest ending, where no timing ends so.
+    /// The differences from the closest outcome, if no timing has the same one.
     pub differences: Vec<String>,
 }
 
-/// What decides how one rehearsal ends.
+/// The inputs that determine the outcome of one rehearsal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Timing {
     pub seed: u64,
@@ -60,11 +60,12 @@ impl PathVerdict {
     }
 }
 
-/// Rehearses a recorded path under seeds 1 to `timings`, with a calm network and then without, until one ends as it ended there.
+/// Rehearses a recorded path under seeds 1 to `timings`, first without and then with network faults, until one has the recorded
+/// outcome.
 ///
 /// # Errors
 ///
-/// The recording's actions are no path, or its nodes cannot be made.
+/// If the recorded actions do not form a path, or the nodes cannot be created.
 pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String> {
     let no_path = || format!("{}: its actions are no path", recording.id());
     let (path, phases) = path_of(recording).ok_or_else(no_path)?;
@@ -82,7 +83,7 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
         for seed in 1..=timings {
             plan.seed = seed;
             let predicted = PathOutcome::rehearsed(&rehearse(&plan), &names);
-            let differences = verdict.real.mismatches(&predicted);
+            let differences = verdict.real.unlike(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
                 verdict.foreseen_by = Some(Timing { seed, network });
@@ -96,8 +97,7 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
     Ok(verdict)
 }
 
-/// The path as a rehearsal takes it, over directories that are formatted here as they were there, with the same addresses; and
-/// names for their ids.
+/// The plan for a path, with the recorded format options and addresses, and the names of its directory ids.
 fn plan(path: &Path, recording: &Recording) -> Result<(Plan, Names), String> {
     let mut load = |file: &str| Err(format!("{file}: a path gives no files"));
     let mut format = "format all".to_owned();

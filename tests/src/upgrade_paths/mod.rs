@@ -1,7 +1,7 @@
-//! Random upgrades: what real servers made of a path, and whether a rehearsal of it foresees that.
+//! Checks that rehearsals predict the outcome of random upgrade paths on real servers.
 //!
-//! Reading order: [`drawn`] (what is done), [`spec`](spec()) (as the oracle takes it, and back), [`PathOutcome`] (what came of it, there
-//! and here), [`judge`](judge()) (whether the one is among the others), `page` (docs/generated/agreement-paths.md).
+//! Reading order: [`drawn`] (generates a path), [`spec`](spec()) (converts it to and from the oracle's format), [`PathOutcome`] (the
+//! recorded or simulated result), [`judge`](judge()) (compares the results), `page` (docs/generated/agreement-paths.md).
 
 mod drawn;
 mod judge;
@@ -12,5 +12,5 @@ mod spec;
 pub use drawn::{RELEASES, drawn};
 pub use judge::{Network, PathVerdict, Timing, judge};
 pub use outcome::PathOutcome;
-pub use page::{in_words, known_differences, page};
+pub use page::{describe_path, known_differences, page};
 pub use spec::spec;

@@ -11,18 +11,18 @@ use crate::lived::names::Names;
 use crate::lived::tools::field;
 use crate::recorded::lived::{Deed, Done};
 
-/// What came of a path, without what chance may change: who leads, epochs, no-ops, registrations of controllers.
+/// The outcome of a path, without its random parts: the leader, epochs, no-ops, registrations of controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub struct PathOutcome {
     /// After the first start, and after each step.
     pub phases: Vec<String>,
-    /// The nodes of which a process ended by itself.
+    /// The nodes on which a process exited.
     pub ended: BTreeSet<NodeId>,
-    /// The finalized levels above 0 at the end, as the quorum tells them, without kraft.version: the log tells that.
+    /// The finalized levels above 0 at the end, as the quorum reports them. kraft.version is read from the log instead.
     pub features: BTreeMap<String, String>,
-    /// At the end, ascending.
+    /// The final voters, in ascending order.
     pub voters: Vec<NodeId>,
-    /// The records that the last leader's log holds, or the longest log where nobody leads.
+    /// The records that the last leader's log holds, or the longest log if there is no leader.
     pub log: Vec<String>,
 }
 
@@ -33,7 +33,7 @@ struct Voter {
 }
 
 impl PathOutcome {
-    /// What real Kafka did, as it was recorded; `phases` are its actions, the last looks behind those of the steps.
+    /// The recorded outcome. `phases` has the actions of each step, followed by the final queries.
     pub fn recorded(recording: &Recording, phases: &[&[Done]]) -> Self {
         let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
         let last_of_each = steps.iter().filter_map(|phase| phase.last());
@@ -101,8 +101,8 @@ impl PathOutcome {
         }
     }
 
-    /// What differs from what was foreseen, part by part.
-    pub fn mismatches(&self, predicted: &PathOutcome) -> Vec<String> {
+    /// The differences from the predicted outcome.
+    pub fn unlike(&self, predicted: &PathOutcome) -> Vec<String> {
         let mut predicted = predicted.clone();
         let mut differences = Vec::new();
         for (number, (recorded, simulated)) in self.phases.iter().zip(&predicted.phases).enumerate()
@@ -125,7 +125,7 @@ impl PathOutcome {
             format!("{:?}", predicted.ended),
         );
         if self.voters.is_empty() {
-            // Nobody answered: nobody leads, or not those who ask controllers (below 3.7-IV0). The log tells all the same.
+            // The tools got no response: there is no leader, or metadata.version is below 3.7-IV0. The log has the same facts.
             predicted.features = BTreeMap::new();
             predicted.voters = Vec::new();
         }
@@ -163,7 +163,7 @@ fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
     )
 }
 
-/// Where nobody is active, nobody refuses.
+/// Without an active controller, no request can be refused.
 fn phase(is_active: bool, granted: Option<bool>) -> String {
     let text = match (is_active, granted) {
         (true, Some(false)) => "active, refused",

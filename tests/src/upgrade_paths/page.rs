@@ -6,7 +6,7 @@ use simulator::upgrade::Path;
 use super::judge::PathVerdict;
 use crate::lived::KnownDifferences;
 
-/// The differences from real Kafka that the repository admits to.
+/// The accepted differences from real Kafka.
 pub fn known_differences() -> KnownDifferences {
     KnownDifferences::parse(include_str!("../../path-differences.tsv"))
 }
@@ -27,7 +27,7 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
         let _ = writeln!(
             text,
             "| {id} | {} | {end} | {} |",
-            in_words(&verdict.path),
+            describe_path(&verdict.path),
             timing.as_deref().unwrap_or("none"),
         );
     }
@@ -46,8 +46,8 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
     text
 }
 
-/// The path with neighbouring rolls to one release as one.
-pub fn in_words(path: &Path) -> String {
+/// Describes the path, and merges consecutive rolls to the same release.
+pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
     path.legs.dedup_by(|next, roll| {
         let (

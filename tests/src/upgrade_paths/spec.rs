@@ -1,5 +1,5 @@
-//! A path as the oracle takes it (`oracle/README.md`, "Cluster histories"), and back from there: recordings stay readable when other
-//! paths are drawn.
+//! Converts a path to and from the oracle's format (`oracle/README.md`, "Cluster histories"), so that recordings stay readable when the
+//! generator changes.
 
 use std::collections::BTreeMap;
 
@@ -16,7 +16,7 @@ use crate::lived::Recording;
 use crate::lived::tools::after;
 use crate::recorded::lived::{Deed, Done, Nodes, StartNodes, StopNodes, Tool};
 
-/// Kafka's tools give up where nobody leads.
+/// Makes Kafka's tools time out if there is no leader.
 const PATIENCE: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
 /// A busy machine must not look like a broken network: several times Kafka's defaults.
 const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
@@ -24,13 +24,13 @@ const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.fetch.timeout.ms", 8_000),
     ("controller.quorum.request.timeout.ms", 8_000),
 ];
-/// How many seconds a start may take until somebody leads.
+/// How many seconds a start may take until there is a leader.
 const START_LIMIT: u32 = 240;
 const WITH_PATIENCE: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
-/// How the recorder says who leads and what is finalized, at the end.
+/// The final queries for the leader and the finalized features.
 const LAST_LOOKS: usize = 2;
 
-/// What the oracle is told. The title is the path in words.
+/// The specification for the oracle. Its title describes the path.
 pub fn spec(id: &str, path: &Path) -> Value {
     let quorum = match path.quorum {
         QuorumKind::Static => "static",
@@ -157,7 +157,7 @@ fn tool(name: &str, args: &[&str]) -> Value {
     json!({"tool": name, "args": args, "to": "controllers", "quiet": 2, "files": {"admin.properties": PATIENCE}})
 }
 
-/// The path that a recording went; and its actions: those of the first start, those of each step, and the last looks.
+/// The path of a recording, and its actions grouped by phase: the first start, each step, and the final queries.
 pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
     let actions = recording.actions();
     let (begun, mut rest) = actions.split_at_checked(2)?;
@@ -197,7 +197,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
     Some((path, phases))
 }
 
-/// The next step, and how many actions it is.
+/// The next step, and the number of its actions.
 fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
     let kind_at = |at: usize| actions.get(at).map(|done| &done.action.deed);
     Some(match (kind_at(0)?, kind_at(1)) {

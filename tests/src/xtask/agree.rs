@@ -1,5 +1,5 @@
-//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on any folders of cells. `agree --lived [OPTIONS] DIR…`
-//! does the same for recorded clusters that lived for a while.
+//! `agree [OPTIONS] DIR…` compares kraftsim with real Kafka on any folders of cells. `agree --lived [OPTIONS] DIR…` does the same for
+//! cluster histories.
 
 use std::io::{self, Write as _};
 use std::path::PathBuf;
@@ -91,14 +91,14 @@ pub(super) fn run(request: &Request) -> Outcome {
     Ok(all_agree)
 }
 
-/// Explains each moment without a leader.
+/// Diagnoses each outage.
 fn causes(request: &Request, kraftsim: &Kraftsim, cells: &[Cell]) -> Outcome {
     let explained: Result<Vec<_>, String> = cells
         .par_iter()
         .map(|cell| explain(kraftsim, cell).map_err(|problem| format!("{}: {problem}", cell.id())))
         .collect();
     let explained: Vec<Explained> = explained?.into_iter().flatten().collect();
-    // A reader that went away has seen enough.
+    // If the reader has closed the pipe, it needs no more output.
     let _ = report_causes(request, &explained);
     Ok(explained.iter().all(Explained::has_cause))
 }

@@ -1,4 +1,4 @@
-//! `mutants` prints docs/generated/mutants.md, and searches planted bugs with random runs.
+//! `mutants` prints docs/generated/mutants.md, and searches injected bugs with random runs.
 
 use crate::bug_search::{read_searches, search_all, write_searches};
 use crate::mutants::{RESULTS, page, planted, search_alone, searched};

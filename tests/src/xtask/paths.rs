@@ -1,4 +1,4 @@
-//! `paths`: do rehearsals foresee what random upgrades do to real servers? Drawing new ones needs Java and `oracle/`.
+//! `paths` checks that rehearsals predict random upgrades of real servers. Recording new ones needs Java and `oracle/`.
 
 use std::fs;
 use std::io::{self, Write as _};
@@ -9,7 +9,9 @@ use crate::agree::cells_in;
 use crate::lived::Recording;
 use crate::recorded;
 use crate::repository::root;
-use crate::upgrade_paths::{PathVerdict, drawn, in_words, judge, known_differences, page, spec};
+use crate::upgrade_paths::{
+    PathVerdict, describe_path, drawn, judge, known_differences, page, spec,
+};
 use campaign::Seeds;
 use rayon::prelude::*;
 use serde_json::Value;
@@ -38,7 +40,7 @@ fn cell_name(number: u64) -> String {
     format!("path-{number:03}")
 }
 
-/// Lets real servers go the path of a number, and keeps what came of it.
+/// Runs the path of a seed on real servers, and stores the recording.
 fn record_path(number: u64, folder: &Path) -> Result<(), String> {
     let id = cell_name(number);
     let cell = folder.join(&id);
@@ -46,7 +48,7 @@ fn record_path(number: u64, folder: &Path) -> Result<(), String> {
         return Ok(());
     }
     let path = drawn(number);
-    eprintln!("{id}: {}", in_words(&path));
+    eprintln!("{id}: {}", describe_path(&path));
     let work = tempfile::tempdir().map_err(|error| error.to_string())?;
     let asked = work.path().join("spec.json");
     let spec = spec(&id, &path).to_string();
@@ -104,7 +106,7 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
             Some(timing) => format!("foreseen by timing {timing}"),
             None => "not foreseen".to_owned(),
         };
-        writeln!(out, "{id}: {end}: {}", in_words(&verdict.path))?;
+        writeln!(out, "{id}: {end}: {}", describe_path(&verdict.path))?;
         for what in &verdict.differences {
             writeln!(out, "  {what}")?;
         }
@@ -118,7 +120,7 @@ fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
 
 pub(super) fn run(request: &Request) -> Outcome {
     let (verdicts, known) = (verdicts(request)?, known_differences());
-    // A reader that went away has seen enough.
+    // If the reader has closed the pipe, it needs no more output.
     let _ = if request.table {
         io::stdout().write_all(page(&verdicts, &known).as_bytes())
     } else {

@@ -61,7 +61,7 @@ fn decode(
     })?;
     let decoded = wire::decode(kind, version, &bytes.into());
     match decoded.map_err(|error| malformed(error.to_string()))? {
-        Message::Controller(message) => Ok(*message),
+        Message::Controller(message) => Ok(message),
         _ => Err(malformed("it belongs to raft".to_owned())),
     }
 }

@@ -59,7 +59,7 @@ fn rpc_response(response: &ControllerResponse, line: Line) -> Option<Value> {
         (_, ControllerResponse::Reassigned { .. }) if !line.is_since(Line::V4_1) => version = 0,
         _ => {}
     }
-    let mut json = bodies::to_json(&Message::Controller(message.into()), version);
+    let mut json = bodies::to_json(&Message::Controller(message), version);
     // Stored schedules have these keys in another order than Kafka's schemas.
     move_to_end(&mut json, "allowReplicationFactorChange");
     for list in ["filterResults", "entries"] {
@@ -126,10 +126,7 @@ pub(super) fn refusal(error: &RequestError) -> Option<Value> {
     };
     let code = Errors(ErrorCode::InvalidUpdateVersion.code());
     let message = empty_request().error_response(code, Some(&error.to_string()))?;
-    Some(bodies::to_json(
-        &Message::Controller(message.into()),
-        NEWEST,
-    ))
+    Some(bodies::to_json(&Message::Controller(message), NEWEST))
 }
 
 /// The class of the exception that Kafka's controller returns, and our own text.

@@ -54,8 +54,12 @@ impl Directories {
                 .service()
                 .into_iter()
                 .flat_map(|service| service.mounts.0.clone());
-            dirs.iter().all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
-                && mounts.any(|(_, mount)| matches!(mount, Mount::Bind(root) if real(&root).is_some() && real(&root) == real(copy)))
+            dirs.iter()
+                .all(|dir| matches!(source.mount(dir), Some(Mount::Bind(_))))
+                && mounts.any(|(_, mount)| match mount {
+                    Mount::Bind(root) => real(&root).is_some() && real(&root) == real(copy),
+                    _ => false,
+                })
         };
         if let Some(copy) = copy.filter(|copy| !is_mounted(copy)) {
             let copy = HostCopy::open(copy)?;

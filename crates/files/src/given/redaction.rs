@@ -9,7 +9,7 @@ use scenario::{mask_urls, nearest_key};
 use crate::misplaced_secret::{has_secret, shown_name};
 
 const REDACTED: &str = "redacted";
-/// The checks conclude nothing from a value with a reference, and say so.
+/// The preflight checks skip a value that contains a reference, and report it as unchecked.
 const UNRESOLVED: &str = "${redacted}";
 const CHECKSUM_PREFIX: &str = "redacted-checksum-";
 const JAAS_CONFIG: &str = "sasl.jaas.config";

@@ -25,7 +25,7 @@ use super::{entry_point, formats, validation};
 use crate::segment_end::Unread;
 use terminal::Diagnosis;
 
-/// A node as it was found.
+/// A node with the configuration and files that the user gave.
 pub struct Subject {
     pub config_path: String,
     pub loaded: LoadedNode,

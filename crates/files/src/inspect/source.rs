@@ -50,7 +50,7 @@ pub struct Source {
     pub kind: SourceKind,
     /// The files, sorted by path.
     pub files: Vec<SourceFile>,
-    /// Entries that were not read, or not completely. If there are any, a missing file allows no conclusion.
+    /// Entries that were not read, or not completely. If there are any, a file that seems missing may exist.
     pub not_read: Vec<NotRead>,
     /// Descriptions of the directories that a process uses or may use.
     pub in_use: Vec<String>,

@@ -140,19 +140,37 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
     let findings = holders.into_iter().filter_map(|(id, mut holders)| {
         holders.dedup_by_key(|(node, _)| *node);
         let ids: Vec<NodeId> = holders.iter().map(|(node, _)| *node).collect();
-        let has_registered = |node| inventory.registered_directories.get(node).is_some_and(|dirs| dirs.contains(&id));
-        let owner = ids.iter().find(|node| has_registered(*node)).unwrap_or(&ids[0]);
-        let clones = holders.iter().filter(|(node, _)| node != owner).map(|(node, dir)| {
-            let facts = &quorum.facts[node];
-            let as_voter = quorum.voter_directory(*node).filter(|_| facts.metadata_dir == **dir);
-            meta_properties(*node, dir, facts.cluster_id.as_deref(), as_voter)
-        });
+        let has_registered = |node| {
+            inventory
+                .registered_directories
+                .get(node)
+                .is_some_and(|dirs| dirs.contains(&id))
+        };
+        let owner = ids
+            .iter()
+            .find(|node| has_registered(*node))
+            .unwrap_or(&ids[0]);
+        let clones = holders
+            .iter()
+            .filter(|(node, _)| node != owner)
+            .map(|(node, dir)| {
+                let facts = &quorum.facts[node];
+                let as_voter = quorum
+                    .voter_directory(*node)
+                    .filter(|_| facts.metadata_dir == **dir);
+                meta_properties(*node, dir, facts.cluster_id.as_deref(), as_voter)
+            });
         let procedure = clones.reduce(|all, next| all.and(&next))?;
         let description = format!(
-            "{} have the same directory.id, {id}, as after cloning a disk: the controller registers only one of these brokers",
+            "{} have the same directory.id, {id}, as after cloning a disk: \
+                the controller registers only one of these brokers",
             nodes(&ids)
         );
-        Some(Finding::new(Cause::DuplicateDirectoryId, description).about(Some(*owner), "").with_procedures([procedure]))
+        Some(
+            Finding::new(Cause::DuplicateDirectoryId, description)
+                .about(Some(*owner), "")
+                .with_procedures([procedure]),
+        )
     });
     findings.collect()
 }
@@ -250,12 +268,17 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
     let findings = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();
         if voters.contains(&id) && !machine.has_role(ProcessRole::Controller) {
-            let fact = format!("is a voter, but process.roles does not contain controller: {}", role_advice(quorum, id));
+            let fact = format!(
+                "is a voter, but process.roles does not contain controller: {}",
+                role_advice(quorum, id)
+            );
             return Some(Finding::of(Cause::OtherVoters, id, &fact));
         }
         let was_broker = brokers.contains(&id) && !inventory.partition_dirs(id).is_empty();
-        let fact = "has partition folders, but process.roles does not contain broker: add that role and its listeners again";
-        (was_broker && !machine.has_role(ProcessRole::Broker)).then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
+        let fact = "has partition folders, but process.roles does not contain broker: \
+                add that role and its listeners again";
+        (was_broker && !machine.has_role(ProcessRole::Broker))
+            .then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
     });
     findings.collect()
 }

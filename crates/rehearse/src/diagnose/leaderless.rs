@@ -51,7 +51,7 @@ pub(super) fn replaced(world: &World) -> Vec<Finding> {
 fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
     let voters = node.voters();
-    // Without a leader, a broker only waits.
+    // Without a leader, a broker just waits for one.
     if !node.has_controller() && !quorum.has_leader() {
         return findings;
     }

@@ -1,4 +1,4 @@
-//! A leader that cannot do its work.
+//! Findings about a leader that is elected but makes no progress.
 
 use listener::AppendError;
 

@@ -11,7 +11,7 @@ use super::contents::Contents;
 use super::relation::Relation;
 use super::source::{Snapshot, Source};
 
-/// The union of logs without a known fork. It says what to look for, and is no evidence that a log is kept.
+/// The union of logs without a known fork. It defines the expected entities, but does not prove that a log is kept.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     /// Indexes into the inventory's sources.

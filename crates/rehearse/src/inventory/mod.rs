@@ -210,7 +210,7 @@ impl Inventory {
         given.chain(absent).chain(empty).collect()
     }
 
-    /// Each obligation with its worst standing in these runs.
+    /// Each obligation with its worst status in these runs.
     pub(crate) fn obligations_after(&self, runs: &[RunAudit<'_>]) -> Vec<Obligation> {
         let mut obligations = self.obligations.clone();
         for obligation in &mut obligations {

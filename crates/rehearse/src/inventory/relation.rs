@@ -10,7 +10,7 @@ use super::entity::{Entity, State};
 /// What the files show about two logs. It does not depend on their order.
 #[derive(Clone, Debug)]
 pub(crate) struct Relation {
-    /// The first offset at which they are known to differ. `None` is no evidence that they agree: see `prefix`.
+    /// The first offset at which they are known to differ. `None` does not prove that they agree: see `prefix`.
     pub(crate) fork: Option<i64>,
     /// What is known of the records below the fork, or else below the end of the shorter log.
     pub(super) prefix: Prefix,
@@ -25,7 +25,7 @@ pub(super) enum Prefix {
     Unknown(BTreeSet<Entity>),
 }
 
-/// The evidence that two logs have one history. Equal epochs are none, because a restored quorum reuses epochs.
+/// The evidence that two logs have one history. Equal epochs prove nothing, because a restored quorum reuses epochs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Witness {
     /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.

@@ -1,4 +1,5 @@
-//! What a node gets wrong when it next replays its intact log. The runs compare only the leader's image, and can miss it.
+//! Finds the errors that known bugs cause when a node next replays its intact log. The runs compare only the leader's image, and can
+//! miss it.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +21,7 @@ pub(crate) const FAILED_REPLAY: &str = "KAFKA-19497";
 pub(crate) struct ReplayHazards {
     /// The topics and keys of the configs that return to an existing topic.
     pub(crate) inherited: BTreeSet<(String, String)>,
-    /// Those that wait for the next topic of their name.
+    /// The configs of deleted topics, which a new topic of the same name would inherit.
     pub(crate) orphaned: BTreeSet<(String, String)>,
     pub(crate) lost_users: BTreeSet<String>,
     pub(crate) fails: bool,
@@ -61,7 +62,12 @@ fn take_orphans(records: &mut Vec<VersionedRecord>) -> Vec<VersionedRecord> {
         _ => None,
     });
     let topics: BTreeSet<String> = topics.collect();
-    let is_orphan = |record: &mut VersionedRecord| matches!(&record.record, MetadataRecord::Config(config) if config.resource_type == TOPIC && !topics.contains(&config.resource_name));
+    let is_orphan = |record: &mut VersionedRecord| match &record.record {
+        MetadataRecord::Config(config) => {
+            config.resource_type == TOPIC && !topics.contains(&config.resource_name)
+        }
+        _ => false,
+    };
     records.extract_if(.., is_orphan).collect()
 }
 

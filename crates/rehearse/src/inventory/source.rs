@@ -218,7 +218,8 @@ impl Source {
             if offset < next || (offset > next && !after_gap) {
                 let reason = format!("expected a batch at offset {next}, found one at {offset}");
                 self.damaged(file, DamageKind::Corrupt, reason);
-                let continues = matches!(pieces.peek(), Some(Ok(then)) if then.base_offset() == batch.next_offset());
+                let following = pieces.peek().and_then(|piece| piece.as_ref().ok());
+                let continues = following.map(Batch::base_offset) == Some(batch.next_offset());
                 if offset < next || !continues {
                     let is_repeated =
                         self.content.get(&offset).map(identity) == Some(identity(&batch));

@@ -43,12 +43,12 @@ pub(super) struct Trace {
 pub(super) enum Folder {
     Present,
     WithoutTopicId,
-    /// Under another name, and so not loaded.
+    /// The folder has another name, so the broker does not load it.
     Renamed,
     Gone,
 }
 
-/// Which log a broker has.
+/// The source of the log with which a broker starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     /// The index of a trace.

@@ -30,7 +30,7 @@ pub(crate) struct Placement {
 }
 
 impl Placement {
-    /// After the edits of the plan.
+    /// The placement after the edits of the plan.
     pub(crate) fn of(plan: &Plan) -> Self {
         let mut placement = Placement::default();
         for node in &plan.nodes {

@@ -53,14 +53,14 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
             .chain(&inputs.next_restart.warnings)
             .cloned(),
     );
-    // Adding voters repairs nothing else, so it must not pass for the procedure of a broken cluster.
+    // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
         found.extend(inputs.observers(plan, verdict.timings));
     }
     (found, logs_agree)
 }
 
-/// Deduplicates and orders the findings. A log that is only behind causes nothing else, although copying another log can be part of a
+/// Deduplicates and orders the findings. A log that is only behind is not a root cause, although copying another log can be part of a
 /// repair.
 pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
     let logs_matter =
@@ -88,15 +88,27 @@ pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> 
 fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
     let (plan, inventory) = (&inputs.plans[0], &inputs.inventory);
     let empty_brokers = inventory.partitions.empty_brokers(&Placement::of(plan));
-    plan.nodes.iter().filter(|_| !inventory.is_new_cluster()).filter_map(move |node| {
-        let id = node.config.node_id();
-        if diagnose::is_blank(&node.disk) {
-            return Some(Finding::of(Cause::NotFormatted, id, "has only empty directories: its disk is new, or not mounted"));
-        }
-        let fact = "has no partition, and another directory.id than its broker has registered: its disk was formatted again";
-        let is_formatted = empty_brokers.contains(&id) && has_new_disks(node, &inventory.registered_directories);
-        is_formatted.then(|| Finding::of(Cause::OtherDirectoryId, id, fact).with_procedures([RecoveryProcedure::default()]))
-    })
+    plan.nodes
+        .iter()
+        .filter(|_| !inventory.is_new_cluster())
+        .filter_map(move |node| {
+            let id = node.config.node_id();
+            if diagnose::is_blank(&node.disk) {
+                return Some(Finding::of(
+                    Cause::NotFormatted,
+                    id,
+                    "has only empty directories: its disk is new, or not mounted",
+                ));
+            }
+            let fact = "has no partition, and another directory.id than its broker has \
+                registered: its disk was formatted again";
+            let is_formatted = empty_brokers.contains(&id)
+                && has_new_disks(node, &inventory.registered_directories);
+            is_formatted.then(|| {
+                Finding::of(Cause::OtherDirectoryId, id, fact)
+                    .with_procedures([RecoveryProcedure::default()])
+            })
+        })
 }
 
 fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {

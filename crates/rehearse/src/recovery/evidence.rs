@@ -1,4 +1,4 @@
-//! Withholds the procedures that rest on log ends which were not read.
+//! Withholds the procedures that depend on log ends which were not read.
 //!
 //! Without its segments, a replica's end is guessed from its checkpoint files. A trial shares that guess, and so passes a procedure that
 //! makes a real cluster truncate acknowledged messages.

@@ -10,6 +10,7 @@ mod execution;
 mod known_ids;
 mod replay;
 mod report;
+mod runner;
 mod schedule;
 mod script;
 mod search;
@@ -22,8 +23,8 @@ use records::NodeId;
 
 use self::known_ids::KnownIds;
 pub use self::replay::replay;
+pub use self::runner::{Runner, Sequential};
 pub use self::script::{Action, Deployment, Instruction, Setting, Syntax};
-pub use self::search::{Runner, Sequential};
 use self::search::{Search, VerifiedProcedure, is_healthy};
 pub use self::step::{BackupScope, Condition, ProcedureStep};
 use crate::diagnose::{Cause, Finding, NodeFacts, ProcedureKind, Trial, majority_end};

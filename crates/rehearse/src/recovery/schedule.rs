@@ -250,7 +250,10 @@ impl Schedule {
     fn wait_for_brokers(&mut self, brokers: Vec<NodeId>) {
         if !brokers.is_empty() {
             let is_implied = |ids: &[NodeId]| ids.iter().all(|id| brokers.contains(id));
-            self.steps.pop_if(|step| matches!(step, ProcedureStep::Wait(Condition::Leader, ids) if is_implied(ids)));
+            self.steps.pop_if(|step| match step {
+                ProcedureStep::Wait(Condition::Leader, ids) => is_implied(ids),
+                _ => false,
+            });
             self.steps
                 .push(ProcedureStep::Wait(Condition::Unfenced, brokers));
         }

@@ -6,35 +6,18 @@ use records::NodeId;
 
 use super::execution::execute;
 use super::known_ids::KnownIds;
+use super::runner::Runner;
 use super::schedule::{Hold, Schedule};
 use super::step::{BackupScope, ProcedureStep};
 use crate::diagnose::{Cause, Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_by;
 use crate::verdict::Inputs;
-use crate::{Edit, MessageState, PhaseOutcome, Plan, Rehearsal, Timings};
+use crate::{Edit, MessageState, PhaseOutcome, Plan, Timings};
 
 /// The maximum number of parts in a procedure for several faults.
 const MAX_PARTS: usize = 12;
 /// The number of seeds used to check whether a part of a procedure helps.
 const FEW_SEEDS: u64 = 4;
-
-/// Runs seeds. A program can run several at once, show its progress, and stop early.
-pub trait Runner {
-    /// Collects `run(0)` to `run(count - 1)`. Returns `None` if it was stopped, because partial results do not show that a procedure
-    /// works.
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings>;
-}
-
-/// Runs one seed after the other.
-#[derive(Clone, Copy, Debug, Default)]
-#[non_exhaustive]
-pub struct Sequential;
-
-impl Runner for Sequential {
-    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
-        Some(Timings::of((0..count).map(run)))
-    }
-}
 
 /// A procedure after which all nodes are healthy in every run.
 pub(super) struct VerifiedProcedure {
@@ -209,7 +192,7 @@ impl Search<'_> {
             return None;
         }
         let (before, after) = (cost(self.now), cost(&candidate.trial));
-        // A cluster that has a leader is not helped by losing more.
+        // If the cluster has a leader, a procedure that loses more data is rejected.
         let is_worse = self.now.always_leads() && self.now.without_version == 0 && after > before;
         let helps = !self.works_now
             || candidate.trial.offline < self.now.offline
@@ -373,7 +356,10 @@ impl Search<'_> {
         // What a broker does with its partitions after such a change is known only if their logs are.
         let is_unknown = trial.messages.state() != MessageState::Kept
             && procedure.kind() >= ProcedureKind::MoveDirectory;
-        let writes_partition = |edit: &Edit| matches!(edit, Edit::Put { file, .. } if file.ends_with(raft_log::partition_metadata::FILE_NAME));
+        let writes_partition = |edit: &Edit| match edit {
+            Edit::Put { file, .. } => file.ends_with(raft_log::partition_metadata::FILE_NAME),
+            _ => false,
+        };
         let scope = |id: &NodeId| {
             let is_broker = !self.inputs.inventory.partition_dirs(*id).is_empty();
             if !is_safe

@@ -32,7 +32,7 @@ impl Outcome {
         self.failures().is_empty()
     }
 
-    /// Everything that needs an explanation.
+    /// The violations, exits and unexpected outcomes that need a known cause.
     fn failures(&self) -> Vec<(Failure, Time)> {
         if self.topology.is_audited {
             let violations = self.violations().iter();
@@ -168,7 +168,8 @@ impl Outcome {
     /// must then have an expected outcome, or fail for known causes. A finding counts if its exit reason or symptom matches, its
     /// preconditions held at that failure, and the releases fail in the same way without the injected bugs.
     ///
-    /// A bug that the caller has injected is listed too, so a cause is no excuse. For a verdict, use [`Path::verify`](super::Path::verify).
+    /// A bug that the caller has injected is listed too, so a known cause does not mean that the path passes. For a verdict, use
+    /// [`Path::verify`](super::Path::verify).
     pub fn causes(&self) -> Vec<&'static str> {
         // The runs that look for a cause lack the caller's invariants, so any change would seem to fix their violation.
         if self.own_violations().next().is_some() {

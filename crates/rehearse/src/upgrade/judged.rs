@@ -1,4 +1,4 @@
-//! Gives a path of the profile `upgrade` to the judge, for the program and for the library.
+//! Computes the verdict on a path of the profile `upgrade`, for both the program and the library.
 
 use determinism::Time;
 use engine::judge::{Checks, Judgement, Status};
@@ -42,7 +42,7 @@ impl JudgedOutcome {
             .rehearsal
             .remarks
             .clone();
-        // An unsupported step can make exits expected, so they count through the ending.
+        // An unsupported step can make exits expected, so they are judged by the kind of outcome.
         remarks.exits.clear();
         remarks.process_exits.clear();
         judged.judgement = Judgement::of(&violations, remarks, checker.policy());

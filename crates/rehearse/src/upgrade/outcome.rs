@@ -20,6 +20,7 @@ pub struct Outcome {
     pub path: Path,
     /// The first operation on the path that Kafka's documentation does not support.
     pub beyond: Option<UnsupportedOperation>,
+    /// The state of the cluster at the end of the path.
     pub ending: OutcomeKind,
     pub rehearsal: Rehearsal,
     /// The known bugs that were injected or fixed.
@@ -30,8 +31,10 @@ pub struct Outcome {
 /// The outcome of a path. If several variants apply, it is the most severe one.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum OutcomeKind {
+    /// The cluster is healthy, with the requested features and voters.
     AsAsked,
     Refused,
+    /// No request was refused, but the cluster is not in the requested state.
     NotAsAsked,
     NodesDown,
     AllDown,
@@ -167,7 +170,7 @@ impl UnsupportedOperation {
                 &[AsAsked, Refused, NotAsAsked, NodesDown, AllDown, NoLeader]
             }
             UnsupportedOperation::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
-            // The level stays what it was, and a server that comes later may not know it.
+            // The level is unchanged, and a release that starts later may not support it.
             UnsupportedOperation::UnsupportedLevel | UnsupportedOperation::Downgrade => {
                 &[AsAsked, Refused, NodesDown, AllDown, NoLeader]
             }

@@ -36,6 +36,7 @@ pub struct Path {
     pub checkpoints: Checkpoints,
     /// The first start of all nodes.
     pub start: Start,
+    /// The steps after the first start.
     pub legs: Vec<PathStep>,
 }
 
@@ -52,6 +53,7 @@ pub enum Checkpoints {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Start {
     pub release: Release,
+    /// The fault to inject, if any.
     pub trouble: Option<PhaseFault>,
 }
 
@@ -59,6 +61,7 @@ pub struct Start {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PathStep {
     pub step: Step,
+    /// The fault to inject, if any.
     pub trouble: Option<PhaseFault>,
 }
 

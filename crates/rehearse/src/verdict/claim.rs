@@ -1,4 +1,5 @@
-//! The one fold of all obligations. The first line, the JSON, the requirements and the claim of each procedure are read from it.
+//! Combines all obligations into one claim about the data. The first line, the JSON, the requirements and the claim of each procedure
+//! are read from it.
 
 use super::{Problem, ProblemKind, Requirement};
 use crate::diagnose::Cause;

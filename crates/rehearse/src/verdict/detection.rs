@@ -210,7 +210,7 @@ fn message_loss(results: &Timings, at: usize) -> Option<Problem> {
     })
 }
 
-/// What a step changes for good, and the registrations that block it or outlast the plan.
+/// The irreversible changes of a step, and the registrations that block it or outlast the plan.
 fn lasting_effects(step: Option<&Step>, phases: &[PhaseOutcome], at: usize) -> Vec<ProblemKind> {
     let (audit, mut kinds) = (&phases[at].audit, Vec::new());
     let is_dynamic = |phase: &PhaseOutcome| Some(phase.facts.as_ref()?.level(KRAFT_VERSION) > 0);

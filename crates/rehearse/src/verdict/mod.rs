@@ -100,7 +100,7 @@ impl<'a> Verdict<'a> {
         if self.has(|kind| matches!(kind, Kind::Unmet(known, _) if *known == requirement)) {
             return;
         }
-        // An interruption and an early exit have their own exit statuses, and are no loss that was found.
+        // An interruption and an early exit have their own exit statuses, and do not count as a detected loss.
         let problems = self.problems.iter().filter(|problem| {
             requirement == Requirement::Metadata
                 || !matches!(problem.kind, Kind::Interrupted | Kind::EntryPoint(..))

@@ -11,7 +11,7 @@ use crate::inspect::in_use::{Lock, lock_state};
 /// Three times the default of `metadata.max.idle.interval.ms`, at which a leader appends to the metadata log.
 const MAX_IDLE: Duration = Duration::from_millis(1500);
 
-/// The signs of a server at one moment.
+/// The evidence, at one moment, that a server is running.
 pub(super) struct Activity {
     /// A server creates `.lock` at startup, and removes it at a clean shutdown.
     pub(super) has_lock_file: bool,

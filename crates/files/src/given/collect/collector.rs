@@ -324,7 +324,7 @@ impl<'a> Writer<'a> {
     }
 }
 
-/// Continues with zeros after a failure, because the header of the member has promised a size.
+/// Pads with zeros after a read error, because the member's header already states its size.
 struct Padded<R> {
     input: R,
     failure: Option<String>,

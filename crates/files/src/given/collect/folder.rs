@@ -11,7 +11,7 @@ use crate::given::segments::Seen;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::Unread;
 
-/// How often something is read before it counts as unknown.
+/// The number of attempts to read something before it counts as unknown.
 pub(super) const ATTEMPTS: usize = 5;
 const SMALL_FILES: [&str; 2] = ["leader-epoch-checkpoint", "partition.metadata"];
 

@@ -1,4 +1,4 @@
-//! The one comparison of metadata logs. No other module can call a log kept or lost, because no other can make a [`Proof`].
+//! Compares metadata logs. No other module can declare a log kept or lost, because no other can construct a [`Proof`].
 //!
 //! [`Relation`] compares two given logs, once for all runs. The leader of a run continues one of them, its origin, up to some offset.
 //! So [`judge`] only has to find that origin, and to relate each log to it.
@@ -26,7 +26,7 @@ use crate::loss::{Loss, changes_state};
 
 /// What the phases of one run have found.
 pub(crate) struct RunAudit<'a> {
-    /// The standings under the first leader. Empty if there was none.
+    /// The status of each log under the first leader. Empty if there was none.
     pub(crate) logs: &'a [Standing],
     pub(crate) losses: Vec<&'a Loss>,
     pub(crate) loses_metadata: bool,
@@ -85,7 +85,8 @@ pub(super) fn judge(
     judgements
 }
 
-/// The given log of which the leader has the most, or `empty` if it began anew. `None` if retention has removed the evidence.
+/// The given log with the longest prefix in the leader's log, or `empty` if the leader began a new log. `None` if retention has removed
+/// the evidence.
 fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Option<Anchor<'a>> {
     sources.first()?;
     let batches = LogBatches::read(leader.disk(), leader.partition_dir());

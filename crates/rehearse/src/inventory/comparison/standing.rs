@@ -1,4 +1,4 @@
-//! Kept, lost or unknown.
+//! Whether the records of a log are kept, lost or unknown.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -9,7 +9,8 @@ use crate::inventory::entity::Entity;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Proof(pub(super) ());
 
-/// From the best to the worst. The entities are those in which the snapshots of a log differ from the leader's.
+/// The result for one log or obligation, ordered from the best to the worst. The entities are those in which the snapshots of a log
+/// differ from the leader's.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Standing {
     Kept(Proof),

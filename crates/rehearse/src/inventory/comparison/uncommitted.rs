@@ -15,7 +15,7 @@ const MAX_TAIL_MS: i64 = 10_000;
 /// An idle leader appends two no-op records a second.
 const MAX_TAIL_NO_OPS: usize = 20;
 
-/// Batches whose truncation is no loss: a majority of the voters lacks them, and the next controller decides their subject again.
+/// Batches that can be truncated safely: a majority of the voters lacks them, and the next controller recomputes their changes.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Uncommitted {
     batches: BTreeSet<u64>,

@@ -1,0 +1,19 @@
+use crate::{Rehearsal, Timings};
+
+/// Runs seeds. A program can run several at once, show its progress, and stop early.
+pub trait Runner {
+    /// Collects `run(0)` to `run(count - 1)`. Returns `None` if it was stopped, because partial results do not show that a procedure
+    /// works.
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings>;
+}
+
+/// Runs one seed after the other.
+#[derive(Clone, Copy, Debug, Default)]
+#[non_exhaustive]
+pub struct Sequential;
+
+impl Runner for Sequential {
+    fn run(&self, count: u64, run: &(dyn Fn(u64) -> Rehearsal + Sync)) -> Option<Timings> {
+        Some(Timings::of((0..count).map(run)))
+    }
+}
