@@ -93,7 +93,7 @@ pub struct Search {
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
-    /// A seed without any known bug, except `with`.
+    /// A seed without any known bug, except `injected`.
     pub fn run(self, profile: &str, seed: u64, injected: Option<&str>) -> SeedOutcome {
         self.exploration(profile, injected).seed(seed)
     }
@@ -104,7 +104,7 @@ impl Bug {
         older.into_iter().chain([self.release]).collect()
     }
 
-    /// The runs of a profile without any known bug, except `with`.
+    /// The runs of a profile without any known bug, except `injected`.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
         let others = QUIRKS
@@ -240,7 +240,7 @@ fn timed_verb(line: &str) -> Option<&str> {
     words.next().filter(|verb| !NO_FAULTS.contains(verb))
 }
 
-/// The commands without which the run of a seed violates nothing. With `among`, only those are tried.
+/// The commands without which the run of a seed violates nothing. With `candidates`, only those are tried.
 fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeSet<String> {
     let text = outcome.scenario().to_string();
     let mut verbs: BTreeSet<&str> = text.lines().filter_map(timed_verb).collect();

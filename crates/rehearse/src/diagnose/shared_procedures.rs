@@ -62,7 +62,7 @@ pub(super) fn meta_properties(
 /// A placeholder for a cluster id that no given file contains.
 pub const UNKNOWN_CLUSTER_ID: &str = "CLUSTER_ID";
 
-/// The oldest release after `on` that supports a level of metadata.version.
+/// The oldest release after `current` that supports a level of metadata.version.
 pub(super) fn newer_release(current: Release, level: i16) -> Option<RecoveryProcedure> {
     let mut newer = published()
         .skip_while(|release| *release != current)

@@ -9,7 +9,7 @@ use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
 
 use super::comparison::{judge, lost_span};
 use super::contents::Lookup;
-use super::{Entity, Inventory, Standing};
+use super::{Entity, Inventory, LogStatus};
 use crate::broker_outcome::{BrokerOutcome, OldBroker};
 use crate::facts::requested_levels;
 use crate::leftover::LeftoverRegistration;
@@ -38,7 +38,7 @@ pub struct Audit {
     pub stopped: BTreeSet<NodeId>,
     pub(crate) missing_effect: Option<crate::effect::MissingEffect>,
     /// What became of each given log, in the first phase that ends with a leader.
-    pub(crate) logs: Vec<Standing>,
+    pub(crate) logs: Vec<LogStatus>,
     pub(crate) leftovers: Vec<LeftoverRegistration>,
     /// The settings of `min.insync.replicas` that Kafka removed on purpose when a step enabled ELR.
     pub(crate) removed_configs: BTreeSet<Entity>,
@@ -166,7 +166,7 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<Standing> {
+    fn compare_logs(&self, leader: &Machine, losses: &mut Vec<Loss>) -> Vec<LogStatus> {
         let given = self.inventory;
         let judgements = judge(&given.sources, &given.histories, &given.uncommitted, leader);
         for (source, judgement) in self.inventory.sources.iter().zip(&judgements) {
@@ -200,7 +200,7 @@ impl<'a> Auditor<'a> {
         }
         judgements
             .into_iter()
-            .map(|judgement| judgement.standing)
+            .map(|judgement| judgement.status)
             .collect()
     }
 }

@@ -33,7 +33,7 @@ use records::{NodeId, Uuid};
 
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
-pub(crate) use self::comparison::{Doubt, RunAudit, Standing, Uncommitted};
+pub(crate) use self::comparison::{Doubt, LogStatus, RunAudit, Uncommitted};
 use self::comparison::{image_after, log_after};
 use self::contents::{Contents, Expected};
 pub use self::entity::{Entity, entity_list};
@@ -214,13 +214,13 @@ impl Inventory {
     pub(crate) fn obligations_after(&self, runs: &[RunAudit<'_>]) -> Vec<Obligation> {
         let mut obligations = self.obligations.clone();
         for obligation in &mut obligations {
-            let standings = runs.iter().filter_map(|run| match obligation.subject {
+            let statuses = runs.iter().filter_map(|run| match obligation.subject {
                 Subject::Log { index, .. } => Some(log_after(run, index, &self.sources[index])),
                 Subject::Image => Some(image_after(run)),
                 Subject::Absent(_) | Subject::Cluster => None,
             });
-            if let Some(worst) = standings.max() {
-                obligation.standing = worst;
+            if let Some(worst) = statuses.max() {
+                obligation.status = worst;
             }
         }
         obligations

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 
-use super::comparison::{Doubt, Standing};
+use super::comparison::{Doubt, LogStatus};
 use super::contents::Contents;
 use super::source::Source;
 use crate::Plan;
@@ -13,7 +13,7 @@ use crate::Plan;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Obligation {
     pub(crate) subject: Subject,
-    pub(crate) standing: Standing,
+    pub(crate) status: LogStatus,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -34,8 +34,8 @@ pub(crate) enum Subject {
 
 impl Obligation {
     pub(crate) fn unknown(subject: Subject, doubt: Doubt) -> Self {
-        let standing = Standing::Unknown(doubt, BTreeSet::new());
-        Obligation { subject, standing }
+        let status = LogStatus::Unknown(doubt, BTreeSet::new());
+        Obligation { subject, status }
     }
 
     pub(crate) fn node(&self) -> Option<NodeId> {
@@ -46,9 +46,9 @@ impl Obligation {
     }
 
     pub(crate) fn doubt(&self) -> Option<Doubt> {
-        match self.standing {
-            Standing::Unknown(doubt, _) => Some(doubt),
-            Standing::Kept(_) | Standing::Lost(..) => None,
+        match self.status {
+            LogStatus::Unknown(doubt, _) => Some(doubt),
+            LogStatus::Kept(_) | LogStatus::Lost(..) => None,
         }
     }
 }

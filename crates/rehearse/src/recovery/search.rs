@@ -102,11 +102,8 @@ impl Search<'_> {
     pub(super) fn verified_procedures(&self, findings: &[Finding]) -> Vec<VerifiedProcedure> {
         let singles = distinct(findings.iter().flat_map(|finding| &finding.ways_out));
         let mut verified: Vec<VerifiedProcedure> = Vec::new();
-        for kind in singles
-            .iter()
-            .map(RecoveryProcedure::kind)
-            .collect::<BTreeSet<_>>()
-        {
+        let kinds: BTreeSet<_> = singles.iter().map(RecoveryProcedure::kind).collect();
+        for kind in kinds {
             // Several nodes can have the same fault, and then one procedure should repair all of them.
             let candidates = findings.iter().filter_map(|finding| {
                 finding
@@ -122,10 +119,7 @@ impl Search<'_> {
             let are_disjoint = touched.iter().collect::<BTreeSet<_>>().len() == touched.len();
             let is_joined =
                 candidates.len() > 1 && are_disjoint && kind != ProcedureKind::StartLater;
-            if let Some(candidate) = is_joined
-                .then(|| self.verify(&joined(&candidates)))
-                .flatten()
-            {
+            if is_joined && let Some(candidate) = self.verify(&joined(&candidates)) {
                 verified.push(candidate);
             } else {
                 let own = singles.iter().filter(|procedure| procedure.kind() == kind);

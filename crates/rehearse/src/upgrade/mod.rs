@@ -3,9 +3,9 @@
 //! A path is a [`rehearse::Plan`](crate::Plan) whose nodes are formatted instead of loaded. This module deliberately does not depend on a
 //! property testing framework: the caller supplies a seed, and asks for [simpler paths](Path::simpler) if one fails.
 //!
-//! Reading order: [`Path`], `generation` (a path from a seed, within a [`Scope`]), [`ExpectedState`] (the expected state after each step) and
-//! [`UnsupportedOperation`] (unsupported operations), [`run`], [`Outcome`] and its [`OutcomeKind`], `causes` and [`FINDINGS`], `shrink`, [`Table`] (counts
-//! of outcomes), [`Coverage`] (counts of steps and faults).
+//! Reading order: [`Path`], `generation` (a path from a seed, within a [`Scope`]), [`ExpectedState`] (the expected state after each
+//! step) and [`UnsupportedOperation`] (unsupported operations), [`run`], [`Outcome`] and its [`OutcomeKind`], `causes` and
+//! [`FINDINGS`], `shrink`, [`Table`] (counts of outcomes), [`Coverage`] (counts of steps and faults).
 //!
 //! ```
 //! use rehearse::upgrade::{OutcomeKind, Path, Scope, run};

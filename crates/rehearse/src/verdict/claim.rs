@@ -3,7 +3,7 @@
 
 use super::{Problem, ProblemKind, Requirement};
 use crate::diagnose::Cause;
-use crate::inventory::{Doubt, Obligation, Standing, Subject};
+use crate::inventory::{Doubt, LogStatus, Obligation, Subject};
 use crate::{MessageState, Messages};
 
 /// What becomes of the metadata, ordered from the best to the worst.
@@ -68,7 +68,7 @@ impl Claim {
         obligations.dedup();
         let states = obligations
             .iter()
-            .map(|obligation| state(&obligation.standing));
+            .map(|obligation| state(&obligation.status));
         Claim {
             metadata: states.max().unwrap_or(MetadataState::Unknown),
             doubt: obligations.iter().filter_map(Obligation::doubt).max(),
@@ -137,10 +137,10 @@ impl Claim {
     }
 }
 
-pub(super) fn state(standing: &Standing) -> MetadataState {
-    match standing {
-        Standing::Kept(_) => MetadataState::Kept,
-        Standing::Unknown(..) => MetadataState::Unknown,
-        Standing::Lost(..) => MetadataState::Lost,
+pub(super) fn state(status: &LogStatus) -> MetadataState {
+    match status {
+        LogStatus::Kept(_) => MetadataState::Kept,
+        LogStatus::Unknown(..) => MetadataState::Unknown,
+        LogStatus::Lost(..) => MetadataState::Lost,
     }
 }

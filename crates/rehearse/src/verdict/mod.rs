@@ -32,7 +32,7 @@ pub use self::text::{LostRange, unit};
 pub use self::unchecked::Unchecked;
 use crate::diagnose::{Assumption, Cause, Trial};
 pub use crate::effect::MissingEffect;
-use crate::inventory::{Doubt, Obligation, Standing};
+use crate::inventory::{Doubt, LogStatus, Obligation};
 pub use crate::leftover::LeftoverRegistration;
 use crate::{Messages, Plan, Timings, entity_list};
 
@@ -341,8 +341,8 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
         .iter()
         .filter(|assumption| given.is_confirmed(assumption));
     notes.extend(confirmed.map(|assumption| format!("you have confirmed that {assumption}")));
-    let forks = obligations.iter().filter_map(|log| match &log.standing {
-        Standing::Lost(_, entities) if !entities.is_empty() => {
+    let forks = obligations.iter().filter_map(|log| match &log.status {
+        LogStatus::Lost(_, entities) if !entities.is_empty() => {
             Some(format!("the logs differ in {}", entity_list(entities)))
         }
         _ => None,

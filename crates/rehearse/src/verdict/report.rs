@@ -6,7 +6,7 @@ use serde::Serialize;
 
 use super::claim::{self, Claim, MetadataState};
 use super::{ProblemKind, Status, Verdict};
-use crate::inventory::{Doubt, Standing, Subject};
+use crate::inventory::{Doubt, LogStatus, Subject};
 use crate::{Entity, MessageLoss, MessageState, Messages};
 
 /// The serializable form of a [`Verdict`].
@@ -94,11 +94,11 @@ impl MetadataReport {
                 kind,
                 node: obligation.node().map(|id| id.0),
                 path,
-                state: claim::state(&obligation.standing),
+                state: claim::state(&obligation.status),
                 reason: obligation.doubt(),
-                differences: match &obligation.standing {
-                    Standing::Kept(_) => Vec::new(),
-                    Standing::Unknown(_, entities) | Standing::Lost(_, entities) => {
+                differences: match &obligation.status {
+                    LogStatus::Kept(_) => Vec::new(),
+                    LogStatus::Unknown(_, entities) | LogStatus::Lost(_, entities) => {
                         entities.iter().map(EntityReport::of).collect()
                     }
                 },

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::inventory::{Doubt, Obligation, Standing};
+use crate::inventory::{Doubt, LogStatus, Obligation};
 use crate::text::first_of;
 use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
 use config::ServerConfig;
@@ -76,12 +76,12 @@ pub(super) fn all(
         }
     }
     for obligation in obligations {
-        let (name, what) = match &obligation.standing {
-            Standing::Unknown(Doubt::VoterNotGiven, _) => (
+        let (name, what) = match &obligation.status {
+            LogStatus::Unknown(Doubt::VoterNotGiven, _) => (
                 "voters-not-given",
                 "voters that are not given, whose logs may hold more".to_owned(),
             ),
-            Standing::Unknown(Doubt::Gap, entities) => {
+            LogStatus::Unknown(Doubt::Gap, entities) => {
                 let what = if entities.is_empty() {
                     "anything".to_owned()
                 } else {

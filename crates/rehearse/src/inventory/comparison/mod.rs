@@ -4,7 +4,7 @@
 //! So [`judge`] only has to find that origin, and to relate each log to it.
 
 mod pairs;
-mod standing;
+mod status;
 mod uncommitted;
 
 use std::cmp::Reverse;
@@ -16,8 +16,8 @@ use invariants::logs::identity;
 use raft_log::batch::Batch;
 use world::Machine;
 
-use self::standing::Proof;
-pub(crate) use self::standing::{Doubt, Standing};
+use self::status::Proof;
+pub(crate) use self::status::{Doubt, LogStatus};
 pub(crate) use self::uncommitted::Uncommitted;
 use super::history::History;
 use super::relation::{Prefix, Relation, Witness};
@@ -27,7 +27,7 @@ use crate::loss::{Loss, changes_state};
 /// What the phases of one run have found.
 pub(crate) struct RunAudit<'a> {
     /// The status of each log under the first leader. Empty if there was none.
-    pub(crate) logs: &'a [Standing],
+    pub(crate) logs: &'a [LogStatus],
     pub(crate) losses: Vec<&'a Loss>,
     pub(crate) loses_metadata: bool,
     /// Whether an active controller had loaded its metadata at the end.
@@ -37,7 +37,7 @@ pub(crate) struct RunAudit<'a> {
 /// What became of one given log.
 #[derive(Clone, Debug)]
 pub(super) struct Judgement {
-    pub(super) standing: Standing,
+    pub(super) status: LogStatus,
     /// The first and the last offset that the leader is known to lack.
     pub(super) lost: Option<(i64, i64)>,
 }
@@ -53,7 +53,7 @@ pub(super) fn judge(
     leader: &Machine,
 ) -> Vec<Judgement> {
     let unknown = Judgement {
-        standing: Standing::Unknown(Doubt::NoOrigin, BTreeSet::new()),
+        status: LogStatus::Unknown(Doubt::NoOrigin, BTreeSet::new()),
         lost: None,
     };
     let mut judgements = vec![unknown; sources.len()];
@@ -66,7 +66,7 @@ pub(super) fn judge(
         let mut histories = histories.iter();
         let Some(history) = histories.find(|history| history.members.contains(&index)) else {
             // Only an empty log belongs to no history.
-            judgements[index].standing = Standing::Kept(Proof(()));
+            judgements[index].status = LogStatus::Kept(Proof(()));
             continue;
         };
         // A longer log that is already judged can bridge the gap to the origin.
@@ -77,7 +77,7 @@ pub(super) fn judge(
             if relation.has_common_prefix() && !log.is_corrupt() && end == log.end {
                 anchors.push((log, end));
             }
-            if !matches!(judgements[index].standing, Standing::Unknown(..)) {
+            if !matches!(judgements[index].status, LogStatus::Unknown(..)) {
                 break;
             }
         }
@@ -172,15 +172,15 @@ fn judge_log(
         .chain(loses_snapshot.then(|| (end, end.max(log.snapshot_end() - 1))));
     let tail = history.content.range(end.min(log.end)..log.end);
     let lost = lost_span(tail.map(|(_, batch)| batch), unread, uncommitted);
-    let standing = match (lost, &relation.prefix) {
-        (None, Prefix::Shared(_)) => Standing::Kept(Proof(())),
-        (Some(_), Prefix::Shared(_)) => Standing::Lost(Proof(()), BTreeSet::new()),
-        (None, Prefix::Unknown(entities)) => Standing::Unknown(Doubt::Gap, entities.clone()),
+    let status = match (lost, &relation.prefix) {
+        (None, Prefix::Shared(_)) => LogStatus::Kept(Proof(())),
+        (Some(_), Prefix::Shared(_)) => LogStatus::Lost(Proof(()), BTreeSet::new()),
+        (None, Prefix::Unknown(entities)) => LogStatus::Unknown(Doubt::Gap, entities.clone()),
         (_, Prefix::Forked(entities) | Prefix::Unknown(entities)) => {
-            Standing::Lost(Proof(()), entities.clone())
+            LogStatus::Lost(Proof(()), entities.clone())
         }
     };
-    Judgement { standing, lost }
+    Judgement { status, lost }
 }
 
 /// The first and the last offset of the batches and the unreadable ranges that a leader lacks. `None` if they change no metadata.
@@ -202,26 +202,26 @@ pub(crate) fn lost_span<'a>(
 }
 
 /// What became of the log with this index in a whole run. A later step can lose what the first leader had.
-pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> Standing {
+pub(super) fn log_after(run: &RunAudit<'_>, index: usize, log: &Source) -> LogStatus {
     let mut losses = run.losses.iter();
     let is_truncated = losses.any(|loss| {
         log.is_configured && loss.held_by.contains(&log.node) && loss.offsets.0 < log.end
     });
     match run.logs.get(index) {
-        Some(lost @ Standing::Lost(..)) => lost.clone(),
-        _ if is_truncated => Standing::Lost(Proof(()), BTreeSet::new()),
-        Some(standing) if run.ends_compared => standing.clone(),
-        _ => Standing::default(),
+        Some(lost @ LogStatus::Lost(..)) => lost.clone(),
+        _ if is_truncated => LogStatus::Lost(Proof(()), BTreeSet::new()),
+        Some(status) if run.ends_compared => status.clone(),
+        _ => LogStatus::default(),
     }
 }
 
 /// Whether the active controller has every expected entity after each step of a run, and no step loses records.
-pub(super) fn image_after(run: &RunAudit<'_>) -> Standing {
+pub(super) fn image_after(run: &RunAudit<'_>) -> LogStatus {
     if run.loses_metadata {
-        Standing::Lost(Proof(()), BTreeSet::new())
+        LogStatus::Lost(Proof(()), BTreeSet::new())
     } else if run.ends_compared {
-        Standing::Kept(Proof(()))
+        LogStatus::Kept(Proof(()))
     } else {
-        Standing::default()
+        LogStatus::default()
     }
 }

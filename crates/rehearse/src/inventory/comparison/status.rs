@@ -5,14 +5,14 @@ use std::fmt;
 
 use crate::inventory::entity::Entity;
 
-/// Shows that the comparison has decided a [`Standing`]. It omits the witness, so that runs with different leaders stay one outcome.
+/// Shows that the comparison has decided a [`LogStatus`]. It omits the witness, so that runs with different leaders stay one outcome.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Proof(pub(super) ());
 
 /// The result for one log or obligation, ordered from the best to the worst. The entities are those in which the snapshots of a log
 /// differ from the leader's.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Standing {
+pub(crate) enum LogStatus {
     Kept(Proof),
     Unknown(Doubt, BTreeSet<Entity>),
     Lost(Proof, BTreeSet<Entity>),
@@ -35,9 +35,9 @@ pub(crate) enum Doubt {
     NotCompared,
 }
 
-impl Default for Standing {
+impl Default for LogStatus {
     fn default() -> Self {
-        Standing::Unknown(Doubt::NotCompared, BTreeSet::new())
+        LogStatus::Unknown(Doubt::NotCompared, BTreeSet::new())
     }
 }
 
