@@ -85,7 +85,7 @@ impl Drive {
         };
         self.world.with_node(node, |process, _, _| {
             process.as_listener(|replica| {
-                driver_node.record_draws(Purpose::Raft, replica.draws_mut())
+                driver_node.record_draws(Purpose::Raft, replica.draws_mut());
             });
         });
     }

@@ -156,7 +156,7 @@ impl Reader {
             }),
             15 => Output::Fault(Fault {
                 severity: *[Severity::Logged, Severity::Fatal, Severity::Endless]
-                    .get(self.small::<usize>()?)?,
+                    .get(self.int::<usize>()?)?,
                 exception: Some(self.string()?)
                     .filter(|name| !name.is_empty())
                     .map(interned),

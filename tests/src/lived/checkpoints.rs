@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use simulator::World;
 
 use super::fold;
-use super::log::{Log, PARTITION, plain, shared, simulated_batch};
+use super::log::{Log, PARTITION, normalize, shared, simulated_batch};
 use super::names::Names;
 use super::recording::Recording;
 use crate::recorded::Record;

@@ -137,7 +137,7 @@ pub(crate) fn normalize(value: &Value) -> Value {
             kept.into_iter().collect::<Map<_, _>>().into()
         }
         Value::Array(items) => {
-            let mut items: Vec<Value> = items.iter().map(plain).collect();
+            let mut items: Vec<Value> = items.iter().map(normalize).collect();
             if is_set(&items) {
                 items.sort_by_key(Value::to_string);
             }

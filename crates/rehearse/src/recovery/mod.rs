@@ -143,7 +143,7 @@ impl<'a> Diagnosis<'a> {
         );
         Diagnosis {
             backup: commands(plan, &steps),
-            findings: causes::shown(&found, &verdict, &now),
+            findings: causes::ordered(&found, &verdict, &now),
             procedures,
             unread_replicas,
             verdict,

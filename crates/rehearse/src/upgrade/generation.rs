@@ -18,7 +18,7 @@ pub enum Scope {
     /// Only operations that Kafka's documentation supports.
     Supported,
     /// At most one unsupported operation in addition.
-    UnsupportedOperation,
+    Beyond,
 }
 
 /// The disk operations at which a process can crash, at their first to fourth occurrence.
@@ -114,7 +114,7 @@ impl Generator<'_> {
         if is_supported {
             return true;
         }
-        let accepted = self.scope == Scope::UnsupportedOperation && !self.has_unsupported_step;
+        let accepted = self.scope == Scope::Beyond && !self.has_unsupported_step;
         self.has_unsupported_step |= accepted;
         accepted
     }
@@ -158,7 +158,7 @@ impl Generator<'_> {
             13 => {
                 let source = match self.scope {
                     Scope::Supported => state.release,
-                    Scope::UnsupportedOperation => self.release(),
+                    Scope::Beyond => self.release(),
                 };
                 let level = self.version(source);
                 let change = if Some(level.0) < state.facts.metadata_version {

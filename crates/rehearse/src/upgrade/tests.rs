@@ -6,12 +6,8 @@ use scenario::parse;
 
 #[test]
 fn a_path_is_a_scenario_with_the_same_hash() {
-    for (seed, scope) in (1..=12).flat_map(|seed| {
-        [
-            (seed, Scope::Supported),
-            (seed, Scope::UnsupportedOperation),
-        ]
-    }) {
+    for (seed, scope) in (1..=12).flat_map(|seed| [(seed, Scope::Supported), (seed, Scope::Beyond)])
+    {
         let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
         let scenario = parse(&text).expect("a path's run can be read again");
@@ -64,7 +60,7 @@ fn human_output_uses_standard_terms_and_stored_values_stay() {
 fn an_unsupported_operation_is_reported() {
     let is_removal = |entry: &PathStep| matches!(entry.step, Step::RemoveVoter(_));
     let found = (0..200).find_map(|seed| {
-        let path = Path::generate(seed, Scope::UnsupportedOperation);
+        let path = Path::generate(seed, Scope::Beyond);
         let is_wanted = path.expected_state().1 == Some(UnsupportedOperation::StaticVoters);
         (is_wanted && path.legs.last().is_some_and(is_removal)).then_some((seed, path))
     });
