@@ -311,7 +311,7 @@ impl Replay<'_, '_, '_> {
         };
         match &done.action.deed {
             Deed::Format(action) => {
-                self.format(action, &release_suffix("with", &action.version))?
+                self.format(action, &release_suffix("with", &action.version))?;
             }
             Deed::Start(action) => self.execute(&format!(
                 "start {}{}",

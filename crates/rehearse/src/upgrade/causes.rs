@@ -26,7 +26,7 @@ fn is_bug(cause: &str) -> bool {
 
 impl Outcome {
     /// Whether the outcome is expected. That means as requested or, for a path with an unsupported step, one that
-    /// [`UnsupportedOperation::allows`] allows, if the cluster was healthy before that step and the step explains every exit. It does
+    /// [`UnsupportedOperation::allows`] accepts, if the cluster was healthy before that step and the step explains every exit. It does
     /// not include the audit: see [`Path::verify`](super::Path::verify).
     pub fn is_expected(&self) -> bool {
         self.failures().is_empty()

@@ -4,7 +4,7 @@
 //! property testing framework: the caller supplies a seed, and asks for [simpler paths](Path::simpler) if one fails.
 //!
 //! Reading order: [`Path`], `generation` (a path from a seed, within a [`Scope`]), [`ExpectedState`] (the expected state after each
-//! step) and [`UnsupportedOperation`] (unsupported operations), [`run`], [`Outcome`] and its [`OutcomeKind`], `causes` and
+//! step) and [`UnsupportedOperation`], [`run`], [`Outcome`] and its [`OutcomeKind`], `causes` and
 //! [`FINDINGS`], `shrink`, [`Table`] (counts of outcomes), [`Coverage`] (counts of steps and faults).
 //!
 //! ```
