@@ -1,5 +1,7 @@
 //! The top-level help: `--help` has the main commands, and `--help-all` has all of them.
 
+mod sections;
+
 use std::ffi::OsString;
 use std::fmt::Write as _;
 
@@ -71,7 +73,7 @@ const GROUPS: [Group; 7] = [
 ];
 
 const EXAMPLES: &str = "  kraftsim examples run kip-1170
-  kraftsim explore --profile upgrade --seeds 1..21
+  kraftsim explore --from 3.9.2 --to 4.4.0 --seeds 1..21
   kraftsim matrix --kafka 4.3.1,4.4.0
   kraftsim examples write demo && kraftsim rehearse --path demo/upgrades/to-4.4.path";
 
@@ -109,9 +111,12 @@ pub(crate) fn all_flag() -> Arg {
         .help("Print help with all commands")
 }
 
-/// Hides the commands that this build cannot run. They are still parsed, so that they can report what is missing.
+/// Groups long lists of options, and hides the commands that this build cannot run. Those are still parsed,
+/// so that they can report what is missing.
 pub(crate) fn for_this_build(root: Command) -> Command {
     root.mut_subcommand(PLAYGROUND, |command| command.hide(!viewer::is_alive()))
+        .mut_subcommand("explore", sections::explore)
+        .mut_subcommand("rehearse", sections::rehearse)
 }
 
 /// A copy without the hidden commands. `clap_complete` would complete them, and clap cannot remove a subcommand.
@@ -226,6 +231,25 @@ mod tests {
         all.sort_unstable();
         grouped.sort_unstable();
         assert_eq!(grouped, all);
+    }
+
+    #[test]
+    fn the_short_help_fits_one_screen_and_the_long_one_has_every_option_under_a_heading() {
+        let root = for_this_build(Cli::command());
+        for name in ["explore", "rehearse"] {
+            let mut command = root
+                .find_subcommand(name)
+                .unwrap()
+                .clone()
+                .term_width(WIDTH);
+            let long = output(&[name, "--help"]);
+            for arg in command.get_arguments().filter(|arg| !arg.is_hide_set()) {
+                assert!(arg.get_help_heading().is_some(), "{}", arg.get_id());
+                assert!(long.contains(&format!(" --{}", arg.get_long().unwrap_or_default())));
+            }
+            let short = command.render_help().to_string();
+            assert!(short.lines().count() <= 30, "{short}");
+        }
     }
 
     #[test]

@@ -12,14 +12,13 @@ mod builds;
 pub mod cli;
 pub mod command;
 mod command_line;
+mod compat;
 mod help;
 pub mod jars_args;
 pub mod log_args;
 pub mod output_args;
 pub mod release_args;
 mod secrets_arg;
-#[cfg(test)]
-mod standard_names;
 pub mod trace_args;
 
 pub use command_line::run;

@@ -407,5 +407,5 @@ fn a_node_without_a_leader_follows_nobody() {
     let work = golden_work("b1-standalone-s4.3.1");
     let config = work.config("phase-1/node-1");
     let answer = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
-    assert!(!answer.out.contains("runs, and follows"), "{answer:?}");
+    assert!(!answer.out.contains("is a follower"), "{answer:?}");
 }

@@ -89,7 +89,7 @@ fn a_node_of_another_cluster_is_named() {
     let printed = rehearse(&configs, "4.1.2");
     let reason = "node 3 has no leader, because its cluster id differs from that of nodes 1 and 2";
     assert!(printed.contains(reason), "{printed}");
-    assert!(!printed.contains("node 3 runs, and follows"), "{printed}");
+    assert!(!printed.contains("node 3 is a follower"), "{printed}");
 }
 
 #[test]

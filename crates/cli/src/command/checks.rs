@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use engine::judge::{CheckResult, Checks};
+use engine::judge::{CheckResult, Checks, NotChecked};
 use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::Console;
@@ -50,9 +50,86 @@ pub(crate) fn document(checks: &Checks) -> Value {
         .collect()
 }
 
-/// Prints the invariants about which the runs say nothing, or not everything.
+/// What the invariants are about, by the prefix of their ids.
+const TOPICS: [(&str, &str); 15] = [
+    ("BOOT-", "bootstrap records"),
+    ("BRK-", "brokers"),
+    ("CB-", "listener callbacks"),
+    ("DUR-", "durability"),
+    ("EXIT-", "exits"),
+    ("FEAT-", "feature levels"),
+    ("LDR-", "elections"),
+    ("LIN-", "admin requests"),
+    ("LIVE-", "liveness"),
+    ("LOG-", "replication"),
+    ("Q-", "voter changes"),
+    ("RPC-", "raft requests"),
+    ("SNAP-", "snapshots"),
+    ("TOOL-", "formatting"),
+    ("TXN-", "transactions"),
+];
+
+/// Describes in words what was not checked, or only in part. `option` is the flag that lists the invariants.
+pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
+    let results = checks.results();
+    let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
+    let has_gap = |result: &CheckResult| match result {
+        CheckResult::Passed { skipped } => !skipped.is_empty(),
+        other => is_unchecked(other),
+    };
+    let (mut unchecked, mut partial) = (Vec::new(), Vec::new());
+    for (prefix, topic) in TOPICS {
+        let mut of_topic = results.iter().filter(|(id, _)| id.starts_with(prefix));
+        if of_topic.clone().all(|(_, result)| is_unchecked(result)) {
+            unchecked.push(topic);
+        } else if of_topic.any(|(_, result)| has_gap(result)) {
+            partial.push(topic);
+        }
+    }
+    let mut lines: Vec<String> = [("not checked", unchecked), ("partly checked", partial)]
+        .iter()
+        .filter(|(_, topics)| !topics.is_empty())
+        .map(|(heading, topics)| format!("{heading}: {}", topics.join(", ")))
+        .collect();
+    if let Some(last) = lines.last_mut() {
+        *last = format!("{last} (see {option})");
+    }
+    let needs_strict = CheckResult::NotChecked(NotChecked::NotStrict);
+    if results.values().any(|result| *result == needs_strict) {
+        lines.push("some checks need `strict` or `version 3`".to_owned());
+    }
+    lines
+}
+
+/// Prints the [`gaps`] for a command without `--verbose`.
 pub(crate) fn print_gaps(console: &mut Console, checks: &Checks) -> io::Result<()> {
-    let gaps = checks.gaps();
-    gaps.iter()
+    gaps(checks, "--json")
+        .iter()
         .try_for_each(|gap| writeln!(console.out, "{}", console.paint(Tone::Faint, gap)))
+}
+
+#[cfg(test)]
+mod tests {
+    use invariants::{Invariants, Remarks, Skip};
+
+    use super::*;
+
+    #[test]
+    fn every_gap_is_named_by_its_topic() {
+        let described = |remarks: &Remarks| gaps(&Checks::of(remarks), "--json").join("; ");
+        let mut remarks = Remarks::default();
+        remarks.checked = Invariants::catalogue().iter().map(|(id, ..)| *id).collect();
+        assert_eq!(described(&remarks), "");
+        for id in &remarks.checked {
+            let mut fewer = remarks.clone();
+            fewer.checked.remove(id);
+            assert!(described(&fewer).contains("checked: "), "{id}");
+        }
+        remarks.checked.remove("Q-1");
+        remarks.skipped.insert(Skip::ExactEffect);
+        assert_eq!(
+            described(&remarks),
+            "not checked: voter changes; partly checked: admin requests (see --json)"
+        );
+    }
 }

@@ -8,7 +8,7 @@ use terminal::{CommandError, Console, Exit};
 /// Arguments of `kraftsim completions`.
 #[derive(Clone, Debug, Args)]
 pub struct CompletionsArgs {
-    /// The shell that shall complete
+    /// The shell to generate the script for
     pub shell: Shell,
 }
 

@@ -268,3 +268,24 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
     }
     Ok(exit)
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::command_line::testing::output;
+
+    #[test]
+    fn the_first_example_prints_its_result_in_words() {
+        let text = output(&["examples", "run", "kip-1170"]);
+        assert!(text.starts_with("scenario in kip-1170 "), "{text}");
+        for (name, source) in [
+            ("state-0-dynamic-on-4.4.0", "  (no active controller)  "),
+            ("state-1-static-on-4.4.0", "  bootstrap.checkpoint  "),
+            ("state-3-static-on-4.3.1", "  the release's defaults  "),
+            ("state-3-static-on-4.4.0", "  the zero checkpoint  "),
+        ] {
+            let row = text.lines().find(|line| line.starts_with(name)).unwrap();
+            assert!(row.contains(source), "{row}");
+        }
+        assert!(text.contains("not checked: brokers") && !text.contains("BRK-1"));
+    }
+}

@@ -175,8 +175,9 @@ fn unknown_name(name: &str) -> Diagnosis {
     let nearest = releases::nearest(name, names.iter().map(String::as_str));
     Diagnosis::new("no release, rule, known bug, invariant or error has this name")
         .found(name)
-        .expected(format!("such as {nearest}"))
-        .advice("kraftsim explain, without a name, lists them all")
+        .advice(format!(
+            "did you mean `{nearest}`? `kraftsim explain` lists all names"
+        ))
 }
 
 /// The rules of any release. All releases have the same rules with different behaviours.

@@ -79,7 +79,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Err(Diagnosis::new(what).advice("each path generates its own cluster"));
     }
     if args.beyond && !is_upgrade {
-        return Err(Diagnosis::new("--beyond is for --profile upgrade"));
+        return Err(Diagnosis::new("--unsupported is for --profile upgrade"));
     }
     if args.brokers && !args.runs_paths() {
         return Err(
@@ -144,7 +144,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     files.resume = args
         .counting
         .resume
-        .then(|| (args.failures.clone(), args.kind_of_runs()));
+        .then(|| (args.failures.clone(), args.resume_key()));
     files.coverage.clone_from(&args.counting.coverage);
     files.writes_failures = args.writes_failures();
     let exit = explore(
@@ -210,7 +210,7 @@ fn print_resumed(
         writeln!(console.err, "{what}")?;
     }
     if let Some(first) = earlier.first() {
-        let again = args.again(&args.releases(), &args.selection(), first.from);
+        let again = args.repeat_command(first.from);
         let seeds: Vec<String> = earlier.iter().map(Seeds::to_string).collect();
         let (seeds, folder) = (seeds.join(" "), args.failures.display());
         writeln!(

@@ -34,7 +34,7 @@ pub struct MatrixArgs {
     /// Print comma separated values instead of text
     #[arg(long, conflicts_with = "json")]
     pub csv: bool,
-    /// Write the matrix as an interactive page, too: each cell opens its run
+    /// Write the matrix as an HTML report, too: each cell opens its run
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// How many cases run at once; the default is the number of processors

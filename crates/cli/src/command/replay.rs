@@ -19,6 +19,7 @@ use world::Detail;
 use super::run;
 use super::run::document::Document;
 use super::run::report::RunReport;
+use crate::compat;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
 use files::json::Secrets;
@@ -74,7 +75,7 @@ struct ReplayedEvent {
     at_us: u64,
     node: Option<i32>,
     what: String,
-    /// Recordings of release 0.1.0 lack this and `release`: see [`Self::complete`].
+    /// Recordings of release 0.1.0 lack this and `release`.
     #[serde(default)]
     kind: String,
     #[serde(default)]
@@ -238,7 +239,11 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
     let (count, mut runs) = (recorded.scenarios.len(), recorded.scenarios.into_iter());
     match (runs.next(), count) {
         (Some(mut run), 1) => {
-            run.trace.iter_mut().for_each(ReplayedEvent::complete);
+            for event in run.trace.iter_mut().filter(|event| event.kind.is_empty()) {
+                if let Some(node) = event.node {
+                    (event.kind, event.release) = compat::event_kind_and_release(node, &event.what);
+                }
+            }
             Ok(run)
         }
         _ => Err(unreadable(format!("{count} scenarios"))),
@@ -342,23 +347,6 @@ impl ReplayedEvent {
 
     fn release(&self) -> Option<&str> {
         self.release.as_deref()
-    }
-
-    /// Migrates an event of release 0.1.0, which stored only its text.
-    fn complete(&mut self) {
-        let node = self
-            .node
-            .filter(|_| self.kind.is_empty())
-            .map(|node| format!("node {node}"));
-        let Some(rest) = node.and_then(|node| self.what.strip_prefix(&node)) else {
-            return;
-        };
-        self.release = rest.strip_prefix(" starts on ").map(str::to_owned);
-        let kinds = [(" sends ", "message"), ("'s disk: ", "disk")].into_iter();
-        self.kind = kinds
-            .filter(|(verb, _)| rest.starts_with(verb))
-            .map(|(_, kind)| kind)
-            .collect();
     }
 
     /// The one field that differs, or that the events have nothing to do with each other.

@@ -14,7 +14,7 @@ use crate::release_args::{QuirkArgs, build_parser};
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
     /// Take the run that `run --seeds` makes with this seed
-    #[arg(long, value_name = "SEED")]
+    #[arg(long = "seed", alias = "schedule", value_name = "SEED")]
     schedule: Option<u64>,
     /// Add commands, as in `run`
     #[arg(long, value_name = "[LINE:]COMMANDS")]

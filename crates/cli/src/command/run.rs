@@ -64,7 +64,7 @@ pub struct RunArgs {
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
     /// Repeat the run that --seeds makes with this seed; the output is not compared then
-    #[arg(long, value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
+    #[arg(long = "seed", alias = "schedule", value_name = "SEED", conflicts_with_all = ["bless", "seeds"])]
     pub schedule: Option<u64>,
     /// Add commands, separated by semicolons, before this line or at the end; a later command can name another line. The output is
     /// not compared then
@@ -90,7 +90,7 @@ pub struct RunArgs {
     /// points to them. What still runs at the end is left as if it were killed
     #[arg(long, value_name = "DIR")]
     pub keep: Option<PathBuf>,
-    /// Write the runs as an interactive page: one HTML file that needs no network
+    /// Write the runs as an HTML report: one file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Show the passwords in commands, and keep passwords and SCRAM keys in the page of --report, which gets mode 0600 then
@@ -317,7 +317,7 @@ fn save_page(
             .schedules
             .iter()
             .filter_map(|others| others.failed.first());
-        failed.map(|(seed, _)| format!("{} fails with --schedule {seed}", report.source.name))
+        failed.map(|(seed, _)| format!("{} fails with --seed {seed}", report.source.name))
     });
     let page = viewed::PageOptions {
         typed: typed.as_deref(),

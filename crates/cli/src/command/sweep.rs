@@ -71,7 +71,7 @@ pub struct SweepArgs {
     /// Write the first scenario of each failing outcome into this new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
-    /// Write an interactive page with the first run of each outcome: one HTML file that needs no network
+    /// Write an HTML report with the first run of each outcome: one file that needs no network
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// How many runs happen at once; the default is the number of processors

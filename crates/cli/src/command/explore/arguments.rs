@@ -37,20 +37,21 @@ Profiles:
   metadata     requests about partitions, configs and security
   limits       values at the limits, recreated entities, and restarts
   storage      snapshots, retention and damaged files
-  chaos3, swarm, disk, snapshot, tiny, calm
-               mixes of faults; --profile my.toml reads your own
-  all          all of these except directories and limits; the default with --for
-  full         the same with directories
+  chaos3       three voters under every kind of fault
+  swarm        five voters, with voter and feature changes under faults
+  disk         crashes around disk operations
+  snapshot     short logs and long pauses, so that nodes fetch snapshots
+  tiny         one or two voters for a few seconds
+  calm         five voters with clients, and few faults
+  all          all of the above except directories and limits
+  full         all of the above except limits
+  upgrade      upgrade paths with fewer steps and faults than those of --from and --to
+  FILE.toml    your own mix of faults (docs/random-testing.md)
 
---from and --to test the upgrades between releases, with rollbacks, feature changes and faults: see docs/upgrade-properties.md. Profile \
-upgrade, an older generator, has fewer steps and faults; with --beyond, each of its paths has one unsupported step.\n\n\
---table runs every situation for every kind of cluster, by itself: the seeds for each of the situations, 3 and 5 voters, static and \
-dynamic quorums, and the releases; those options leave out what is not named. Its column of times is the only thing printed that is \
-not the same at every run.\n\n\
-Each violation is compared with the known bugs when it is found, and new failures come first. Known causes are excused in upgrade \
-paths and with --new-only, and so are the documented exits of Kafka in every profile; --accept replaces these defaults.\n\n\
-Exit status: 0 every seed passed; 1 some failed, and that is not excused (see --accept); 2 bad usage, or no verdict on jars; \
-130 interrupted, and the seeds \
+Each violation is compared with the known bugs, and failures with no known cause are listed first. Kafka's documented exits are accepted \
+in every profile. Other known causes are accepted only in upgrade paths and with --new-only. --accept replaces these defaults.
+
+Exit status: 0 every seed passed; 1 a failure that is not accepted; 2 bad usage, or no verdict on jars; 130 interrupted, and the seeds \
 that ran passed. Ctrl-C stops with a summary of what ran; a second one exits at once.";
 
 /// Options that track coverage and progress across seeds and invocations.
@@ -81,11 +82,12 @@ pub struct CountingArgs {
     reason = "each is a flag of the command line"
 )]
 pub struct ExploreArgs {
-    /// The kind of runs: a name, or a .toml file. With --for, the default is all
+    /// One of the profiles below, or a .toml file. With --for, the default is all
     #[arg(
         long,
         value_name = "PROFILE|FILE",
         value_parser = ProfileParser,
+        hide_possible_values = true,
         default_value = "bootstrap",
         default_value_if("length", ArgPredicate::IsPresent, Some("all"))
     )]
@@ -142,12 +144,13 @@ pub struct ExploreArgs {
     /// The kind of quorum; by default it is random
     #[arg(long, value_name = "KIND", value_parser = quorum_parser())]
     pub quorum: Option<QuorumKind>,
-    /// Print a table, one line for each situation, kind of quorum and release (without --kafka: one release of each line from 3.9 on)
+    /// With profile quorum, run the seeds for each situation, size and kind of quorum, and release, and print a table
+    /// (without --kafka: one release of each line from 3.9 on)
     #[arg(long)]
     pub table: bool,
     /// Let each path of profile upgrade contain one step that Kafka's documentation does not support, such as a server that is
     /// older than the tool that formatted its directory. Without this option, paths have supported steps only
-    #[arg(long, conflicts_with = "table")]
+    #[arg(long = "unsupported", alias = "beyond", conflicts_with = "table")]
     pub beyond: bool,
     /// Give every cluster of an upgrade path brokers or combined nodes, and roll the brokers before or after the controllers
     #[arg(long, conflicts_with_all = ["table", "beyond"])]
@@ -160,14 +163,14 @@ pub struct ExploreArgs {
     /// Write no failures, and do not shrink them
     #[arg(long, conflicts_with = "failures")]
     pub no_failures: bool,
-    /// Look only for new failures: remove the known bugs of the releases, and excuse those that remain
+    /// Look only for new failures: remove the known bugs of the releases, and accept those that remain
     #[arg(long)]
     pub new_only: bool,
-    /// Excuse only failures with these known bugs or findings as their causes, so that any other one fails; or `all`, or `none`. A
-    /// bug that --with injects is never excused. With jars, also the signature of an intended change, which the output offers
+    /// Accept only failures with these known bugs or findings as their causes, so that any other one fails; or `all`, or `none`. A
+    /// bug that --with injects is never accepted. With jars, also the signature of an intended change, which the output offers
     #[arg(long, value_name = "CAUSE,…", value_delimiter = ',', value_parser = super::accept::cause)]
     pub accept: Vec<&'static str>,
-    /// Also print the failing seeds, the totals of the runs, and the coverage
+    /// Also print the failing seeds, the totals of the runs, the skipped checks, and the coverage
     #[arg(long, conflicts_with = "table")]
     pub verbose: bool,
     // Parsing `effort` takes its value out of the matches, so this comes first.
@@ -182,7 +185,7 @@ pub struct ExploreArgs {
     /// Write the run of one seed as a scenario; running it gives the same events and the same hash
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub write: Option<PathBuf>,
-    /// Write an interactive page: the run of one seed, or each distinct failure of several seeds
+    /// Write an HTML report: the run of one seed, or each distinct failure of several seeds
     #[arg(long, value_name = "FILE", conflicts_with = "table")]
     pub report: Option<PathBuf>,
     /// Write what every node of the one seed leaves behind into DIR/PROFILE-SEED/node-N, as `run --keep` does
@@ -300,18 +303,39 @@ impl ExploreArgs {
         sets.join(",")
     }
 
-    /// The options that choose the runs, without the seeds. The content of a profile file counts, too.
-    pub(super) fn kind_of_runs(&self) -> String {
-        let again = self.again(&self.releases(), &self.selection(), 0);
+    /// The key of this campaign in a resume file: its options without the seeds, and a digest of its profile. Stored files fix
+    /// the spelling.
+    pub(super) fn resume_key(&self) -> String {
+        let rules = self.counting.rules.then(|| "--rules".to_owned());
+        let options = self.command(&self.releases(), &self.selection(), rules, "--beyond");
         let mut content = Digest::new();
         content.write_bytes(self.profile.stored_identity().as_bytes());
-        let rules = if self.counting.rules { " --rules" } else { "" };
-        let options = again.replacen(" --seeds 0", rules, 1);
         format!("{options} # profile {:016x}", content.value())
     }
 
     /// The command that repeats one seed.
-    pub(super) fn again(&self, releases: &str, selection: &Selection, seed: u64) -> String {
+    pub(super) fn repeat_command(&self, seed: u64) -> String {
+        self.repeat_command_on(&self.releases(), &self.selection(), seed)
+    }
+
+    /// Like [`Self::repeat_command`], for one cell of `--table`.
+    pub(super) fn repeat_command_on(
+        &self,
+        releases: &str,
+        selection: &Selection,
+        seed: u64,
+    ) -> String {
+        let seeds = format!("--seeds {seed}");
+        self.command(releases, selection, Some(seeds), "--unsupported")
+    }
+
+    fn command(
+        &self,
+        releases: &str,
+        selection: &Selection,
+        extra_option: Option<String>,
+        unsupported_flag: &str,
+    ) -> String {
         let quoted = |word: String| engine::describe::shell::path(word);
         let mut words = vec![match self.upgrade.lists() {
             Some((from, to)) => format!(
@@ -331,7 +355,7 @@ impl ExploreArgs {
         words.extend(selection.voters.map(|voters| format!("--voters {voters}")));
         let quorum = selection.quorum.map(QuorumKind::name);
         words.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
-        words.push(format!("--seeds {seed}"));
+        words.extend(extra_option);
         if !releases.is_empty() {
             let quoted = self
                 .has_jars()
@@ -348,9 +372,7 @@ impl ExploreArgs {
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
         );
         words.extend(self.brokers.then(|| "--brokers".to_owned()));
-        if self.beyond {
-            words.push("--beyond".to_owned());
-        }
+        words.extend(self.beyond.then(|| unsupported_flag.to_owned()));
         words.extend(crate::release_args::options_of(
             &self.quirks.added(),
             &self.quirks.mended,
@@ -389,12 +411,7 @@ mod tests {
     #[test]
     fn the_help_explains_every_profile() {
         for profile in SeedKind::names() {
-            assert!(
-                AFTER_HELP
-                    .split([' ', ',', '\n'])
-                    .any(|word| word == profile),
-                "{profile}"
-            );
+            assert!(AFTER_HELP.contains(&format!("\n  {profile} ")), "{profile}");
         }
         let count = Situation::ALL.len();
         assert_eq!(count, 10, "the help says ten situations");

@@ -24,7 +24,7 @@ impl ExploreArgs {
             .iter()
             .find(|it| self.quirks.planted.contains(it))
         {
-            let what = format!("--with injects {bug}, and an injected bug is never excused");
+            let what = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
         }
         let runs = self.runs(releases, selection)?;

@@ -133,7 +133,7 @@ fn entry(args: &ExploreArgs, failure: &ComparedFailure) -> Vec<String> {
         lines.push(format!("  {}", failure.violation));
         lines.push(format!(
             "  to search without a time limit: {}",
-            args.again(&args.releases(), &args.selection(), failure.example_seed)
+            args.repeat_command(failure.example_seed)
         ));
     }
     if failure.is_open() || failure.result == Change::Introduced {

@@ -50,7 +50,7 @@ fn failure(args: &ExploreArgs, outcome: &SeedResult) -> Value {
         "drawn": outcome.drawn,
         "violations": outcome.violations,
         "faults": outcome.faults,
-        "command": args.again(&args.releases(), &args.selection(), outcome.seed),
+        "command": args.repeat_command(outcome.seed),
     })
 }
 

@@ -15,7 +15,7 @@ use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::shrink::{Shrinking, report_of};
-use campaign::{Campaign, DistinctFailure, Runner, Summary};
+use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
 use engine::describe::shell;
 use files::format_version;
 use files::limits::MAX_CONFIG_BYTES;
@@ -25,8 +25,6 @@ use terminal::Diagnosis;
 const SUMMARY_NAME: &str = "failure.json";
 /// The name of the shortest scenario.
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
-/// The longest name of a folder.
-const MAX_NAME: usize = 60;
 
 /// The folder of a group of failures.
 pub(super) struct KeptFailure {
@@ -138,22 +136,27 @@ fn folder_for(
     seeds: &DistinctFailure,
     kept: &[KeptFailure],
 ) -> Result<(String, bool), Diagnosis> {
-    let plain = name_of(&seeds.violation.id, &seeds.violation.place);
-    let seed = seeds.earliest;
-    let names = [plain.clone(), format!("{plain}-{seed}")].into_iter();
-    for name in names.chain((2..u32::MAX).map(|number| format!("{plain}-{seed}-{number}"))) {
-        let folder = args.failures.join(&name);
-        if folder.symlink_metadata().is_err() {
-            return Ok((name, false));
+    let (violation, seed) = (&seeds.violation, seeds.earliest);
+    // Returns the first name that is free or has this failure.
+    let search = |stem: String| {
+        let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
+        for name in names.chain((2..u32::MAX).map(|number| format!("{stem}-{seed}-{number}"))) {
+            let folder = args.failures.join(&name);
+            if folder.symlink_metadata().is_err() {
+                return Ok((name, false));
+            }
+            let is_taken = |other: &KeptFailure| other.folder.as_ref() == Some(&folder);
+            if !kept.iter().any(is_taken) && contains_failure(&folder, seeds)? {
+                return Ok((name, true));
+            }
         }
-        if kept.iter().all(|one| one.folder.as_ref() != Some(&folder))
-            && contains_failure(&folder, seeds)?
-        {
-            return Ok((name, true));
-        }
+        Err(Diagnosis::new("there is no free name for a failure")
+            .at(args.failures.display().to_string()))
+    };
+    match search(crate::compat::long_folder_name(violation))? {
+        (_, false) => search(folder_name(violation)),
+        stored => Ok(stored),
     }
-    Err(Diagnosis::new("there is no free name for a failure")
-        .at(args.failures.display().to_string()))
 }
 
 /// Whether a folder has this failure, with the same cause.
@@ -173,18 +176,12 @@ fn contains_failure(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diag
         && symptom.is_none_or(|name| name == seeds.violation.symptom))
 }
 
-/// The invariant, and the words of the place: `Q-1-the-voter-set-at-offset-has-new-members`.
-fn name_of(id: &str, place: &str) -> String {
-    let place = place.to_ascii_lowercase();
-    let words = place.split(|c: char| !c.is_ascii_alphanumeric());
-    let mut name = id.to_owned();
-    for word in words.filter(|word| !word.is_empty()) {
-        if name.len() + 1 + word.len() > MAX_NAME {
-            break;
-        }
-        name = format!("{name}-{word}");
-    }
-    name
+/// The invariant with the symptom, or with the last word of the exit reason: `EXIT-1-LevelTooOld`.
+fn folder_name(violation: &ViolationRecord) -> String {
+    let detail = violation.exit.as_ref().unwrap_or(&violation.symptom);
+    let mut words = detail.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
+    let last = words.rfind(|word| !word.is_empty()).unwrap_or_default();
+    format!("{}-{last}", violation.id)
 }
 
 /// The run of the earliest seed, its shortest scenario, and the run of this scenario.
@@ -351,7 +348,7 @@ fn events(shrunk: &RunReport) -> String {
 }
 
 fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> Value {
-    let again = |seed: &u64| args.again(&args.releases(), &args.selection(), *seed);
+    let again = |seed: &u64| args.repeat_command(*seed);
     json!({
         "version": format_version::CURRENT,
         "violation": files::json::violation(&shrunk.violation),
@@ -411,20 +408,5 @@ impl KeptFailure {
             }
             Some(written) => format!("{run}  # {}", counted(written.commands as u64, "command")),
         })
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::name_of;
-
-    #[test]
-    fn a_folder_has_the_words_of_the_place() {
-        let place =
-            "the voter set at offset # has # new members and lacks # of the one at offset #";
-        assert_eq!(
-            name_of("Q-1", place),
-            "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"
-        );
     }
 }

@@ -45,7 +45,7 @@ pub struct MergeArgs {
     /// Add what the seeds reached to this file, and print what no run with it reached
     #[arg(long, value_name = "FILE")]
     pub coverage: Option<PathBuf>,
-    /// Write an interactive page with each distinct failure
+    /// Write an HTML report with each distinct failure
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,
     /// Also print the failing seeds, the totals of the runs, and the coverage

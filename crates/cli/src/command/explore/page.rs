@@ -123,7 +123,7 @@ pub(super) fn failures(
             "  generated: {drawn}\n  hash {:016x}",
             result.hash
         )?;
-        let again = args.again(&args.releases(), &args.selection(), result.seed);
+        let again = args.repeat_command(result.seed);
         writeln!(console.out, "  again: {again}\n")?;
     }
     let more = summary.failures.iter().skip(MAX_PRINTED);
@@ -175,7 +175,7 @@ pub(super) fn verdict(
         let which = match args.baseline {
             Some(_) => ", unlike the baseline".to_owned(),
             None if args.has_jars() => String::new(),
-            None => format!(", {} of them in a new way", summary.new),
+            None => format!(", {} with no known cause", summary.new),
         };
         let text = format!("{failed} failed ({}){which}", counts.join(", "));
         console.paint(Tone::Bad, &text)

@@ -159,7 +159,7 @@ impl FailedPath {
                 "commands_before": original.scenario.statements().count(),
                 "commands": self.commands,
                 "steps": self.steps,
-                "again": [args.again(&args.releases(), &args.selection(), seed)],
+                "again": [args.repeat_command(seed)],
             });
             write_folder(
                 &args.failures,
@@ -208,10 +208,7 @@ impl FailedPath {
         } else {
             ""
         };
-        lines.push(format!(
-            "  {}{note}",
-            args.again(&args.releases(), &args.selection(), self.replay.seed)
-        ));
+        lines.push(format!("  {}{note}", args.repeat_command(self.replay.seed)));
         lines
     }
 }

@@ -24,7 +24,7 @@ pub(super) fn report(
         .each()
         .filter(|(point, _)| point.kind == NOT_AS_FORMATTED)
     {
-        let again = args.again(&args.releases(), &args.selection(), count.first_seed);
+        let again = args.repeat_command(count.first_seed);
         let seeds = counted(count.times, "seed");
         writeln!(
             console.err,

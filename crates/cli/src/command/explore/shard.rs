@@ -104,7 +104,7 @@ pub(super) fn run(
     };
     let result = match args.baseline {
         Some(_) => "which `kraftsim merge` compares with the baseline".to_owned(),
-        None => format!("{failed} failed, {new} of them in a new way"),
+        None => format!("{failed} failed, {new} with no known cause"),
     };
     let (ran, path) = (file.summary.ran(), path.display().to_string());
     writeln!(

@@ -232,7 +232,7 @@ fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Resul
             console.out,
             "    {}: {}",
             ids.join(", "),
-            args.again(&cell.releases.to_string(), &cell.selection, outcome.seed)
+            args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed)
         )?;
     }
     if summary.failed > MAX_LISTED as u64 {
@@ -263,7 +263,8 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
                 .iter()
                 .map(|one| one.id.as_str())
                 .collect();
-            let command = args.again(&cell.releases.to_string(), &cell.selection, outcome.seed);
+            let command =
+                args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed);
             json!({ "seed": outcome.seed, "violations": ids, "command": command })
         });
         json!({

@@ -15,6 +15,7 @@ use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::path_failures::FailedPath;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
+use crate::command::checks;
 
 const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as requested"),
@@ -176,7 +177,7 @@ pub(super) fn page_verdict(
             ]
             .concat(),
         )
-        .not_checked(summary.checks().gaps())
+        .not_checked(checks::gaps(&summary.checks(), "--json"))
 }
 
 /// The runs for a page: each failure, and a path for each accepted cause, or else the last path.
@@ -214,7 +215,7 @@ pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> V
         json!({ "cause": cause, "paths": count.times, "first_seed": count.first_seed })
     });
     let failures = summary.failures.iter().map(|result| {
-        let command = args.again(&args.releases(), &args.selection(), result.seed);
+        let command = args.repeat_command(result.seed);
         let outcome = result.path.as_ref().map(|path| &path.outcome);
         let causes = result.path.as_ref().map(|path| &path.causes);
         json!({ "seed": result.seed, "outcome": outcome, "causes": causes, "command": command })

@@ -71,7 +71,7 @@ fn entries<'a>(
     summary: &'a Summary,
     kept: &'a [KeptFailure],
 ) -> Vec<Entry<'a>> {
-    let again = |seed| args.again(&args.releases(), &args.selection(), seed);
+    let again = |seed| args.repeat_command(seed);
     let entries = summary.groups().into_iter().enumerate().map(|(at, group)| {
         let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
         let mut listed = BTreeSet::new();
@@ -131,24 +131,30 @@ pub(super) fn print(
             parts.join(", ")
         )?;
     }
-    let has_hazard_table = args.upgrade.lists().is_some() && !args.has_jars();
-    for (heading, counts) in [
-        ("excused", &summary.excused),
-        ("checks skipped", &summary.skipped),
-    ]
-    .into_iter()
-    .skip(usize::from(has_hazard_table))
-    {
-        let each: Vec<String> = counts
+    caveats(args, summary)
+        .iter()
+        .try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
+}
+
+/// The lines about accepted failures, and about what was not checked.
+fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
+    let line = |heading: &str, counts: &Counts<String>| {
+        let parts: Vec<String> = counts
             .each()
             .map(|(name, count)| format!("{name} in {}", count.times))
             .collect();
-        if !each.is_empty() {
-            let line = format!("{heading}, by number of seeds: {}", each.join(", "));
-            writeln!(console.out, "{}", console.paint(Tone::Faint, &line))?;
-        }
+        (!parts.is_empty()).then(|| format!("{heading}, by number of seeds: {}", parts.join(", ")))
+    };
+    let has_hazard_table = args.upgrade.lists().is_some() && !args.has_jars();
+    let mut lines =
+        Vec::from_iter(line("accepted", &summary.excused).filter(|_| !has_hazard_table));
+    if args.verbose {
+        lines.extend(line("checks skipped", &summary.skipped));
+        lines.extend(summary.checks().gaps());
+    } else {
+        lines.extend(crate::command::checks::gaps(&summary.checks(), "--verbose"));
     }
-    crate::command::checks::print_gaps(console, &summary.checks())
+    lines
 }
 
 /// For each name, the number of its seeds and the first one.

@@ -48,7 +48,7 @@ pub struct LiveArgs {
     /// Run a recording again, without sockets or disk, and compare the outputs of every step
     #[arg(long, value_name = "FILE", conflicts_with_all = ["config", "record", "allow_remote", "allow_foreign_log"])]
     pub replay: Option<PathBuf>,
-    /// Write the replay as an interactive page
+    /// Write the replay as an HTML report
     #[arg(
         long,
         value_name = "FILE",

@@ -16,7 +16,7 @@ use terminal::{Console, Style};
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written
 Z  from the zero checkpoint                       x  the process exits
-D  from no file: the release's default            o  nobody becomes active
+D  from no file: the release's default            o  no controller becomes active
 C  from no file: what 3.9's configuration implies
 The number counts the bootstrap records; t: in a metadata transaction, else in one atomic batch.
 --json and --csv have the metadata.version that is activated, and why a process exits. --kafka A,B compares some in words.

@@ -18,7 +18,7 @@ use rehearse::verdict;
 const MAX_SEEDS: u64 = 10_000;
 
 const AFTER_HELP: &str = "\
-A step ends when the nodes that run are registered and quiet, or after 12 s of simulated time; a broker gets one more session \
+A step ends when the nodes that run are registered and have converged, or after 12 s of simulated time; a broker gets one more session \
 timeout. The rehearsal works on copies in memory; the directories are only read. If Kafka would not start, the rehearsal says so and \
 has status 0: this is a result, not an error. In a pipeline, add --require healthy.\n\n\
 Exit status: 0 the rehearsal ran; 1 loss, a corrupt file, a violated invariant or an unmet --require; 130 interrupted; 2 bad usage \
@@ -115,10 +115,10 @@ pub struct RehearseArgs {
     /// Exit with status 1 unless this holds in every run
     #[arg(long, value_name = "WHAT")]
     pub require: Vec<Requirement>,
-    /// Write one run per outcome as a scenario, with the directories that it loads and an interactive page, into a new folder
+    /// Write one run per outcome as a scenario, with the directories that it loads and an HTML report, into a new folder
     #[arg(long, value_name = "DIR")]
     pub write: Option<PathBuf>,
-    /// Write one run per outcome as an interactive page: one HTML file that needs no network. It contains the metadata
+    /// Write one run per outcome as an HTML report: one file that needs no network. It contains the metadata
     /// of the nodes, but no secrets without --show-secrets
     #[arg(long, value_name = "FILE")]
     pub report: Option<PathBuf>,

@@ -189,10 +189,10 @@ fn node(
 /// Describes which leader a running process follows, if it was never active itself.
 fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
     match node.leader {
-        None => "runs, and has no leader".to_owned(),
-        some if some == phase.leader => "runs, and follows".to_owned(),
+        None => "is running, and has no leader".to_owned(),
+        some if some == phase.leader => "is a follower".to_owned(),
         Some(leader) => {
-            format!("runs; the leader that it knows is node {leader}, which is not active")
+            format!("follows node {leader}, which is not active")
         }
     }
 }

@@ -18,8 +18,6 @@ use terminal::Diagnosis;
 
 /// Options whose values name files: in a path file they are relative to that file.
 const NAMES_A_FILE: [&str; 3] = ["config", "then-config", "data"];
-/// Options with two values, of which the second may be left out.
-const TWO_VALUES: [&str; 1] = ["roll"];
 
 /// The arguments of `rehearse` or `diagnose` with the lines of each `--path FILE` in its place, and with a range of seeds as
 /// `--seed` and a count. Options of a file that `diagnose` has no use for are added to `unused`.
@@ -273,9 +271,7 @@ fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
             .map(|word| beside(word, folder).into())
             .collect();
     }
-    if TWO_VALUES.contains(&name) {
-        return value.split_whitespace().map(OsString::from).collect();
-    }
+
     if !NAMES_A_FILE.contains(&name) {
         return vec![value.into()];
     }

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use determinism::Time;
 use engine::describe::{counted, visible};
 use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
-use records::NodeId;
+use invariants::SourceKind;
 use scenario::{Place, Problem};
 
 use super::kafka_logs::KafkaLogs;
@@ -20,6 +19,9 @@ use terminal::{CommandError, Console};
 
 /// How many events of a cause are printed.
 const MAX_CAUSES: usize = 20;
+
+const LEGEND: &str =
+    "Bootstrap records are the first metadata of a new cluster, such as its metadata.version.";
 
 /// Prints the traces, the problems, and the table of verdicts.
 pub(crate) fn print(
@@ -42,45 +44,44 @@ pub(crate) fn print(
 }
 
 fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandError> {
-    let sources: Vec<String> = reports
-        .iter()
-        .map(|one| bootstrap(&one.outcome.activations))
-        .collect();
-    let width = |cells: &mut dyn Iterator<Item = usize>, heading: &str| {
-        cells.max().unwrap_or(0).max(heading.chars().count())
-    };
-    let name_width = width(
-        &mut reports
-            .iter()
-            .map(|one| visible(&one.source.name).chars().count()),
-        "scenario",
-    );
-    let source_width = width(
-        &mut sources.iter().map(|one| one.chars().count()),
-        "bootstrap source",
-    );
-    let verdict_width = width(
-        &mut reports.iter().map(|one| verdict(one).1.len()),
-        "verdict",
-    );
-    let heading = format!(
-        "{:<name_width$}  {:<verdict_width$}  {:<source_width$}  {}",
-        "scenario", "verdict", "bootstrap source", "what it shows"
-    );
-    writeln!(
-        console.out,
-        "{}",
-        console.paint(Tone::Strong, heading.trim_end())
-    )?;
-    for (report, source) in reports.iter().zip(&sources) {
-        let (tone, word) = verdict(report);
-        let verdict = console.paint(tone, &format!("{word:<verdict_width$}"));
-        let title = visible(report.outcome.title.as_deref().unwrap_or(""));
-        let name = visible(&report.source.name);
-        let line = format!("{name:<name_width$}  {verdict}  {source:<source_width$}  {title}");
+    let folder = common_folder(reports);
+    let first = folder.map_or("scenario".to_owned(), |folder| {
+        format!("scenario in {}", visible(folder))
+    });
+    let headings = [&first, "verdict", "bootstrap records from", "what it shows"];
+    let mut rows = vec![(Tone::Strong, headings.map(str::to_owned))];
+    for report in reports {
+        let name = &report.source.name[folder.map_or(0, |folder| folder.len() + 1)..];
+        let (tone, verdict) = verdict(report);
+        let source = bootstrap_sources(&report.outcome.activations);
+        let title = report.outcome.title.as_deref().unwrap_or("");
+        let cells = [name, verdict, &source, title];
+        rows.push((tone, cells.map(|cell| visible(cell).into_owned())));
+    }
+    let [name_width, verdict_width, source_width] = [0, 1, 2].map(|column| {
+        let widths = rows.iter().map(|(_, cells)| cells[column].chars().count());
+        widths.max().unwrap_or(0)
+    });
+    for (index, (tone, [name, verdict, source, title])) in rows.into_iter().enumerate() {
+        let line =
+            |verdict| format!("{name:name_width$}  {verdict}  {source:source_width$}  {title}");
+        let verdict = format!("{verdict:verdict_width$}");
+        let line = match index {
+            0 => console.paint(tone, &line(verdict)),
+            _ => line(console.paint(tone, &verdict)),
+        };
         writeln!(console.out, "{}", line.trim_end())?;
     }
     Ok(())
+}
+
+/// The folder of all scenarios; `None` if they are in different folders, or there is only one.
+fn common_folder(reports: &[RunReport]) -> Option<&str> {
+    let mut folders = reports
+        .iter()
+        .map(|report| Some(report.source.name.rsplit_once('/')?.0));
+    let first = folders.next()?;
+    first.filter(|_| reports.len() > 1 && folders.all(|folder| folder == first))
 }
 
 fn verdict(report: &RunReport) -> (Tone, &'static str) {
@@ -101,22 +102,26 @@ fn verdict(report: &RunReport) -> (Tone, &'static str) {
     }
 }
 
-/// The sources of the activations for each node, without repetition: `1: zero-checkpoint then none, 2: none`.
-fn bootstrap(activations: &[ActivationRow]) -> String {
-    let mut nodes: BTreeMap<NodeId, Vec<&'static str>> = BTreeMap::new();
+/// Where the active controllers took the bootstrap records from, each source once.
+fn bootstrap_sources(activations: &[ActivationRow]) -> String {
+    let mut sources = Vec::new();
     for activation in activations {
-        let sources = nodes.entry(activation.node).or_default();
-        if !sources.contains(&activation.source.name()) {
-            sources.push(activation.source.name());
+        let source = match activation.source {
+            SourceKind::None => continue,
+            SourceKind::LegacyFile => "bootstrap.checkpoint",
+            SourceKind::ZeroCheckpoint => "the zero checkpoint",
+            SourceKind::Default => "the release's defaults",
+            SourceKind::Configured => "the configuration",
+        };
+        if !sources.contains(&source) {
+            sources.push(source);
         }
     }
-    if nodes.is_empty() {
-        return "no node is active".to_owned();
+    match (activations, &sources[..]) {
+        ([], _) => "(no active controller)".to_owned(),
+        (_, []) => "(none written)".to_owned(),
+        _ => sources.join(", then "),
     }
-    let each = nodes
-        .iter()
-        .map(|(node, sources)| format!("{node}: {}", sources.join(" then ")));
-    each.collect::<Vec<_>>().join(", ")
 }
 
 fn summary(
@@ -175,6 +180,9 @@ fn summary(
         checks.merge(report.checks());
     }
     writeln!(console.out)?;
+    if reports.len() > 1 {
+        writeln!(console.out, "{}", console.paint(Tone::Faint, LEGEND))?;
+    }
     crate::command::checks::print_gaps(console, &checks)?;
     writeln!(console.out, "{}", console.paint(tone, &line))?;
     if has_jars {
@@ -357,7 +365,7 @@ fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()
         }
         writeln!(console.out, "  {}", visible(&report.under(seed)))?;
     }
-    writeln!(console.out, "  `step` and `shrink` take --schedule too")
+    writeln!(console.out, "  `step` and `shrink` take --seed too")
 }
 
 /// Prints the lines that have warnings only with other seeds.
@@ -372,7 +380,7 @@ fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<()
     });
     let new = new.map(|(_, (seed, warning, count))| {
         let what = format!(
-            "{} (in {count} of the seeds, first with --schedule {seed})",
+            "{} (in {count} of the seeds, first with --seed {seed})",
             warning.message
         );
         Problem::new(warning.span.clone(), what)
@@ -482,12 +490,13 @@ pub(crate) fn trace_of(console: &mut Console, report: &RunReport) -> Result<(), 
     )?;
     for entry in &report.outcome.journal {
         let what = report.worded(entry);
-        writeln!(console.out, "{:>12}  {}", seconds(entry.at), visible(&what))?;
+        writeln!(
+            console.out,
+            "{:>12}  {}",
+            entry.at.to_string(),
+            visible(&what)
+        )?;
     }
     writeln!(console.out)?;
     Ok(())
-}
-
-fn seconds(at: Time) -> String {
-    at.to_string()
 }

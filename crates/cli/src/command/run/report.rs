@@ -131,7 +131,7 @@ impl RunReport {
             )
         });
         format!(
-            "kraftsim run --schedule {seed}{}{}{} {file}",
+            "kraftsim run --seed {seed}{}{}{} {file}",
             inserted.unwrap_or_default(),
             outcomes::flags(&self.options),
             crate::jars_args::options(&self.jars)

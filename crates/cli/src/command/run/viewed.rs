@@ -1,4 +1,4 @@
-//! Writes runs as an interactive page.
+//! Writes runs as an HTML report.
 
 use std::io::{self, BufWriter, Write};
 use std::path::Path;

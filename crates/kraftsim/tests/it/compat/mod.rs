@@ -150,15 +150,15 @@ fn a_coverage_file_is_added_to() {
 fn a_failure_folder_reproduces_and_keeps_its_layout() {
     for (_, files) in assert_compatible("failures") {
         files.run(release::ONE_FOLDER.0);
-        for file in fs::read_dir(files.path("failures").join(FAILURE)).unwrap() {
-            let new = files
-                .path("new-failures")
-                .join(FAILURE)
-                .join(file.unwrap().file_name());
+        let old = files.path("failures").join(FAILURE);
+        let mut written = fs::read_dir(files.path("new-failures")).unwrap();
+        let new = written.next().unwrap().unwrap().path();
+        for file in fs::read_dir(&old).unwrap() {
+            let new = new.join(file.unwrap().file_name());
             assert!(new.is_file(), "{}", new.display());
         }
-        let [old, new] = ["failures", "new-failures"]
-            .map(|folder| json::flatten(&files.read(&format!("{folder}/{FAILURE}/failure.json"))));
+        let [old, new] = [old, new]
+            .map(|folder| json::flatten(&fs::read_to_string(folder.join("failure.json")).unwrap()));
         assert_eq!(json::missing(&old, &new), [""; 0]);
     }
 }

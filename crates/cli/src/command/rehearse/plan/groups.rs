@@ -155,7 +155,7 @@ impl Steps<'_> {
                 last @ Some(_) if last == self.done.last() && release == self.runs[&id] => continue,
                 _ => {
                     return Err(Diagnosis::new(format!(
-                        "node {id} runs already, so it cannot be started"
+                        "node {id} is already running, so it cannot be started"
                     ))
                     .advice("`kill` and `reformat` start their node again; `stop` keeps it down"));
                 }

@@ -43,6 +43,10 @@ fn run_and_sweep_say_what_passed() {
     assert_eq!(scenario["passed"], scenario["verdict"] == "held");
     assert_alias(scenario, "seeds", "schedules");
 
+    let repeated = document("run --seed 2", &paths);
+    assert_eq!(repeated, document("run --schedule 2", &paths));
+    assert_ne!(repeated["hash"], run["hash"]);
+
     let sweep = document("sweep --jobs 1", &paths);
     assert_alias(&sweep["endings"][0], "passed", "held");
     assert_eq!(sweep["endings"][0]["outcome"], "passed");
@@ -81,4 +85,22 @@ fn the_raft_workload_has_two_names() {
         assert_eq!(document(line, &[])["workload"], "rig");
     }
     assert!(output(&["bench", "--help"]).contains("raft-simulation"));
+}
+
+#[test]
+fn a_failure_gets_a_short_folder_name_and_is_recognised_under_its_long_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let line = "explore --jobs 1 --seeds 1..4 --effort 0 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --failures";
+    let explore = || document(line, &[folder.path().to_str().unwrap()])["distinct"][0].take();
+    let first = explore();
+    let text = |key: &str| first[key].as_str().unwrap().to_owned();
+    assert!(text("folder").ends_with(&format!("/{}-{}", text("id"), text("symptom"))));
+
+    let mut violation = campaign::ViolationRecord::default();
+    (violation.id, violation.place) = (text("id"), text("place"));
+    let stored = folder.path().join(super::long_folder_name(&violation));
+    std::fs::rename(text("folder"), &stored).unwrap();
+    let second = explore();
+    assert_eq!(second["folder"].as_str(), stored.to_str());
+    assert_eq!(second["existed"], true);
 }
