@@ -11,6 +11,7 @@ use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use crate::jars_args::{self, JarsArgs, JarsInUse, PREFIX};
+use crate::output::print_line;
 
 /// Reads `jars:DIR`, the name of a release, or a rule-set file.
 pub(crate) fn release(text: &str) -> Result<Release, String> {
@@ -128,7 +129,7 @@ impl Builds {
             return Ok(());
         }
         let line = jars_args::not_applied().join(" ");
-        writeln!(console.out, "{}", console.paint(Tone::Faint, &line))
+        print_line(console, Tone::Faint, &line)
     }
 
     /// Says how to run the scenarios that a command has written. They name jars, but never their paths.

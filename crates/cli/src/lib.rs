@@ -16,6 +16,7 @@ mod compat;
 mod help;
 pub mod jars_args;
 pub mod log_args;
+mod output;
 pub mod output_args;
 pub mod release_args;
 mod secrets_arg;

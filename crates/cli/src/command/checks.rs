@@ -1,5 +1,6 @@
 //! The result of each invariant as text and as JSON, alike in every command.
 
+use crate::output::print_line;
 use std::collections::BTreeSet;
 use std::io;
 
@@ -105,7 +106,7 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
 pub(crate) fn print_gaps(console: &mut Console, checks: &Checks) -> io::Result<()> {
     gaps(checks, "--json")
         .iter()
-        .try_for_each(|gap| writeln!(console.out, "{}", console.paint(Tone::Faint, gap)))
+        .try_for_each(|gap| print_line(console, Tone::Faint, gap))
 }
 
 #[cfg(test)]

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use determinism::Time;
-use engine::playback::{Options, Refusals};
+use engine::playback::Options;
 use files::new_folder::check_new_file;
 use files::parsed::with_files;
 use files::problems::LocatedProblem;
@@ -23,7 +23,8 @@ use self::page::{Limit, Outcome};
 use super::bench::process::peak_bytes;
 use super::outcomes;
 use super::run::page::warnings_of_search;
-use super::run::report::RunReport;
+use super::run::report::{RunReport, reproducer, with_text};
+use crate::output::{reject, strings};
 use crate::output_args::OutputArgs;
 use crate::release_args::{QuirkArgs, release_parser};
 use scenario::Place;
@@ -128,7 +129,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let options = args.quirks.options(args.kafka)?;
     let (scenario, given) = match with_files(&source) {
         Ok(read) => read,
-        Err(problem) => return refused(console, &problem),
+        Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
         until_interrupted(|| Exhaustion::of(&scenario, options, &given, args.bounds()))
@@ -137,7 +138,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         None => return Ok(Exit::Interrupted),
         Some(Ok(search)) => search,
         Some(Err(NoStart::Scenario(problem))) => {
-            return refused(console, &LocatedProblem::new(&source, problem));
+            return reject(console, &LocatedProblem::new(&source, problem));
         }
         Some(Err(other)) => return Err(without_start(&source, &other).into()),
     };
@@ -256,30 +257,19 @@ fn write(
     given: &search::Given,
 ) -> Result<(), Diagnosis> {
     let has_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
-    let (text, options) = match scenario::parse(text) {
-        Ok(read) if has_rules => (
-            viewer::with_options(&read, options).to_string(),
-            &Options::default(),
-        ),
-        _ => (text.to_owned(), options),
+    let text = match scenario::parse(text) {
+        Ok(parsed) if has_rules => {
+            let changed = viewer::with_options(&parsed, options);
+            reproducer(&changed, &changed.to_string(), &Options::default(), given)
+        }
+        Ok(parsed) => reproducer(&parsed, text, options, given),
+        Err(_) => scenario::versioned(text),
     };
-    // The path may fail only because a request is refused.
-    let refusals = match scenario::parse(&text) {
-        Ok(read) if read.demands_effects() => Refusals::OfRequestsFail,
-        _ => Refusals::Allowed,
-    };
-    let text = super::run::report::written(&text, options, given, refusals)
-        .unwrap_or_else(|| scenario::versioned(&text));
     scenarios::write_new(
         file,
         &scenarios::moved(&text, &source.path, file)?,
         "--write",
     )
-}
-
-fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, CommandError> {
-    write!(console.err, "{}", problem.rendered(console.style))?;
-    Ok(Exit::BadInput)
 }
 
 /// Searches the paths without faults, then those with one, and so on.
@@ -346,7 +336,7 @@ fn replayed(
     options: &Options,
     line: Option<usize>,
 ) -> Result<RunReport, Diagnosis> {
-    let commands: Vec<String> = found.commands.iter().map(ToString::to_string).collect();
+    let commands = strings(&found.commands);
     // The expectations are for the end of a path, which this one does not reach.
     let before: Vec<&str> = source
         .text
@@ -359,15 +349,7 @@ fn replayed(
         outcomes::flags(options),
         commands.join("\n")
     );
-    let report = super::run::report(
-        ScenarioText {
-            path: source.path.clone(),
-            name: source.name.clone(),
-            text,
-        },
-        options,
-    )
-    .ok();
+    let report = super::run::report(with_text(source, &text), options).ok();
     report
         .filter(|report| report.outcome.hash == found.hash)
         .ok_or_else(|| {

@@ -13,6 +13,7 @@ use invariants::known_failures::findings;
 use releases::{Mutant, QUIRKS, Quirk, Release, RuleRow, Rules};
 use serde_json::{Value, json};
 
+use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputForm};
 use terminal::console::Tone;
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -246,17 +247,17 @@ fn print_invariants(
 }
 
 fn print_everything(console: &mut Console) -> Result<(), CommandError> {
-    writeln!(console.out, "{}", console.paint(Tone::Strong, "releases"))?;
+    print_line(console, Tone::Strong, "releases")?;
     writeln!(
         console.out,
         "  {}",
         Release::ALL.map(Release::name).join(" ")
     )?;
-    writeln!(console.out, "{}", console.paint(Tone::Strong, "rules"))?;
+    print_line(console, Tone::Strong, "rules")?;
     for row in any_rules().rows() {
         writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
     }
-    writeln!(console.out, "{}", console.paint(Tone::Strong, "known bugs"))?;
+    print_line(console, Tone::Strong, "known bugs")?;
     for bug in QUIRKS {
         writeln!(
             console.out,
@@ -266,11 +267,11 @@ fn print_everything(console: &mut Console) -> Result<(), CommandError> {
             bug.summary
         )?;
     }
-    writeln!(console.out, "{}", console.paint(Tone::Strong, "invariants"))?;
+    print_line(console, Tone::Strong, "invariants")?;
     for (id, description, _) in Invariants::catalogue() {
         writeln!(console.out, "  {id}: {description}")?;
     }
-    writeln!(console.out, "{}", console.paint(Tone::Strong, "errors"))?;
+    print_line(console, Tone::Strong, "errors")?;
     for name in errors::names() {
         writeln!(console.out, "  {name}")?;
     }
@@ -279,11 +280,7 @@ fn print_everything(console: &mut Console) -> Result<(), CommandError> {
 
 fn print_release(release: Release, console: &mut Console) -> Result<(), CommandError> {
     let rules = release.rules();
-    writeln!(
-        console.out,
-        "{}",
-        console.paint(Tone::Strong, &release.title())
-    )?;
+    print_line(console, Tone::Strong, &release.title())?;
     let table = rules.features;
     let name = |version| {
         table
@@ -359,7 +356,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> 
 }
 
 fn print_known_bug(bug: &Quirk, console: &mut Console) -> Result<(), CommandError> {
-    writeln!(console.out, "{}", console.paint(Tone::Strong, bug.id))?;
+    print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
     writeln!(console.out, "  releases that have it: {}", affected(bug))?;
     writeln!(console.out, "  it decides {}", bug.field)?;

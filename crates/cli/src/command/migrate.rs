@@ -10,11 +10,11 @@ use engine::{expecting, migrated};
 use scenario::action::Declaration;
 use scenario::{Command, Place, Statement, VERSION, versioned};
 
-use super::run::report::{RunReport, RunStatus};
+use super::run::report::{RunReport, RunStatus, with_text};
 use super::run::{page, report};
+use crate::output::reject;
 use files::new_folder::replace_file;
 use files::scenarios;
-use files::scenarios::ScenarioText;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
@@ -54,10 +54,7 @@ pub fn run(args: &MigrateArgs, console: &mut Console) -> Result<Exit, CommandErr
     for source in scenarios::find(&args.paths)? {
         match report(source, &Options::default()) {
             Ok(run) => exit = exit.max(migrate(run, args, console)?),
-            Err(problem) => {
-                write!(console.err, "{}", problem.rendered(console.style))?;
-                exit = exit.max(Exit::BadInput);
-            }
+            Err(problem) => exit = exit.max(reject(console, &problem)?),
         }
     }
     Ok(exit)
@@ -155,7 +152,7 @@ fn convert(
         .map(|violation| violation.id)
         .collect();
     if args.expect_violations && !violated.is_empty() {
-        new = rerun(old, expecting(&new.source.text, &violated))?;
+        new = rerun(old, &expecting(&new.source.text, &violated))?;
     }
     if new.status() != RunStatus::Passed {
         let advice = if new.outcome.failures.is_empty() {
@@ -198,15 +195,11 @@ fn in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
         let scenario = scenario::parse(&text).map_err(invalid)?;
         text = scenario.bless(&text, &vec![Vec::new(); scenario.statements().count()]);
     }
-    rerun(old, text)
+    rerun(old, &text)
 }
 
-fn rerun(old: &RunReport, text: String) -> Result<RunReport, Diagnosis> {
-    let source = ScenarioText {
-        path: old.source.path.clone(),
-        name: old.source.name.clone(),
-        text,
-    };
+fn rerun(old: &RunReport, text: &str) -> Result<RunReport, Diagnosis> {
+    let source = with_text(&old.source, text);
     report(source, &Options::default()).map_err(|problem| {
         Diagnosis::new("the converted scenario cannot run, so the file is unchanged")
             .at(&old.source.name)
@@ -249,7 +242,7 @@ fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {
         let text = run
             .scenario
             .with_declaration(&run.source.text, &Declaration::Seed(seed));
-        let other = rerun(run, text).ok()?;
+        let other = rerun(run, &text).ok()?;
         other.outcome.expectations_hold().then_some((seed, other))
     })
 }

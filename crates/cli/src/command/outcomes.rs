@@ -1,11 +1,13 @@
 //! The distinct outcomes of many runs of one scenario, and the changed rules that made no difference in any.
 
+use crate::output::print_line;
 use std::collections::BTreeMap;
 use std::io;
 
 use engine::describe::{shell, visible};
+use engine::judge::Checks;
 use engine::observer::{BootstrapOutcome, Difference};
-use engine::playback::Options;
+use engine::playback::{Options, ScenarioOutcome};
 use engine::run::Quirks;
 use files::scenarios::ScenarioText;
 use releases::{Release, RuleChange};
@@ -14,23 +16,32 @@ use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
 
-/// Counts runs by their outcome, and keeps the first of each.
+/// The outcomes and the checks of many runs. `Run` identifies a run, so that it can be repeated.
 #[derive(Debug)]
-pub(crate) struct Tally<Run>(BTreeMap<BootstrapOutcome, (u64, Run)>);
+pub(crate) struct Tally<Run> {
+    /// For each outcome, the number of runs and the first of them.
+    counts: BTreeMap<BootstrapOutcome, (u64, Run)>,
+    pub(crate) checks: Checks,
+}
 
 impl<Run> Default for Tally<Run> {
     fn default() -> Self {
-        Tally(BTreeMap::new())
+        Tally {
+            counts: BTreeMap::new(),
+            checks: Checks::default(),
+        }
     }
 }
 
 impl<Run> Tally<Run> {
-    pub(crate) fn add(&mut self, outcome: BootstrapOutcome, run: Run) {
-        self.0.entry(outcome).or_insert((0, run)).0 += 1;
+    pub(crate) fn add(&mut self, outcome: &ScenarioOutcome, run: Run) {
+        let bootstrap = outcome.bootstrap.clone();
+        self.counts.entry(bootstrap).or_insert((0, run)).0 += 1;
+        self.checks.merge(outcome.judgement.checks());
     }
 
     pub(crate) fn rows(&self, again: impl Fn(&Run) -> String) -> Vec<Row> {
-        let rows = self.0.iter().map(|(outcome, (count, run))| Row {
+        let rows = self.counts.iter().map(|(outcome, (count, run))| Row {
             outcome: outcome.clone(),
             count: *count,
             failures: Vec::new(),
@@ -57,11 +68,7 @@ pub(crate) fn most_frequent_first(mut rows: Vec<Row>) -> Vec<Row> {
 
 pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::Result<()> {
     if !rows.is_empty() {
-        writeln!(
-            console.out,
-            "{}",
-            console.paint(Tone::Strong, &visible(heading))
-        )?;
+        print_line(console, Tone::Strong, &visible(heading))?;
     }
     for row in rows {
         let is_plain = row.outcome.differences.is_empty()

@@ -35,6 +35,7 @@ use self::summary::{COUNTS_NOTE, Summary};
 use self::typed_step::TypedStep;
 use super::outcomes;
 use crate::builds::Builds;
+use crate::output::print_line;
 use files::given::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
@@ -251,7 +252,7 @@ fn print(
             let clock = format!("clock {}", moment::shown(given.inputs.plans()[0].clock_ms));
             let hash = format!("hash {:016x}", runs.first.hash);
             let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
-            lines.try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
+            lines.try_for_each(|line| print_line(console, Tone::Faint, line))
         }
     }
 }

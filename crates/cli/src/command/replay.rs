@@ -20,6 +20,7 @@ use super::run;
 use super::run::document::Document;
 use super::run::report::RunReport;
 use crate::compat;
+use crate::output::{print_line, reject};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
 use files::json::Secrets;
@@ -131,8 +132,7 @@ pub(crate) fn run_with(
     }
     let run = |options: &Options| -> Result<Replayed, Refusal> {
         let source = scenarios::one(&args.scenario)?;
-        let load = files::loader::Loader::beside(&source.path);
-        let report = run::report_under(source, options, load, secrets)?;
+        let report = run::report_under(source, options, secrets)?;
         Ok(Replayed::of(report))
     };
     let runs = || {
@@ -160,10 +160,7 @@ pub(crate) fn run_with(
     };
     match runs() {
         Ok((first, second)) => compare(&first, &second, args.output.form(), console),
-        Err(Refusal::Scenario(problem)) => {
-            write!(console.err, "{}", problem.rendered(console.style))?;
-            Ok(Exit::BadInput)
-        }
+        Err(Refusal::Scenario(problem)) => reject(console, &problem),
         Err(Refusal::Input(problem)) => Err(problem.into()),
     }
 }
@@ -295,7 +292,7 @@ fn compare(
                 releases.join(", ")
             ),
         };
-        writeln!(console.out, "{}", console.paint(Tone::Good, &line))?;
+        print_line(console, Tone::Good, &line)?;
         return Ok(exit);
     }
     let heading = match (one, other) {
@@ -305,7 +302,7 @@ fn compare(
         (None, None) => "the same events, but messages or files differ".to_owned(),
         _ => format!("one run has only {}", counted(same as u64, "event")),
     };
-    writeln!(console.out, "{}", console.paint(Tone::Bad, &heading))?;
+    print_line(console, Tone::Bad, &heading)?;
     for event in &first.trace[same.saturating_sub(MAX_BEFORE)..same] {
         writeln!(console.out, "  both:    {event}")?;
     }

@@ -19,6 +19,9 @@ use clap::Args;
 use engine::observer::JournalEntry;
 use engine::playback as simulated;
 use engine::playback::Options;
+use files::json::Secrets;
+use files::loader::Loader;
+use files::problems::LocatedProblem;
 use releases::Release;
 use scenario::{Scenario, parse};
 use search::{Repeatable, cause_of_violation};
@@ -33,8 +36,8 @@ use crate::release_args::{QuirkArgs, build_parser};
 use crate::trace_args::TraceArgs;
 use files::json;
 use files::new_folder::{Access, check_different, check_new_file, replace_file};
+use files::scenarios;
 use files::scenarios::ScenarioText;
-use files::{loader, problems, scenarios};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim run`.
@@ -211,13 +214,13 @@ fn run_each(
     sources: Vec<ScenarioText>,
     console: &mut Console,
 ) -> Result<(Vec<RunReport>, usize), CommandError> {
-    let secrets = json::Secrets::shown_if(args.show_secrets);
+    let secrets = Secrets::shown_if(args.show_secrets);
     let (mut reports, mut unreadable) = (Vec::new(), 0);
     for mut source in sources {
         args.insert
             .iter()
             .try_for_each(|commands| inserted::insert(&mut source, commands))?;
-        let mut load = loader::Loader::beside(&source.path);
+        let mut load = Loader::beside(&source.path);
         let report = unexplained(
             (source, &args.jars.bound),
             options,
@@ -321,7 +324,7 @@ fn save_page(
     });
     let page = viewed::PageOptions {
         typed: typed.as_deref(),
-        secrets: json::Secrets::shown_if(args.show_secrets),
+        secrets: Secrets::shown_if(args.show_secrets),
         ..viewed::PageOptions::new(exit, failures.collect())
     };
     page.save(file, reports)?.warn(file, console);
@@ -329,55 +332,37 @@ fn save_page(
 }
 
 /// Parses and runs one scenario.
-pub(crate) fn report(
-    source: ScenarioText,
-    options: &Options,
-) -> Result<RunReport, problems::LocatedProblem> {
-    let load = loader::Loader::beside(&source.path);
-    report_with(source, options, load)
+pub(crate) fn report(source: ScenarioText, options: &Options) -> Result<RunReport, LocatedProblem> {
+    let load = Loader::beside(&source.path);
+    report_on(source, &[], options, load)
 }
 
-/// Like [`report`], with the files that this loader provides.
-pub(crate) fn report_with(
-    source: ScenarioText,
-    options: &Options,
-    load: loader::Loader,
-) -> Result<RunReport, problems::LocatedProblem> {
-    report_under(source, options, load, json::Secrets::Redacted)
-}
-
-/// Like [`report_with`], with these jars in the place of their names.
+/// Like [`report()`], with the files of this loader, and with these jars in the place of their names.
 pub(crate) fn report_on(
     source: ScenarioText,
     jars: &[Release],
     options: &Options,
-    mut load: loader::Loader,
-) -> Result<RunReport, problems::LocatedProblem> {
-    let mut report = unexplained(
-        (source, jars),
-        options,
-        &mut load,
-        None,
-        json::Secrets::Redacted,
-    )?;
+    mut load: Loader,
+) -> Result<RunReport, LocatedProblem> {
+    let mut report = unexplained((source, jars), options, &mut load, None, Secrets::Redacted)?;
     explain(&mut report, load);
     Ok(report)
 }
 
-/// Like [`report_with`], but the secrets may be shown.
+/// Like [`report()`], but the secrets may be shown.
 pub(crate) fn report_under(
     source: ScenarioText,
     options: &Options,
-    mut load: loader::Loader,
-    secrets: json::Secrets,
-) -> Result<RunReport, problems::LocatedProblem> {
+    secrets: Secrets,
+) -> Result<RunReport, LocatedProblem> {
+    let mut load = Loader::beside(&source.path);
     let mut report = unexplained((source, &[]), options, &mut load, None, secrets)?;
     explain(&mut report, load);
     Ok(report)
 }
 
 /// Finds the events that led to the first unexpected violation, and the known causes that the report does not have yet.
-pub(crate) fn explain(report: &mut RunReport, load: loader::Loader) {
+pub(crate) fn explain(report: &mut RunReport, load: Loader) {
     if report.outcome.judgement.first_failure().is_some() {
         report.cause = cause(&report.scenario, &report.options, &load);
     }
@@ -392,33 +377,27 @@ pub(crate) fn report_without_causes(
     source: ScenarioText,
     jars: &[Release],
     options: &Options,
-) -> Result<RunReport, problems::LocatedProblem> {
-    let mut load = loader::Loader::beside(&source.path);
-    unexplained(
-        (source, jars),
-        options,
-        &mut load,
-        None,
-        json::Secrets::Redacted,
-    )
+) -> Result<RunReport, LocatedProblem> {
+    let mut load = Loader::beside(&source.path);
+    unexplained((source, jars), options, &mut load, None, Secrets::Redacted)
 }
 
 fn unexplained(
     (source, jars): (ScenarioText, &[Release]),
     options: &Options,
-    load: &mut loader::Loader,
+    load: &mut Loader,
     schedule: Option<u64>,
-    secrets: json::Secrets,
-) -> Result<RunReport, problems::LocatedProblem> {
-    let located = |problem| problems::LocatedProblem::new(&source, problem);
+    secrets: Secrets,
+) -> Result<RunReport, LocatedProblem> {
+    let located = |problem| LocatedProblem::new(&source, problem);
     let mut scenario = parse(&source.text).map_err(located)?.with_jars(jars);
     if let Some(seed) = schedule {
         scenario = scenario.with_schedule(seed);
     }
     let shared = load.shared.clone();
     let run = match secrets {
-        json::Secrets::Shown => simulated::run_with_secrets,
-        json::Secrets::Redacted => simulated::run_with_shared_files,
+        Secrets::Shown => simulated::run_with_secrets,
+        Secrets::Redacted => simulated::run_with_shared_files,
     };
     let mut outcome =
         run(&scenario, options, &mut |path| load.load(path), shared).map_err(located)?;
@@ -442,7 +421,7 @@ fn unexplained(
 }
 
 /// Runs the scenario again, this time with its messages: they connect the events of different nodes.
-fn cause(scenario: &Scenario, options: &Options, loader: &loader::Loader) -> Vec<JournalEntry> {
+fn cause(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
     let detail = Detail {
         messages: true,
         ..Detail::default()

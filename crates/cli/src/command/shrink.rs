@@ -15,9 +15,11 @@ use search::{
 };
 use serde_json::{Value, json};
 
-use super::run::{self, report::RunReport};
+use super::run;
+use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
+use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::jobs::{Jobs, MAX_JOBS};
 use files::json::Secrets;
@@ -170,10 +172,7 @@ pub(crate) fn run_with(
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(shrunk) => shrunk,
-        Err(problem) => {
-            write!(console.err, "{}", problem.rendered(console.style))?;
-            return Ok(Exit::BadInput);
-        }
+        Err(problem) => return reject(console, &problem),
     };
     let Some(shrunk) = shrunk else {
         return nothing_to_shrink(source, jars, console);
@@ -284,10 +283,7 @@ fn table(
         let began = Instant::now();
         let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
             Ok(shrunk) => shrunk,
-            Err(problem) => {
-                write!(console.err, "{}", problem.rendered(console.style))?;
-                return Ok(Exit::BadInput);
-            }
+            Err(problem) => return reject(console, &problem),
         };
         if jobs.interrupted() {
             return Ok(Exit::Interrupted);
@@ -473,14 +469,6 @@ fn commented(shrunk: &Shrunk) -> String {
 fn plain_run(source: &ScenarioText, jars: &[Release], text: &str) -> Result<RunReport, Diagnosis> {
     run::report_without_causes(with_text(source, text), jars, &Options::default())
         .map_err(|_| unreadable())
-}
-
-fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
-    ScenarioText {
-        path: source.path.clone(),
-        name: source.name.clone(),
-        text: text.to_owned(),
-    }
 }
 
 fn unreadable() -> Diagnosis {

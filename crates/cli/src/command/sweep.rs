@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 use clap::{Args, ValueEnum};
 use engine::describe::visible;
 use engine::judge::AddedFaults;
-use engine::playback::{Options, Refusals};
+use engine::playback::Options;
 use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
@@ -16,9 +16,10 @@ use search::{Sweep, SweepEnding, SweepPoint};
 
 use self::results::{Group, Results};
 use super::outcomes;
-use super::run::report::RunReport;
+use super::run::report::{RunReport, reproducer, with_text};
 use super::run::{self, viewed};
 use crate::builds::Builds;
+use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, build_parser};
 use campaign::jobs::{Jobs, MAX_JOBS};
@@ -104,7 +105,7 @@ pub(crate) fn run_with(
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, given) = match with_files(&source) {
         Ok(read) => read,
-        Err(problem) => return refused(console, &problem),
+        Err(problem) => return reject(console, &problem),
     };
     let builds = Builds::of(bound.iter().copied().chain(args.kafka));
     let scenario = scenario.with_jars(bound);
@@ -113,7 +114,7 @@ pub(crate) fn run_with(
     let sweep = match sweep {
         Some(Ok(sweep)) => sweep,
         None => return Ok(Exit::Interrupted),
-        Some(Err(problem)) => return refused(console, &LocatedProblem::new(&source, problem)),
+        Some(Err(problem)) => return reject(console, &LocatedProblem::new(&source, problem)),
     };
     builds.check_used()?;
     run::page::warnings(console, &source, &sweep.warnings)?;
@@ -211,11 +212,6 @@ fn not_consulted(
     })
 }
 
-fn refused(console: &mut Console, problem: &LocatedProblem) -> Result<Exit, CommandError> {
-    write!(console.err, "{}", problem.rendered(console.style))?;
-    Ok(Exit::BadInput)
-}
-
 /// The first run of each group, for a page. A scenario that is impossible with its fault has no run.
 fn reports(
     source: &ScenarioText,
@@ -231,14 +227,13 @@ fn reports(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
             row.first, row.count
         );
-        let (path, name) = (source.path.clone(), source.name.clone());
         let options = Options {
             release: sweep.options().release,
             quirks: sweep.options().quirks.clone(),
             ..viewer::options()
         };
         let report = run::report_on(
-            ScenarioText { path, name, text },
+            with_text(source, &text),
             bound,
             &options,
             Loader::beside(&source.path),
@@ -299,12 +294,6 @@ fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
         let commands = untitled(&scenario.with_demands_on_requests().to_string());
         return scenario::versioned(&format!("{heading}{commands}"));
     }
-    let refusals = if scenario.demands_effects() {
-        Refusals::OfRequestsFail
-    } else {
-        Refusals::Allowed
-    };
     let text = format!("{heading}{scenario}");
-    run::report::written(&text, &Options::default(), sweep.given(), refusals)
-        .unwrap_or_else(|| scenario::versioned(&text))
+    reproducer(scenario, &text, &Options::default(), sweep.given())
 }

@@ -11,6 +11,7 @@ use rehearse::{MessageState, level_name};
 
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
 use crate::command::rehearse::{descriptions, text, tool_outputs};
+use crate::output::print_line;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
@@ -74,7 +75,7 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         tool_outputs::print(console, diagnosis.tools())?;
     }
     if diagnosis.now.runs > 1 {
-        writeln!(console.out, "{}", console.paint(Tone::Faint, COUNTS_NOTE))?;
+        print_line(console, Tone::Faint, COUNTS_NOTE)?;
     }
     Ok(())
 }

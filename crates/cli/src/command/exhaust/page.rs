@@ -9,6 +9,7 @@ use terminal::{CommandError, Console};
 use crate::command::checks;
 use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
+use crate::output::strings;
 use crate::output_args::OutputForm;
 use scenario::Command;
 
@@ -116,7 +117,7 @@ fn document(
         counterexample,
         ..
     } = &outcome.searched;
-    let lines = |commands: &[Command]| commands.iter().map(ToString::to_string).collect::<Vec<_>>();
+
     json!({
         "file": name,
         "result": match (counterexample, outcome.limit) {
@@ -145,8 +146,8 @@ fn document(
         "counterexample": counterexample.as_ref().map(|found| json!({
             "violation": files::json::violation(&found.violation),
             "known_bugs": known_bugs(report),
-            "faults": lines(&found.deviations),
-            "commands": lines(&found.commands),
+            "faults": strings(&found.deviations),
+            "commands": strings(&found.commands),
         })),
     })
 }

@@ -1,5 +1,6 @@
 //! Prints what the seeds reached, and what none of them reached.
 
+use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -52,7 +53,7 @@ pub(super) fn document(summary: &Summary, to_reach: &BTreeSet<Point>) -> Value {
 /// With a coverage file, lists what only earlier runs reached and what no run did. Otherwise it prints at most one line.
 pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -> io::Result<()> {
     let Some(file) = ledger.coverage() else {
-        return print_line(console, summary, ledger.to_reach());
+        return print_unreached(console, summary, ledger.to_reach());
     };
     let absent = file
         .each()
@@ -70,7 +71,7 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
     Ok(())
 }
 
-fn print_line(
+fn print_unreached(
     console: &mut Console,
     summary: &Summary,
     to_reach: &BTreeSet<Point>,
@@ -89,5 +90,5 @@ fn print_line(
         more => format!("; and {more} more (--coverage FILE lists them)"),
     };
     let line = format!("not reached: {}{more}", named.join("; "));
-    writeln!(console.out, "{}", console.paint(Tone::Faint, &line))
+    print_line(console, Tone::Faint, &line)
 }

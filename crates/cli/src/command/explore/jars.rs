@@ -14,6 +14,7 @@ use terminal::{Console, Diagnosis};
 use super::arguments::ExploreArgs;
 use super::{accept, comparison};
 use crate::jars_args;
+use crate::output::print_line;
 use engine::judge::describe_causes;
 
 impl ExploreArgs {
@@ -151,7 +152,7 @@ pub(super) fn print(
         )
     });
     if let Some(line) = limits {
-        writeln!(console.out, "{}", console.paint(Tone::Faint, &line))?;
+        print_line(console, Tone::Faint, &line)?;
     }
     Ok(())
 }

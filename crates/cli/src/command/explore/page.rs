@@ -10,6 +10,7 @@ use terminal::{Console, progress_bar};
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::document::by_invariant;
+use crate::output::print_line;
 
 /// How many failing seeds are printed in full.
 const MAX_PRINTED: usize = 10;
@@ -110,7 +111,7 @@ pub(super) fn failures(
                 Time::from_micros(violation.at_us),
                 violation.says
             );
-            writeln!(console.out, "{}", console.paint(Tone::Faint, &context))?;
+            print_line(console, Tone::Faint, &context)?;
             writeln!(
                 console.out,
                 "  {}",

@@ -4,7 +4,7 @@ use std::str::FromStr;
 use jvm::Jars;
 use releases::Release;
 
-use crate::jars_args::{self, PREFIX};
+use crate::jars_args::PREFIX;
 
 /// The releases that run together in one cluster: `4.3.1,4.4.0`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,13 +45,11 @@ impl FromStr for ReleaseSet {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
-        let release = |name: &str| {
-            if name.starts_with(PREFIX) {
-                jars_args::release(name)
-            } else {
-                files::rule_files::release(name)
-            }
-        };
-        Ok(ReleaseSet(names.map(release).collect::<Result<_, _>>()?))
+
+        Ok(ReleaseSet(
+            names
+                .map(crate::builds::release)
+                .collect::<Result<_, _>>()?,
+        ))
     }
 }

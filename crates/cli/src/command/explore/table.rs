@@ -9,6 +9,7 @@ use super::arguments::ExploreArgs;
 use super::document::by_invariant;
 use super::page;
 use super::release_set::ReleaseSet;
+use crate::output::print_line;
 use crate::output_args::OutputForm;
 use campaign::{Campaign, Ended, Runner, Summary};
 use engine::judge::describe_causes;
@@ -195,7 +196,7 @@ fn heading(console: &mut Console) -> io::Result<()> {
         "{:<12} {:>6} {:<8} {:<21} {:>7} {:>7} {:>12} {:>9}",
         "kafka", "voters", "quorum", "situation", "seeds", "failed", "events", "time"
     );
-    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))
+    print_line(console, Tone::Strong, &heading)
 }
 
 fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()> {

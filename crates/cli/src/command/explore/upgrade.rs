@@ -16,6 +16,7 @@ use super::coverage::saturation;
 use super::path_failures::FailedPath;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
+use crate::output::print_line;
 
 const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
     (PathEnd::AsAsked, "as requested"),
@@ -137,11 +138,7 @@ pub(super) fn verdict(
     } else {
         Tone::Strong
     };
-    writeln!(
-        console.out,
-        "{}",
-        console.paint(tone, &headline(args, summary, ended))
-    )?;
+    print_line(console, tone, &headline(args, summary, ended))?;
     if args.counting.until_saturated {
         writeln!(console.out, "{}", saturation(summary))?;
     }

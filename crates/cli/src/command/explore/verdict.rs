@@ -11,6 +11,7 @@ use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::failures::KeptFailure;
+use crate::output::print_line;
 
 /// The entries end when they have this many lines, unless `--verbose` is given.
 const MAX_LINES: usize = 20;
@@ -133,7 +134,7 @@ pub(super) fn print(
     }
     caveats(args, summary)
         .iter()
-        .try_for_each(|line| writeln!(console.out, "{}", console.paint(Tone::Faint, line)))
+        .try_for_each(|line| print_line(console, Tone::Faint, line))
 }
 
 /// The lines about accepted failures, and about what was not checked.

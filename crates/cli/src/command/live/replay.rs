@@ -19,6 +19,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use viewer::{Recording, Report, Status, Verdict};
 
 use super::args::LiveArgs;
+use crate::output::print_line;
 
 const NOT_CHECKED: &str = "Invariants: they need the state of all nodes, and a recording has only the messages of the others.";
 
@@ -94,7 +95,7 @@ pub(super) fn run(
         )),
         (None, Some(_)) => None,
     };
-    writeln!(console.out, "{}", console.paint(tone, &headline))?;
+    print_line(console, tone, &headline)?;
     end.iter()
         .try_for_each(|line| writeln!(console.out, "{line}"))?;
     if let Some(page) = &args.report {

@@ -109,7 +109,7 @@ fn scenario(report: &RunReport) -> Value {
     let seeds = report.schedules.as_ref().map(|others| {
         json!({
             "ran": others.ran,
-            "checks": checks::document(&others.checks),
+            "checks": checks::document(&others.outcomes.checks),
             "outcomes": outcomes::document(&report.outcomes()),
             "warnings": others.warnings,
             "failed": others.failed.iter().map(|(seed, failure)| {

@@ -10,6 +10,7 @@ use scenario::{Place, Problem};
 
 use super::kafka_logs::KafkaLogs;
 use super::report::{RunReport, RunStatus};
+use crate::output::print_line;
 use engine::describe::shell;
 use engine::judge::{Checks, Status, describe_causes};
 use files::problems::rendered;
@@ -181,10 +182,10 @@ fn summary(
     }
     writeln!(console.out)?;
     if reports.len() > 1 {
-        writeln!(console.out, "{}", console.paint(Tone::Faint, LEGEND))?;
+        print_line(console, Tone::Faint, LEGEND)?;
     }
     crate::command::checks::print_gaps(console, &checks)?;
-    writeln!(console.out, "{}", console.paint(tone, &line))?;
+    print_line(console, tone, &line)?;
     if has_jars {
         let real = reports.iter().filter(|one| one.has_real_node()).count();
         let limits = crate::jars_args::not_applied().join(" ");
@@ -310,7 +311,7 @@ fn violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> 
         let judged = failures.remove(0);
         let violation = &judged.violation;
         let line = format!("{name}: {violation} (after {})", violation.at);
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &visible(&line)))?;
+        print_line(console, Tone::Bad, &visible(&line))?;
         writeln!(console.out, "  {}: {}", violation.id, violation.sentence)?;
         if let Some(causes) = &judged.causes {
             writeln!(console.out, "  {}", describe_causes(causes))?;
@@ -359,7 +360,7 @@ fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()
     for (causes, (count, seed, what)) in by_causes {
         let line =
             format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {what}");
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &visible(&line)))?;
+        print_line(console, Tone::Bad, &visible(&line))?;
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;
         }
@@ -463,18 +464,10 @@ fn differences(
         writeln!(console.out, "    {line}")?;
     }
     for line in &expected[same..expected.len() - tail] {
-        writeln!(
-            console.out,
-            "{}",
-            console.paint(Tone::Bad, &format!("  - {line}"))
-        )?;
+        print_line(console, Tone::Bad, &format!("  - {line}"))?;
     }
     for line in &printed[same..printed.len() - tail] {
-        writeln!(
-            console.out,
-            "{}",
-            console.paint(Tone::Good, &format!("  + {line}"))
-        )?;
+        print_line(console, Tone::Good, &format!("  + {line}"))?;
     }
     for line in &expected[expected.len() - tail..] {
         writeln!(console.out, "    {line}")?;
@@ -483,11 +476,7 @@ fn differences(
 }
 
 pub(crate) fn trace_of(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    writeln!(
-        console.out,
-        "{}",
-        console.paint(Tone::Strong, &visible(&report.source.name))
-    )?;
+    print_line(console, Tone::Strong, &visible(&report.source.name))?;
     for entry in &report.outcome.journal {
         let what = report.worded(entry);
         writeln!(

@@ -47,7 +47,6 @@ pub(crate) struct Schedules {
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure and its known causes.
     pub(crate) failed: Vec<(u64, SeedFailure)>,
-    pub(crate) checks: Checks,
     /// The number of warnings in all of them.
     pub(crate) warnings: usize,
     /// By the position of each line with warnings: the first seed, its warning, and the number of seeds that have one.
@@ -180,7 +179,7 @@ impl RunReport {
     pub(crate) fn checks(&self) -> Checks {
         let mut checks = self.outcome.judgement.checks();
         if let Some(others) = &self.schedules {
-            checks.merge(others.checks.clone());
+            checks.merge(others.outcomes.checks.clone());
         }
         checks
     }
@@ -232,7 +231,7 @@ impl RunReport {
 }
 
 /// A scenario in the current version; `None` if one of its commands is impossible.
-pub(crate) fn written(
+fn written(
     text: &str,
     options: &Options,
     loaded: &BTreeMap<String, Files>,
@@ -254,4 +253,29 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
         hash.take(report.outcome.hash);
     }
     hash.value()
+}
+
+/// The file for a run of `sweep` or `exhaust` with its faults. If `original` demands effects, a refused request still fails the
+/// file, because that may be its only failure.
+pub(crate) fn reproducer(
+    original: &Scenario,
+    text: &str,
+    options: &Options,
+    loaded: &BTreeMap<String, Files>,
+) -> String {
+    let refusals = if original.demands_effects() {
+        Refusals::OfRequestsFail
+    } else {
+        Refusals::Allowed
+    };
+    written(text, options, loaded, refusals).unwrap_or_else(|| versioned(text))
+}
+
+/// Another text under the name and the path of `source`.
+pub(crate) fn with_text(source: &ScenarioText, text: &str) -> ScenarioText {
+    ScenarioText {
+        path: source.path.clone(),
+        name: source.name.clone(),
+        text: text.to_owned(),
+    }
 }

@@ -51,8 +51,7 @@ pub(super) fn check(
                 let Some(outcome) = outcome else {
                     return ControlFlow::Continue(());
                 };
-                schedules.outcomes.add(outcome.bootstrap, seed);
-                schedules.checks.merge(outcome.judgement.checks());
+                schedules.outcomes.add(&outcome, seed);
                 schedules.warnings += outcome.warnings.len();
                 for warning in outcome.warnings {
                     schedules

@@ -11,6 +11,7 @@ use terminal::console::Tone;
 
 use super::results::{Group, Results};
 use crate::command::{checks, outcomes};
+use crate::output::{print_line, strings};
 
 pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<()> {
     let (ran, planned) = (results.ran(), counted(results.planned as u64, "run"));
@@ -23,27 +24,27 @@ pub(super) fn print(console: &mut Console, results: &Results<'_>) -> io::Result<
         "{}: {runs} with one fault each",
         visible(&results.source.name)
     );
-    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    print_line(console, Tone::Strong, &heading)?;
     if results.scenario.has_transcript() {
         let note = "the transcript (`|` lines) is not checked";
-        writeln!(console.out, "{}", console.paint(Tone::Faint, note))?;
+        print_line(console, Tone::Faint, note)?;
     }
     if let Some(line) = results.failure_without_fault() {
-        writeln!(console.out, "{}", console.paint(Tone::Bad, &line))?;
+        print_line(console, Tone::Bad, &line)?;
     }
     if results.planned == 0 {
         let why = "nothing was tested: the run has no such disk operation or message; `kraftsim run --transcript` shows why";
-        writeln!(console.out, "{}", console.paint(Tone::Bad, why))?;
+        print_line(console, Tone::Bad, why)?;
     } else if let Some(id) = results.sweep.unreached() {
         let note = &format!(
             "the cluster does not recover even without a fault ({id}), so that is not checked"
         );
-        writeln!(console.out, "{}", console.paint(Tone::Warning, note))?;
+        print_line(console, Tone::Warning, note)?;
     }
     for group in &results.groups {
         print_group(console, results, group)?;
     }
-    checks::print_gaps(console, &results.checks)?;
+    checks::print_gaps(console, &results.outcomes.checks)?;
     outcomes::print(console, "outcomes", &results.outcome_rows())
 }
 
@@ -81,7 +82,6 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
 }
 
 pub(super) fn document(results: &Results<'_>) -> Value {
-    let lines = |commands: &[Command]| commands.iter().map(ToString::to_string).collect::<Vec<_>>();
     let rows = results.groups.iter().map(|group| {
         json!({
             "ending": group.trial.run.text,
@@ -90,9 +90,9 @@ pub(super) fn document(results: &Results<'_>) -> Value {
             "passed": !group.has_failed(),
             "runs": group.count,
             "first": group.first.to_string(),
-            "commands": lines(&group.trial.fault),
+            "commands": strings(&group.trial.fault),
             "failed": group.has_failed(),
-            "recovery": lines(&group.trial.recovery),
+            "recovery": strings(&group.trial.recovery),
             "known_bugs": group.causes,
             "exit_warning": group.has_exit_warning,
             "again": results.again(&group.trial),
@@ -104,6 +104,6 @@ pub(super) fn document(results: &Results<'_>) -> Value {
         "unreached_without_fault": results.sweep.unreached(),
         "endings": rows.collect::<Vec<_>>(),
         "outcomes": outcomes::document(&results.outcome_rows()),
-        "checks": checks::document(&results.checks),
+        "checks": checks::document(&results.outcomes.checks),
     })
 }

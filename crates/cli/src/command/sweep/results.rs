@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use campaign::jobs::Jobs;
 use engine::describe::visible;
-use engine::judge::{Checks, Status};
+use engine::judge::Status;
 use files::scenarios::ScenarioText;
 use releases::Release;
 use scenario::{Place, Problem, Scenario};
@@ -51,8 +51,7 @@ pub(super) struct Results<'a> {
     pub(super) sweep: &'a Sweep<'a>,
     /// The runs that passed, and then the failures with the rarest last.
     pub(super) groups: Vec<Group<'a>>,
-    outcomes: Tally<SweepTrial>,
-    pub(super) checks: Checks,
+    pub(super) outcomes: Tally<SweepTrial>,
     /// The first warning of each line in any run, by its position.
     pub(super) warnings: BTreeMap<usize, Problem>,
     /// The number of runs if none is interrupted.
@@ -75,10 +74,10 @@ impl<'a> Results<'a> {
             sweep,
             groups: Vec::new(),
             outcomes: Tally::default(),
-            checks: sweep.judgement.checks(),
             warnings: BTreeMap::new(),
             planned: points.len(),
         };
+        results.outcomes.checks = sweep.judgement.checks();
         let template = "{bar:30} {pos}/{len} runs, {per_sec}, {eta} left";
         let progress = progress_bar(points.len() as u64, template);
         let mut groups = BTreeMap::new();
@@ -108,9 +107,8 @@ impl<'a> Results<'a> {
     fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
+            self.outcomes.add(&outcome, trial.clone());
             let judgement = outcome.judgement;
-            self.outcomes.add(outcome.bootstrap, trial.clone());
-            self.checks.merge(judgement.checks());
             for warning in judgement.warnings() {
                 self.warnings
                     .entry(warning.span.start)

@@ -1,5 +1,6 @@
 //! The coverage of upgrade paths, as two small tables instead of one with thousands of cells.
 
+use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -34,7 +35,7 @@ fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io:
     let heading = format!(
         "reached from release (down) to release, of {all} combinations of {steps} with a fault"
     );
-    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    print_line(console, Tone::Strong, &heading)?;
     let names = releases.iter().map(|to| format!("{to:>6}"));
     let names = names.collect::<Vec<_>>().concat();
     writeln!(console.out, "{:8}{names}", "")?;
@@ -61,7 +62,7 @@ fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<
     }
     let names = STEPS.join("  ");
     let heading = format!("{:44}{names}", "fault during the step");
-    writeln!(console.out, "{}", console.paint(Tone::Strong, &heading))?;
+    print_line(console, Tone::Strong, &heading)?;
     let faults = troubles();
     let rows = std::iter::once(None).chain(faults.iter().map(|one| Some(one.as_str())));
     for fault in rows {
