@@ -6,7 +6,7 @@ use clap::{Arg, ArgMatches, Args as _, Command, FromArgMatches as _};
 use engine::describe::shell;
 use jvm::Jars;
 use releases::Release;
-use serde_json::Value;
+use serde::Serialize;
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
@@ -144,11 +144,24 @@ impl Builds {
         )
     }
 
-    /// Adds the limits and the notes to a JSON document.
-    pub(crate) fn document(&self, document: &mut Value) {
-        if !self.is_empty() {
-            document["not_on_real_nodes"] = jars_args::not_applied().to_vec().into();
-            document["jars_notes"] = jars_args::notes(self.releases.iter().copied()).into();
+    /// `None` if the command runs no jars.
+    pub(crate) fn caveats(&self) -> Option<JarsCaveats> {
+        (!self.is_empty()).then(|| JarsCaveats::of(self.releases.iter().copied()))
+    }
+}
+
+/// The JSON keys that say what a verdict on jars does not cover.
+#[derive(Serialize)]
+pub(crate) struct JarsCaveats {
+    not_on_real_nodes: [&'static str; 2],
+    jars_notes: Vec<String>,
+}
+
+impl JarsCaveats {
+    pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
+        JarsCaveats {
+            not_on_real_nodes: jars_args::not_applied(),
+            jars_notes: jars_args::notes(releases),
         }
     }
 }

@@ -9,7 +9,7 @@ use engine::describe::counted;
 use releases::Release;
 use search::explore::{Exploration, Measured, Quirks, USUAL_VOTERS, Workload};
 use search::upgrade::{Brokers, Generator};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use crate::output_args::{OutputArgs, OutputForm};
 use campaign::{Campaign, SeedKind, shipped};
@@ -150,17 +150,21 @@ fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Work> {
 }
 
 /// The sums over all runs of one workload.
+#[derive(Serialize)]
 struct Measurement {
-    workload: Work,
-    voters: u64,
+    workload: &'static str,
+    /// `None` if the workload chooses its own clusters.
+    voters: Option<u64>,
     runs: u64,
     events: u64,
     messages: u64,
     simulated_us: u64,
-    /// The median, minimum and maximum of all measurements.
-    cpu_us: (u64, u64, u64),
+    /// The median of all measurements.
+    cpu_us: u64,
+    least_cpu_us: u64,
+    most_cpu_us: u64,
     peak_rss_bytes: Option<u64>,
-    hash: u64,
+    hash: String,
 }
 
 /// Runs the command.
@@ -175,10 +179,11 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
         };
         for voters in voters {
             let line = measured((work, *voters), runs, args.times);
-            match args.output.form() {
-                OutputForm::Json => writeln!(console.out, "{}", document(&line))?,
-                OutputForm::Text => writeln!(console.out, "{}", text(&line))?,
-            }
+            let line = match args.output.form() {
+                OutputForm::Json => serde_json::to_string(&line).map_err(std::io::Error::from)?,
+                OutputForm::Text => text(work, &line),
+            };
+            writeln!(console.out, "{line}")?;
             console.out.flush()?;
         }
     }
@@ -201,38 +206,23 @@ fn measured((workload, voters): (Work, u64), runs: u64, times: u64) -> Measureme
         cpu_us.push(clock.elapsed_us());
     }
     cpu_us.sort_unstable();
-    let (fastest, slowest) = (cpu_us[0], cpu_us[cpu_us.len() - 1]);
     Measurement {
-        workload,
-        voters,
+        workload: workload.name(),
+        voters: workload.takes_voters().then_some(voters),
         runs,
         events: sum.events,
         messages: sum.messages,
         simulated_us: sum.simulated.as_micros(),
-        cpu_us: (cpu_us[cpu_us.len() / 2], fastest, slowest),
+        cpu_us: cpu_us[cpu_us.len() / 2],
+        least_cpu_us: cpu_us[0],
+        most_cpu_us: cpu_us[cpu_us.len() - 1],
         peak_rss_bytes: process::peak_bytes(),
-        hash: digest.value(),
+        hash: format!("{:016x}", digest.value()),
     }
 }
 
-fn document(line: &Measurement) -> Value {
-    json!({
-        "workload": line.workload.name(),
-        "voters": line.workload.takes_voters().then_some(line.voters),
-        "runs": line.runs,
-        "events": line.events,
-        "messages": line.messages,
-        "simulated_us": line.simulated_us,
-        "cpu_us": line.cpu_us.0,
-        "least_cpu_us": line.cpu_us.1,
-        "most_cpu_us": line.cpu_us.2,
-        "peak_rss_bytes": line.peak_rss_bytes,
-        "hash": format!("{:016x}", line.hash),
-    })
-}
-
-fn text(line: &Measurement) -> String {
-    let (median, fastest, slowest) = line.cpu_us;
+fn text(work: Work, line: &Measurement) -> String {
+    let (median, fastest, slowest) = (line.cpu_us, line.least_cpu_us, line.most_cpu_us);
     let cpu = median.max(1);
     let spread = if fastest == slowest {
         String::new()
@@ -243,13 +233,13 @@ fn text(line: &Measurement) -> String {
         .peak_rss_bytes
         .map_or_else(|| "?".to_owned(), |bytes| (bytes >> 20).to_string());
     let voters = match line.voters {
-        USUAL_VOTERS => String::new(),
-        voters => format!("{}, ", counted(voters, "controller")),
+        None | Some(USUAL_VOTERS) => String::new(),
+        Some(voters) => format!("{}, ", counted(voters, "controller")),
     };
     format!(
         "{:<10} {voters}{}, {} events, {} messages, {} ms{spread} of CPU, {} MiB at most: {} runs/s, {} events/s, {} x real time, \
-         hash {:016x}",
-        line.workload.label(),
+         hash {}",
+        work.label(),
         counted(line.runs, "run"),
         line.events,
         line.messages,

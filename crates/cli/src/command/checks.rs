@@ -1,17 +1,16 @@
 //! The result of each invariant as text and as JSON, alike in every command.
 
 use crate::output::print_line;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use engine::judge::{CheckResult, Checks, NotChecked};
 use serde::Serialize;
-use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
 
 #[derive(Default, Serialize)]
-struct Check {
+pub(crate) struct Check {
     result: &'static str,
     #[serde(skip_serializing_if = "Option::is_none")]
     causes: Option<BTreeSet<Vec<&'static str>>>,
@@ -43,12 +42,12 @@ impl From<CheckResult> for Check {
     }
 }
 
-/// The value of the key `checks`.
-pub(crate) fn document(checks: &Checks) -> Value {
+/// The value of the key `checks`: the result of each invariant, by its id.
+pub(crate) type Document = BTreeMap<&'static str, Check>;
+
+pub(crate) fn document(checks: &Checks) -> Document {
     let results = checks.results().into_iter();
-    results
-        .map(|(id, result)| (id, json!(Check::from(result))))
-        .collect()
+    results.map(|(id, result)| (id, result.into())).collect()
 }
 
 /// What the invariants are about, by the prefix of their ids.

@@ -9,6 +9,7 @@ use engine::describe::{counted, shell};
 use files::new_folder::NewFolder;
 use files::scenarios;
 use scenario::nearest;
+use serde::Serialize;
 use serde_json::json;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -161,13 +162,20 @@ fn title(content: &[u8]) -> String {
     title.or_else(|| first("# ")).unwrap_or_default().to_owned()
 }
 
+#[derive(Serialize)]
+struct Example {
+    name: &'static str,
+    title: String,
+}
+
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let mut files = chosen(&args.names)?;
     files.retain(|(name, _)| is_scenario(name) || is_path(name));
     if args.output.form() == OutputForm::Json {
-        let rows = files
-            .iter()
-            .map(|(name, content)| json!({ "name": name, "title": title(content) }));
+        let rows = files.iter().map(|(name, content)| Example {
+            name,
+            title: title(content),
+        });
         files::json::print(console, &json!({ "examples": rows.collect::<Vec<_>>() }))?;
         return Ok(Exit::Held);
     }

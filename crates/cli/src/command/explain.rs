@@ -2,6 +2,7 @@
 
 mod compare;
 mod conditions;
+mod document;
 mod errors;
 mod page;
 mod tickets;
@@ -11,8 +12,8 @@ use invariants::Invariants;
 use invariants::Skip;
 use invariants::known_failures::findings;
 use releases::{Mutant, QUIRKS, Quirk, Release, RuleRow, Rules};
-use serde_json::{Value, json};
 
+use self::document::{Name, releases_with};
 use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputForm};
 use terminal::console::Tone;
@@ -74,7 +75,7 @@ pub fn run(args: &ExplainArgs, console: &mut Console) -> Result<Exit, CommandErr
         (subject, _) => find(subject)?,
     };
     match args.output.form() {
-        OutputForm::Json => files::json::print(console, &document(&subject))?,
+        OutputForm::Json => print_json(&subject, console)?,
         OutputForm::Text => print(&subject, console)?,
     }
     Ok(Exit::Held)
@@ -329,11 +330,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> 
         row.question
     )?;
     for behaviour in row.behaviours {
-        let release_names: Vec<&str> = Release::ALL
-            .into_iter()
-            .filter(|release| in_force(row, *release).name == behaviour.name)
-            .map(Release::name)
-            .collect();
+        let release_names = releases_with(row, behaviour);
         let release_names = if release_names.is_empty() {
             "no release".to_owned()
         } else {
@@ -381,76 +378,22 @@ fn affected(bug: &Quirk) -> String {
     }
 }
 
-fn in_force(rule: &RuleRow, release: Release) -> &'static releases::Behaviour {
-    let rows = release.rules().rows();
-    let row = rows.iter().find(|row| row.full_name() == rule.full_name());
-    row.expect("every rule exists in every release").behaviour
-}
-
-fn document(subject: &Subject) -> Value {
+fn print_json(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
+    use files::json::print;
     match subject {
-        Subject::Everything => json!({
-            "releases": Release::ALL.map(Release::name),
-            "rules": any_rules().rows().iter().map(RuleRow::full_name).collect::<Vec<_>>(),
-            "quirks": QUIRKS.iter().map(|bug| bug.id).collect::<Vec<_>>(),
-            "known_bugs": QUIRKS.iter().map(|bug| bug.id).collect::<Vec<_>>(),
-            "invariants": Invariants::catalogue().iter().map(|(id, ..)| id).collect::<Vec<_>>(),
-            "errors": errors::names().collect::<Vec<_>>(),
-        }),
-        Subject::Conditions(conditions) => conditions.document(),
-        Subject::Errors(errors) => errors.document(),
-        Subject::Invariants(invariants) => {
-            let each = invariants.iter().map(|(id, description, source)| {
-                json!({ "invariant": id, "sentence": description, "source": source })
-            });
-            json!({ "invariants": each.collect::<Vec<_>>() })
+        Subject::Everything => print(console, &document::index(&any_rules())),
+        Subject::Release(release) => print(console, &document::release(*release)),
+        Subject::KnownBug(bug) => print(console, &document::known_bug(bug)),
+        Subject::Conditions(conditions) => print(console, &conditions.document()),
+        Subject::Errors(errors) => print(console, &errors.document()),
+        Subject::Comparison(_, comparison) => print(console, &comparison.document()),
+        Subject::Ticket(ticket) => print(console, ticket),
+        Subject::Invariants(invariants) => print(console, &document::invariants(invariants)),
+        Subject::Rule(rows) | Subject::Activation(rows) => print(console, &document::rules(rows)),
+        Subject::Skip(skip) => print(console, &Name::Skipped(skip.name()).with(skip.reason())),
+        Subject::Finding(name, summary) => print(console, &Name::Finding(name).with(summary)),
+        Subject::Mutant(mutant) => {
+            print(console, &Name::Mutant(mutant.name()).with(mutant.summary()))
         }
-        Subject::Release(release) => {
-            let rules = release.rules();
-            let rows = rules.rows();
-            let rows = rows.iter().map(|row| {
-                json!({ "rule": row.full_name(), "question": row.question, "behaviour": row.behaviour.name,
-                    "sentence": row.behaviour.sentence, "source": row.source })
-            });
-            json!({
-                "release": release.name(),
-                "rules": rows.collect::<Vec<_>>(),
-                "quirks": rules.quirks().map(|bug| bug.id).collect::<Vec<_>>(),
-                "known_bugs": rules.quirks().map(|bug| bug.id).collect::<Vec<_>>(),
-            })
-        }
-        Subject::Comparison(_, comparison) => comparison.document(),
-        Subject::Rule(rows) | Subject::Activation(rows) => {
-            json!({ "rules": rows.iter().map(rule_document).collect::<Vec<_>>() })
-        }
-        Subject::Ticket(ticket) => json!(ticket),
-        Subject::Skip(skip) => json!({ "skipped": skip.name(), "summary": skip.reason() }),
-        Subject::Finding(name, description) => json!({ "finding": name, "summary": description }),
-        Subject::Mutant(mutant) => json!({ "mutant": mutant.name(), "summary": mutant.summary() }),
-        Subject::KnownBug(bug) => json!({
-            "quirk": bug.id,
-            "known_bug": bug.id,
-            "summary": bug.summary,
-            "affects": bug.affects.iter().map(|release| release.name()).collect::<Vec<_>>(),
-            "decides": bug.field,
-            "source": bug.source,
-            "scenario": bug.scenario,
-        }),
     }
-}
-
-fn rule_document(row: &RuleRow) -> Value {
-    let behaviours = row.behaviours.iter().map(|behaviour| {
-        let releases = Release::ALL
-            .into_iter()
-            .filter(|release| in_force(row, *release).name == behaviour.name);
-        json!({ "name": behaviour.name, "sentence": behaviour.sentence,
-            "releases": releases.map(Release::name).collect::<Vec<_>>() })
-    });
-    json!({
-        "rule": row.full_name(),
-        "question": row.question,
-        "behaviours": behaviours.collect::<Vec<_>>(),
-        "source": row.source,
-    })
 }

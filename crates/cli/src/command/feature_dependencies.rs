@@ -1,7 +1,8 @@
 //! What a feature level depends on.
 
 use clap::Args;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::json;
 use storage_tool::{FeatureDependencies, feature_dependencies};
 
 use crate::output_args::{OutputArgs, OutputForm};
@@ -38,7 +39,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
     }
     match args.output.form() {
         OutputForm::Json => {
-            let features: Vec<Value> = results.iter().map(document).collect();
+            let features: Vec<_> = results.iter().map(document).collect();
             files::json::print(console, &json!({ "features": features }))?;
         }
         OutputForm::Text => results
@@ -83,10 +84,30 @@ fn named(name: &str, level: i16, metadata_version: Option<&str>) -> String {
     )
 }
 
-fn document(dependencies: &FeatureDependencies) -> Value {
+#[derive(Serialize)]
+struct Requirement {
+    feature: &'static str,
+    level: i16,
+}
+
+#[derive(Serialize)]
+struct Entry<'a> {
+    feature: &'a str,
+    level: i16,
+    requires: Vec<Requirement>,
+}
+
+fn document(dependencies: &FeatureDependencies) -> impl Serialize {
     let needs = dependencies
         .needs
         .iter()
-        .map(|(name, level, _)| json!({ "feature": name, "level": level }));
-    json!({ "feature": dependencies.name, "level": dependencies.level, "requires": needs.collect::<Vec<_>>() })
+        .map(|(name, level, _)| Requirement {
+            feature: name,
+            level: *level,
+        });
+    Entry {
+        feature: &dependencies.name,
+        level: dependencies.level,
+        requires: needs.collect(),
+    }
 }

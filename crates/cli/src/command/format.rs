@@ -13,6 +13,7 @@ use records::Uuid;
 use records::metadata::MetadataRecord;
 use releases::Rules;
 use releases::storage::BootstrapListing;
+use serde::Serialize;
 use serde_json::{Value, json};
 use storage_tool::{
     AlreadyFormatted, Draws, FormatError, FormatPlan, FormatRequest, PlannedDirectory, Prescribed,
@@ -291,33 +292,80 @@ fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), Command
     Ok(())
 }
 
-fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> Value {
-    let records: Vec<Value> = plan
+#[derive(Serialize)]
+struct WrittenFile {
+    name: String,
+    size: Option<u64>,
+}
+
+#[derive(Serialize)]
+struct FormattedDirectory<'a> {
+    path: &'a str,
+    kind: &'static str,
+    directory_id: Option<String>,
+    files: Vec<WrittenFile>,
+}
+
+#[derive(Serialize)]
+struct Unreadable<'a> {
+    path: &'a str,
+    problem: &'a str,
+}
+
+#[derive(Serialize)]
+struct Version {
+    name: &'static str,
+    level: i16,
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    release: &'static str,
+    metadata_version: Version,
+    bootstrap_records: Vec<Value>,
+    directories: Vec<FormattedDirectory<'a>>,
+    unreadable: Vec<Unreadable<'a>>,
+}
+
+fn document(rules: &Rules, plan: &FormatPlan, disk: &mut StdDisk) -> impl Serialize {
+    let records = plan
         .bootstrap_records
         .iter()
         .map(|record| files::json::record(record, Secrets::Redacted))
         .collect();
-    let directories: Vec<Value> = plan
+    let unreadable = plan
+        .unreadable
+        .iter()
+        .map(|(path, why)| Unreadable { path, problem: why });
+    let directories = plan
         .directories
         .iter()
         .map(|PlannedDirectory { path, kind, meta }| {
-            let files: Vec<Value> = plan
+            let files = plan
                 .files_of(path)
                 .into_iter()
                 .map(|name| {
                     let size = disk.size(&format!("{path}/{name}")).ok().flatten();
-                    json!({ "name": name, "size": size })
+                    WrittenFile { name, size }
                 })
                 .collect();
             let id = meta.directory_id.map(|id| id.to_string());
-            json!({ "path": path, "kind": kind.name(), "directory_id": id, "files": files })
+            FormattedDirectory {
+                path,
+                kind: kind.name(),
+                directory_id: id,
+                files,
+            }
         })
         .collect();
-    json!({
-        "release": rules.release.name(),
-        "metadata_version": { "name": plan.version.name, "level": plan.version.version.0 },
-        "bootstrap_records": records,
-        "directories": directories,
-        "unreadable": plan.unreadable.iter().map(|(path, why)| json!({ "path": path, "problem": why })).collect::<Vec<_>>(),
-    })
+    Document {
+        release: rules.release.name(),
+        metadata_version: Version {
+            name: plan.version.name,
+            level: plan.version.version.0,
+        },
+        bootstrap_records: records,
+        directories,
+        unreadable: unreadable.collect(),
+    }
 }

@@ -1,10 +1,11 @@
 //! Shows the same information as `kafka-storage info`.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use clap::Args;
 use disk::StdDisk;
-use serde_json::json;
+use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
 
 use crate::output_args::{OutputArgs, OutputForm};
@@ -26,6 +27,13 @@ pub struct InfoArgs {
     pub output: OutputArgs,
 }
 
+#[derive(Serialize)]
+struct Document<'a> {
+    directories: &'a [String],
+    metadata: Option<BTreeMap<&'static str, String>>,
+    problems: &'a [String],
+}
+
 /// Runs the command. If there is a problem with the directories, the status is 1, as in kafka-storage.
 pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
@@ -40,7 +48,11 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
         .map_err(|error| Diagnosis::new(format!("cannot read the directories: {error}")))?;
     match args.output.form() {
         OutputForm::Json => {
-            let document = json!({ "directories": found.found, "metadata": found.metadata, "problems": found.problems });
+            let document = Document {
+                directories: &found.found,
+                metadata: found.metadata,
+                problems: &found.problems,
+            };
             files::json::print(console, &document)?;
         }
         OutputForm::Text => print(&found, console)?,

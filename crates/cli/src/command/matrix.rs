@@ -71,9 +71,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     match args.output.form() {
         _ if args.csv => table::csv(&matrix, console.out)?,
         OutputForm::Json => {
-            let mut document = document::document(&matrix);
-            builds.document(&mut document);
-            real.document(&mut document);
+            let document = document::document(&matrix, builds.caveats(), &real);
             files::json::print(console, &document)?;
         }
         OutputForm::Text => table::print(

@@ -1,6 +1,6 @@
 //! The distinct outcomes of many runs of one scenario, and the changed rules that made no difference in any.
 
-use crate::output::print_line;
+use crate::output::{node_numbers, print_line};
 use std::collections::BTreeMap;
 use std::io;
 
@@ -12,7 +12,7 @@ use engine::run::Quirks;
 use files::scenarios::ScenarioText;
 use releases::{Release, RuleChange};
 use scenario::{Command, Scenario};
-use serde_json::{Value, json};
+use serde::{Serialize, Serializer};
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -52,7 +52,9 @@ impl<Run> Tally<Run> {
 }
 
 /// Runs with the same outcome.
+#[derive(Serialize)]
 pub(crate) struct Row {
+    #[serde(flatten, serialize_with = "serialize")]
     pub(crate) outcome: BootstrapOutcome,
     pub(crate) count: u64,
     /// What these runs fail, if the command groups by that too.
@@ -89,37 +91,47 @@ pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::R
     Ok(())
 }
 
-pub(crate) fn document(rows: &[Row]) -> Value {
-    let each = rows.iter().map(|row| {
-        let mut document = of_one(&row.outcome);
-        document["count"] = row.count.into();
-        document["failures"] = json!(row.failures);
-        document["again"] = json!(row.again);
-        document
-    });
-    each.collect()
+#[derive(Serialize)]
+struct Replaced {
+    formatted: String,
+    committed: String,
 }
 
-pub(crate) fn of_one(outcome: &BootstrapOutcome) -> Value {
+#[derive(Serialize)]
+struct OutcomeDocument {
+    bootstrap_source: Option<&'static str>,
+    lost: Vec<String>,
+    replaced: Vec<Replaced>,
+    added: Vec<String>,
+    exited: Vec<i32>,
+}
+
+pub(crate) fn serialize<S: Serializer>(
+    outcome: &BootstrapOutcome,
+    serializer: S,
+) -> Result<S::Ok, S::Error> {
     let (mut lost, mut replaced, mut added) = (Vec::new(), Vec::new(), Vec::new());
     for difference in &outcome.differences {
         match difference {
             Difference::Replaced(old, new) => {
-                replaced
-                    .push(json!({ "formatted": old.to_string(), "committed": new.to_string() }));
+                replaced.push(Replaced {
+                    formatted: old.to_string(),
+                    committed: new.to_string(),
+                });
             }
             Difference::Added(item) => added.push(item.to_string()),
             Difference::Lost(item) => lost.push(item.to_string()),
             _ => {}
         }
     }
-    json!({
-        "bootstrap_source": outcome.source.map(invariants::SourceKind::name),
-        "lost": lost,
-        "replaced": replaced,
-        "added": added,
-        "exited": outcome.exited.iter().map(|id| id.0).collect::<Vec<_>>(),
-    })
+    OutcomeDocument {
+        bootstrap_source: outcome.source.map(invariants::SourceKind::name),
+        lost,
+        replaced,
+        added,
+        exited: node_numbers(&outcome.exited),
+    }
+    .serialize(serializer)
 }
 
 /// The options that changed a run, each after a space.

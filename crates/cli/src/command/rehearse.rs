@@ -103,11 +103,8 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let written = write(args, console, (&given, &builds), &runs, &summaries[0]);
     if args.output.form() == ReportForm::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
-        let mut document =
-            document::document(&given.subjects, given.inputs.plans(), &runs, secrets);
-        document["rules_not_consulted"] = not_consulted.into();
-        document["verdict"] = serde_json::json!(verdicts[0].report());
-        builds.document(&mut document);
+        let verdict = verdicts[0].report();
+        let document = document::document(&given, &runs, verdict, not_consulted, &builds, secrets);
         json::print(console, &document)?;
     } else {
         print(args, console, &given, &runs, &summaries)?;

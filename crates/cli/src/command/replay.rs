@@ -13,11 +13,10 @@ use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
-use serde_json::json;
 use world::Detail;
 
 use super::run;
-use super::run::document::Document;
+use super::run::document::{Include, document};
 use super::run::report::RunReport;
 use crate::compat;
 use crate::output::{print_line, reject};
@@ -196,13 +195,12 @@ impl Replayed {
 
     /// Converts a report in the same way as a recording: through the document that `run --trace --json` prints.
     fn of(report: RunReport) -> Self {
-        let document = Document {
-            not_consulted: &[],
-            transcript: false,
-            reports: &[report],
-            unreadable: 0,
+        let include = Include {
             trace: true,
+            transcript: false,
         };
+        let reports = [report];
+        let document = document(&reports, 0, Vec::new(), include);
         let document = serde_json::to_value(&document).expect("a report can be written as JSON");
         let recorded: Recorded =
             serde_json::from_value(document).expect("a report has what is compared");
@@ -247,6 +245,16 @@ fn recorded(path: &Path) -> Result<Replayed, Diagnosis> {
     }
 }
 
+#[derive(Serialize)]
+struct Comparison<'a> {
+    identical: bool,
+    same_events: usize,
+    other_releases: Vec<String>,
+    difference: Option<[Option<&'a ReplayedEvent>; 2]>,
+    without_effect: Vec<LineMessage>,
+    failures: Vec<LineMessage>,
+}
+
 fn compare(
     first: &Replayed,
     second: &Replayed,
@@ -271,14 +279,14 @@ fn compare(
     let failures = new(&first.failures, &second.failures);
     let exit = Exit::failed_if(u64::from(!identical));
     if form == OutputForm::Json {
-        let document = json!({
-            "identical": identical,
-            "same_events": same,
-            "other_releases": releases,
-            "difference": if identical { None } else { Some([one, other]) },
-            "without_effect": warnings,
-            "failures": failures,
-        });
+        let document = Comparison {
+            identical,
+            same_events: same,
+            other_releases: releases,
+            difference: (!identical).then_some([one, other]),
+            without_effect: warnings,
+            failures,
+        };
         files::json::print(console, &document)?;
         return Ok(exit);
     }

@@ -172,13 +172,11 @@ pub(crate) fn run_sources(
     let saved = save_page(args, &options, &reports, exit, console);
     match args.output.form() {
         OutputForm::Json => {
-            let document = document::Document {
-                reports: &reports,
-                unreadable,
-                not_consulted: &not_consulted,
+            let include = document::Include {
                 trace: args.trace.is_on(),
                 transcript: args.transcript,
             };
+            let document = document::document(&reports, unreadable, not_consulted, include);
             json::print(console, &document)?;
         }
         OutputForm::Text => {

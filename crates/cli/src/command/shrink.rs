@@ -1,5 +1,7 @@
 //! `kraftsim shrink`: reduces a failing scenario to the shortest one that fails in the same way.
 
+mod shrinking;
+
 use std::path::PathBuf;
 use std::time::Instant;
 
@@ -8,13 +10,12 @@ use engine::TrialEnd;
 use engine::describe::{counted, visible};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
-use scenario::{Problem, Scenario, without_secrets};
-use search::{
-    EFFORT, FirstOf, Given, Repeatable, Shrunk, ShrunkExpectation, one_by_one, shrink_expectation,
-    shrink_until,
-};
-use serde_json::{Value, json};
+use scenario::without_secrets;
+use search::{EFFORT, Repeatable, Shrunk, ShrunkExpectation, shrink_expectation};
+use serde::Serialize;
+use serde_json::Value;
 
+pub(crate) use self::shrinking::Shrinking;
 use super::run;
 use super::run::report::{RunReport, with_text};
 use crate::command::rerun_args::RerunArgs;
@@ -29,8 +30,7 @@ use files::problems::LocatedProblem;
 use files::scenarios;
 use files::scenarios::{ScenarioText, moved, write_new};
 use releases::Release;
-use terminal::{CommandError, Console, Diagnosis, Exit};
-use terminal::{progress_bar, until_interrupted};
+use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
 const AFTER_HELP: &str = "\
 The result preserves the first violation that no known bug explains, or else the first one: the same invariant, violated in the same \
@@ -112,7 +112,7 @@ impl Shortest {
                 format!("{}: {}", shrunk.violation.id, describe_causes(&bugs))
             },
             invariant: Some(shrunk.violation.id),
-            violation: json!(files::json::attributed(&shrunk.violation, &bugs)),
+            violation: files::json::attributed(&shrunk.violation, &bugs),
             bugs,
             expectation: None,
             commands_before: shrunk.commands_before,
@@ -219,20 +219,40 @@ pub(crate) fn run_with(
     Ok(Exit::interrupted_if(interrupted))
 }
 
-fn document(source: &ScenarioText, shrunk: &Shortest, text: &str, interrupted: bool) -> Value {
-    json!({
-        "file": source.name,
-        "violation": shrunk.violation,
-        "commands_before": shrunk.commands_before,
-        "commands": shrunk.commands,
-        "runs": shrunk.runs,
-        "is_given": shrunk.is_given,
-        "interrupted": interrupted,
-        "scenario": text,
-        "expectation": shrunk.expectation,
-        "known_bugs": shrunk.bugs,
-        "checks": super::checks::document(&shrunk.checks),
-    })
+#[derive(Serialize)]
+struct Document<'a> {
+    file: &'a str,
+    violation: &'a Value,
+    commands_before: usize,
+    commands: usize,
+    runs: u64,
+    is_given: bool,
+    interrupted: bool,
+    scenario: &'a str,
+    expectation: Option<&'a str>,
+    known_bugs: &'a [&'static str],
+    checks: super::checks::Document,
+}
+
+fn document<'a>(
+    source: &'a ScenarioText,
+    shrunk: &'a Shortest,
+    text: &'a str,
+    interrupted: bool,
+) -> Document<'a> {
+    Document {
+        file: &source.name,
+        violation: &shrunk.violation,
+        commands_before: shrunk.commands_before,
+        commands: shrunk.commands,
+        runs: shrunk.runs,
+        is_given: shrunk.is_given,
+        interrupted,
+        scenario: text,
+        expectation: shrunk.expectation.as_deref(),
+        known_bugs: &shrunk.bugs,
+        checks: super::checks::document(&shrunk.checks),
+    }
 }
 
 fn nothing_to_shrink(
@@ -269,6 +289,17 @@ fn summary(shrunk: &Shortest, interrupted: bool) -> String {
     }
 }
 
+#[derive(Serialize)]
+struct Row {
+    file: String,
+    violation: Option<&'static str>,
+    known_bugs: Vec<&'static str>,
+    commands_before: usize,
+    commands: usize,
+    seconds: f64,
+    expectation: Option<String>,
+}
+
 /// Shrinks all scenarios of a folder that fail, and prints a line for each.
 fn table(
     args: &ShrinkArgs,
@@ -292,15 +323,15 @@ fn table(
             continue;
         };
         let seconds = began.elapsed().as_secs_f64();
-        rows.push(json!({
-            "file": source.name,
-            "violation": shrunk.invariant,
-            "known_bugs": shrunk.bugs,
-            "commands_before": shrunk.commands_before,
-            "commands": shrunk.commands,
-            "seconds": seconds,
-            "expectation": shrunk.expectation,
-        }));
+        rows.push(Row {
+            file: source.name.clone(),
+            violation: shrunk.invariant,
+            known_bugs: shrunk.bugs,
+            commands_before: shrunk.commands_before,
+            commands: shrunk.commands,
+            seconds,
+            expectation: shrunk.expectation,
+        });
         if args.output.form() == OutputForm::Text {
             let Shortest {
                 invariant,
@@ -376,59 +407,6 @@ fn shrink(
         .run(&scenario, &given, (TrialEnd::at(&target.violation), &bugs))
         .map_err(located)?;
     Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs, checks)))
-}
-
-/// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
-pub(crate) struct Shrinking<'a> {
-    pub(crate) jobs: &'a Jobs,
-    pub(crate) effort: u64,
-    pub(crate) until: Option<Instant>,
-    /// The progress message, shown if standard error is a terminal.
-    pub(crate) what: String,
-}
-
-impl Shrinking<'_> {
-    pub(crate) fn is_over(&self) -> bool {
-        self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
-    }
-
-    /// Lets a search try its candidates on the jobs.
-    fn with_progress<T>(&self, search: impl FnOnce(&FirstOf<'_>) -> T) -> T {
-        let progress = progress_bar(0, "{msg}, {elapsed}");
-        progress.set_message(self.what.clone());
-        let result = search(&|count, fails| {
-            progress.tick();
-            self.jobs
-                .first_of(count, &|at| !self.is_over() && fails(at))
-        });
-        progress.finish_and_clear();
-        result
-    }
-
-    /// Shrinks the violation of an invariant that these known bugs cause. If the shorter scenario has another cause, the
-    /// result is the given one.
-    pub(crate) fn run(
-        &self,
-        scenario: &Scenario,
-        given: &Given,
-        (end, bugs): (TrialEnd, &[&str]),
-    ) -> Result<Option<Shrunk>, Problem> {
-        let shrunk = self
-            .with_progress(|first_of| shrink_until(scenario, end, given, first_of, self.effort));
-        let has_same_cause = |shrunk: &Shrunk| {
-            let found =
-                Repeatable::new(&shrunk.scenario, &Options::default(), given).causes_of(end);
-            found.is_some_and(|found| {
-                found.len() == bugs.len() && found.iter().all(|bug| bugs.contains(bug))
-            })
-        };
-        match shrunk? {
-            Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_until(scenario, end, given, &one_by_one, 0)
-            }
-            shrunk => Ok(shrunk),
-        }
-    }
 }
 
 /// Runs the shrunk scenario, with its violation as a comment above it. The causes of that violation are known already.

@@ -172,11 +172,7 @@ fn conclude(
     });
     match args.output.form() {
         OutputForm::Json => {
-            let mut document = page::document(results);
-            builds.document(&mut document);
-            document["interrupted"] = is_interrupted.into();
-            document["rules_not_consulted"] = not_consulted.into();
-            document["passed"] = (exit == Exit::Held).into();
+            let document = page::document(results, builds.caveats(), not_consulted, exit);
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {

@@ -1,7 +1,8 @@
 //! Feature levels that come with a metadata.version.
 
 use clap::Args;
-use serde_json::{Map, Value, json};
+use serde::Serialize;
+use serde_json::{Map, Value};
 use storage_tool::version_mapping;
 
 use crate::output_args::{OutputArgs, OutputForm};
@@ -22,6 +23,13 @@ pub struct VersionMappingArgs {
     pub output: OutputArgs,
 }
 
+#[derive(Serialize)]
+struct Document {
+    release_version: String,
+    metadata_version: i16,
+    features: Map<String, Value>,
+}
+
 /// Runs the command.
 pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let rules = args.release.rules()?;
@@ -37,13 +45,13 @@ pub fn run(args: &VersionMappingArgs, console: &mut Console) -> Result<Exit, Com
             let features: Map<String, Value> = mapping
                 .features
                 .iter()
-                .map(|(name, level)| ((*name).to_owned(), json!(level)))
+                .map(|(name, level)| ((*name).to_owned(), Value::from(*level)))
                 .collect();
-            let document = json!({
-                "release_version": mapping.release_version,
-                "metadata_version": mapping.metadata_version.0,
-                "features": features,
-            });
+            let document = Document {
+                release_version: mapping.release_version,
+                metadata_version: mapping.metadata_version.0,
+                features,
+            };
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {

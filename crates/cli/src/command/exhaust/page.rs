@@ -2,7 +2,8 @@
 
 use engine::describe::{counted, visible};
 use search::exhaust::{Bounds, Searched};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
@@ -105,51 +106,81 @@ fn bounds_text(bounds: Bounds) -> String {
     )
 }
 
-fn document(
-    (name, bounds): (&str, Bounds),
-    outcome: &Outcome,
-    report: Option<&RunReport>,
-) -> Value {
-    let Searched {
-        states,
-        paths,
-        pruned,
-        counterexample,
-        ..
-    } = &outcome.searched;
+#[derive(Serialize)]
+struct BoundsDocument {
+    crashes: u32,
+    power_losses: u32,
+    drops: u32,
+    reorderings: u32,
+    timeouts: u32,
+    restart_after_us: u64,
+    window_us: u64,
+}
 
-    json!({
-        "file": name,
-        "result": match (counterexample, outcome.limit) {
+#[derive(Serialize)]
+struct Counterexample<'a> {
+    violation: Value,
+    known_bugs: &'a [&'a str],
+    faults: Vec<String>,
+    commands: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    file: &'a str,
+    result: &'static str,
+    bounds: BoundsDocument,
+    states: u64,
+    paths: u64,
+    pruned: u64,
+    outcomes: &'a [Row],
+    rules_not_consulted: &'a [String],
+    checks: checks::Document,
+    limit: Option<&'static str>,
+    complete_up_to_faults: Option<u32>,
+    counterexample: Option<Counterexample<'a>>,
+}
+
+fn document<'a>(
+    (name, bounds): (&'a str, Bounds),
+    outcome: &'a Outcome,
+    report: Option<&'a RunReport>,
+) -> Document<'a> {
+    let searched = &outcome.searched;
+    let counterexample = &searched.counterexample;
+
+    Document {
+        file: name,
+        result: match (counterexample, outcome.limit) {
             (Some(_), _) => "violation",
             (None, _) if outcome.unmet() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
             (None, None) => "no-violation",
         },
-        "bounds": {
-            "crashes": bounds.crashes,
-            "power_losses": bounds.power_losses,
-            "drops": bounds.drops,
-            "reorderings": bounds.reorderings,
-            "timeouts": bounds.timeouts,
-            "restart_after_us": bounds.restart_after.as_micros(),
-            "window_us": bounds.window.as_micros(),
+        bounds: BoundsDocument {
+            crashes: bounds.crashes,
+            power_losses: bounds.power_losses,
+            drops: bounds.drops,
+            reorderings: bounds.reorderings,
+            timeouts: bounds.timeouts,
+            restart_after_us: bounds.restart_after.as_micros(),
+            window_us: bounds.window.as_micros(),
         },
-        "states": states,
-        "paths": paths,
-        "pruned": pruned,
-        "outcomes": outcomes::document(&outcome.rows),
-        "rules_not_consulted": outcome.not_consulted,
-        "checks": checks::document(&outcome.searched.checks),
-        "limit": outcome.limit.map(Limit::name),
-        "complete_up_to_faults": outcome.complete_depth,
-        "counterexample": counterexample.as_ref().map(|found| json!({
-            "violation": files::json::violation(&found.violation),
-            "known_bugs": known_bugs(report),
-            "faults": strings(&found.deviations),
-            "commands": strings(&found.commands),
-        })),
-    })
+        states: searched.states,
+        paths: searched.paths,
+        pruned: searched.pruned,
+        outcomes: &outcome.rows,
+        rules_not_consulted: &outcome.not_consulted,
+        checks: checks::document(&outcome.searched.checks),
+        limit: outcome.limit.map(Limit::name),
+        complete_up_to_faults: outcome.complete_depth,
+        counterexample: counterexample.as_ref().map(|found| Counterexample {
+            violation: files::json::violation(&found.violation),
+            known_bugs: known_bugs(report),
+            faults: strings(&found.deviations),
+            commands: strings(&found.commands),
+        }),
+    }
 }
 
 /// `report` is the run of the counterexample, and `again` the command that repeats it.

@@ -3,7 +3,7 @@
 use std::io;
 
 use releases::{QUIRKS, Release, RuleRow, Rules};
-use serde_json::{Value, json};
+use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -37,6 +37,26 @@ pub(super) struct Comparison {
     rows: Vec<Vec<RuleRow>>,
     /// The other differences: what differs, and its value in each release.
     others: Vec<(String, Vec<String>)>,
+}
+
+#[derive(Serialize)]
+struct RuleDifference {
+    rule: String,
+    question: &'static str,
+    behaviours: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+struct OtherDifference<'a> {
+    what: &'a str,
+    values: &'a [String],
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    releases: Vec<&'static str>,
+    rules: Vec<RuleDifference>,
+    others: Vec<OtherDifference<'a>>,
 }
 
 impl Comparison {
@@ -139,20 +159,24 @@ impl Comparison {
         Ok(())
     }
 
-    pub(super) fn document(&self) -> Value {
+    pub(super) fn document(&self) -> impl Serialize {
         let rules = self.rows.iter().map(|row| {
             let behaviours: Vec<&str> = row.iter().map(|own| own.behaviour.name).collect();
-            json!({ "rule": row[0].full_name(), "question": row[0].question, "behaviours": behaviours })
+            RuleDifference {
+                rule: row[0].full_name(),
+                question: row[0].question,
+                behaviours,
+            }
         });
         let others = self
             .others
             .iter()
-            .map(|(what, values)| json!({ "what": what, "values": values }));
-        json!({
-            "releases": self.rules.iter().map(|one| one.release.name()).collect::<Vec<_>>(),
-            "rules": rules.collect::<Vec<_>>(),
-            "others": others.collect::<Vec<_>>(),
-        })
+            .map(|(what, values)| OtherDifference { what, values });
+        Document {
+            releases: self.rules.iter().map(|one| one.release.name()).collect(),
+            rules: rules.collect(),
+            others: others.collect(),
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Explains the conditions of scenarios.
 
 use scenario::condition_table::{CONDITIONS, OLDER_NAMES, standard_name};
+use serde::Serialize;
 use serde_json::{Value, json};
 use terminal::Console;
 use terminal::console::Tone;
@@ -29,6 +30,14 @@ pub(super) fn find(subject: &str) -> Option<Explained> {
     (!rows.is_empty()).then_some(Explained(rows))
 }
 
+#[derive(Serialize)]
+struct Entry {
+    condition: Option<&'static str>,
+    syntax: &'static str,
+    older_name: Option<&'static str>,
+    summary: &'static str,
+}
+
 impl Explained {
     pub(super) fn print(&self, console: &mut Console) -> std::io::Result<()> {
         for (syntax, meaning) in &self.0 {
@@ -44,8 +53,11 @@ impl Explained {
     }
 
     pub(super) fn document(&self) -> Value {
-        let rows = self.0.iter().map(|(syntax, meaning)| {
-            json!({ "condition": names(syntax).next(), "syntax": syntax, "older_name": older_name(syntax), "summary": meaning })
+        let rows = self.0.iter().map(|(syntax, meaning)| Entry {
+            condition: names(syntax).next(),
+            syntax,
+            older_name: older_name(syntax),
+            summary: meaning,
         });
         json!({ "conditions": rows.collect::<Vec<_>>() })
     }

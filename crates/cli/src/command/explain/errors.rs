@@ -4,7 +4,7 @@ use std::io;
 
 use files::symptom::Symptom;
 use rehearse::diagnose::Cause;
-use serde_json::{Value, json};
+use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -34,6 +34,27 @@ pub(super) fn find(text: &str) -> Option<Explained> {
     let symptoms: Vec<_> = Symptom::all().iter().filter(is_match).collect();
     let cause = Cause::all().find(|cause| cause.name() == text);
     (cause.is_some() || !symptoms.is_empty()).then_some(Explained { cause, symptoms })
+}
+
+#[derive(Serialize)]
+struct ErrorDocument<'a> {
+    error: &'static str,
+    code: Option<i16>,
+    also: &'a [&'static str],
+    meaning: &'static str,
+    causes: &'a [&'static str],
+}
+
+#[derive(Serialize)]
+struct CauseDocument {
+    name: &'static str,
+    meaning: &'static str,
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    cause: Option<CauseDocument>,
+    errors: Vec<ErrorDocument<'a>>,
 }
 
 impl Explained {
@@ -66,14 +87,22 @@ impl Explained {
         )
     }
 
-    pub(super) fn document(&self) -> Value {
-        let errors = self.symptoms.iter().map(|one| {
-            json!({ "error": one.names[0], "code": one.code, "also": one.names[1..], "meaning": one.meaning, "causes": one.causes })
+    pub(super) fn document(&self) -> impl Serialize {
+        let errors = self.symptoms.iter().map(|one| ErrorDocument {
+            error: one.names[0],
+            code: one.code,
+            also: &one.names[1..],
+            meaning: one.meaning,
+            causes: one.causes,
         });
-        let cause = self
-            .cause
-            .map(|cause| json!({ "name": cause.name(), "meaning": cause.meaning() }));
-        json!({ "cause": cause, "errors": errors.collect::<Vec<_>>() })
+        let cause = self.cause.map(|cause| CauseDocument {
+            name: cause.name(),
+            meaning: cause.meaning(),
+        });
+        Document {
+            cause,
+            errors: errors.collect(),
+        }
     }
 }
 

@@ -7,7 +7,7 @@ use std::io;
 use campaign::coverage::MIN_SEEDS;
 use campaign::{Ledger, Point, Summary};
 use engine::describe::visible;
-use serde_json::{Value, json};
+use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -35,7 +35,13 @@ fn missing<'a>(summary: &Summary, to_reach: &'a BTreeSet<Point>) -> Vec<&'a Poin
         .collect()
 }
 
-pub(super) fn document(summary: &Summary, to_reach: &BTreeSet<Point>) -> Value {
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    reached: BTreeMap<&'a str, BTreeMap<&'a str, u64>>,
+    not_reached: Vec<String>,
+}
+
+pub(super) fn document<'a>(summary: &'a Summary, to_reach: &BTreeSet<Point>) -> Document<'a> {
     let mut kinds: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
     for (one, count) in summary.coverage.each() {
         kinds
@@ -44,10 +50,12 @@ pub(super) fn document(summary: &Summary, to_reach: &BTreeSet<Point>) -> Value {
             .insert(&one.what, count.times);
     }
     let missing = missing(summary, to_reach).into_iter();
-    json!({
-        "reached": kinds,
-        "not_reached": missing.map(|one| format!("{}: {}", one.kind, one.what)).collect::<Vec<_>>(),
-    })
+    Document {
+        reached: kinds,
+        not_reached: missing
+            .map(|one| format!("{}: {}", one.kind, one.what))
+            .collect(),
+    }
 }
 
 /// With a coverage file, lists what only earlier runs reached and what no run did. Otherwise it prints at most one line.

@@ -1,57 +1,110 @@
-use serde_json::{Value, json};
+//! The result of a profile with faults as JSON.
 
-use super::arguments::ExploreArgs;
-use campaign::{Ended, SeedResult, Summary};
-use scenario::action::QuorumKind;
 use std::collections::BTreeMap;
 
-/// The result of a campaign as JSON.
-pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> Value {
+use serde::Serialize;
+
+use super::arguments::ExploreArgs;
+use campaign::{Ended, SeedResult, Seeds, Summary, ViolationRecord};
+use scenario::action::QuorumKind;
+
+#[derive(Serialize)]
+struct Recovery {
+    us: u64,
+    seed: u64,
+}
+
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    profile: &'a str,
+    kafka: Vec<&'static str>,
+    situations: Vec<&'static str>,
+    voters: Option<u64>,
+    quorum: Option<&'static str>,
+    with: &'a [&'static str],
+    without: &'a [&'static str],
+    seeds: Seeds,
+    ran: u64,
+    interrupted: bool,
+    ended: Ended,
+    held: u64,
+    passed_count: u64,
+    failed: u64,
+    new: u64,
+    new_only: bool,
+    hidden: u64,
+    violations: BTreeMap<&'a str, u64>,
+    events: u64,
+    messages: u64,
+    faults: u64,
+    simulated_us: u64,
+    slowest_recovery: Option<Recovery>,
+    hash: String,
+    failures: Vec<FailedSeed<'a>>,
+}
+
+pub(super) fn document<'a>(
+    args: &'a ExploreArgs,
+    summary: &'a Summary,
+    ended: Ended,
+) -> Document<'a> {
     let releases = args.kafka.iter().flat_map(|set| &set.0);
     let releases: Vec<&str> = releases.map(|one| one.name()).collect();
-    let failures: Vec<Value> = summary
+    let failures = summary
         .failures
         .iter()
         .map(|outcome| failure(args, outcome))
         .collect();
-    json!({
-        "profile": args.profile.name(),
-        "kafka": releases,
-        "situations": args.situations.iter().map(|one| one.name()).collect::<Vec<_>>(),
-        "voters": args.voters,
-        "quorum": args.quorum.map(QuorumKind::name),
-        "with": args.quirks.planted,
-        "without": args.quirks.mended,
-        "seeds": { "from": args.seeds.from, "to": args.seeds.to },
-        "ran": summary.ran(),
-        "interrupted": ended == Ended::Interrupted,
-        "ended": ended,
-        "held": summary.ran() - summary.failed,
-        "passed_count": summary.ran() - summary.failed,
-        "failed": summary.failed,
-        "new": summary.new,
-        "new_only": args.new_only,
-        "hidden": summary.hidden,
-        "violations": by_invariant(summary),
-        "events": summary.events,
-        "messages": summary.messages,
-        "faults": summary.faults,
-        "simulated_us": summary.simulated_us,
-        "slowest_recovery": summary.slowest.map(|(took, seed)| json!({ "us": took, "seed": seed })),
-        "hash": format!("{:016x}", summary.hash()),
-        "failures": failures,
-    })
+    Document {
+        profile: args.profile.name(),
+        kafka: releases,
+        situations: args.situations.iter().map(|one| one.name()).collect(),
+        voters: args.voters,
+        quorum: args.quorum.map(QuorumKind::name),
+        with: &args.quirks.planted,
+        without: &args.quirks.mended,
+        seeds: args.seeds,
+        ran: summary.ran(),
+        interrupted: ended == Ended::Interrupted,
+        ended,
+        held: summary.ran() - summary.failed,
+        passed_count: summary.ran() - summary.failed,
+        failed: summary.failed,
+        new: summary.new,
+        new_only: args.new_only,
+        hidden: summary.hidden,
+        violations: by_invariant(summary),
+        events: summary.events,
+        messages: summary.messages,
+        faults: summary.faults,
+        simulated_us: summary.simulated_us,
+        slowest_recovery: summary
+            .slowest
+            .map(|(took, seed)| Recovery { us: took, seed }),
+        hash: format!("{:016x}", summary.hash()),
+        failures,
+    }
 }
 
-fn failure(args: &ExploreArgs, outcome: &SeedResult) -> Value {
-    json!({
-        "seed": outcome.seed,
-        "hash": format!("{:016x}", outcome.hash),
-        "drawn": outcome.drawn,
-        "violations": outcome.violations,
-        "faults": outcome.faults,
-        "command": args.repeat_command(outcome.seed),
-    })
+#[derive(Serialize)]
+struct FailedSeed<'a> {
+    seed: u64,
+    hash: String,
+    drawn: &'a str,
+    violations: &'a [ViolationRecord],
+    faults: u64,
+    command: String,
+}
+
+fn failure<'a>(args: &ExploreArgs, outcome: &'a SeedResult) -> FailedSeed<'a> {
+    FailedSeed {
+        seed: outcome.seed,
+        hash: format!("{:016x}", outcome.hash),
+        drawn: &outcome.drawn,
+        violations: &outcome.violations,
+        faults: outcome.faults,
+        command: args.repeat_command(outcome.seed),
+    }
 }
 
 /// The number of seeds in which each invariant was violated.

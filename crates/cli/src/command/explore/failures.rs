@@ -7,7 +7,8 @@ use engine::describe::counted;
 use invariants::known_failures::findings;
 use releases::QUIRKS;
 use search::{Given, Shrunk};
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
@@ -169,7 +170,7 @@ fn contains_failure(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diag
     format_version::of_json(&stored).map_err(|newer| newer.at(&file))?;
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
-        && stored["known_bugs"] == json!(seeds.violation.known_bugs)
+        && stored["known_bugs"] == Value::from(&seeds.violation.known_bugs[..])
         && stored["signature"]
             .as_str()
             .is_none_or(|stored| stored == seeds.violation.signature)
@@ -295,13 +296,7 @@ fn write(
         is_cut_short: search.is_over(),
         run: None,
     };
-    let mut summary = document(args, seeds, &shrunk);
-    if args.has_jars() {
-        (summary["signature"], summary["probably"]) = (
-            json!(seeds.violation.signature),
-            json!(seeds.violation.probably),
-        );
-    }
+    let summary = document(args, seeds, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     written.run = args.report.is_some().then_some(report);
     Ok(written)
@@ -311,8 +306,9 @@ pub(super) fn write_folder(
     parent: &Path,
     name: &str,
     (original, shrunk): (&RunReport, &RunReport),
-    summary: &Value,
+    summary: &FailureFile,
 ) -> Result<(), Diagnosis> {
+    let summary = serde_json::to_string_pretty(summary).expect("all keys are strings");
     let logs = KafkaLogs::of(shrunk)?.files();
     NewFolder::create_filled(parent, name, |folder| {
         for (name, text) in &logs {
@@ -323,7 +319,7 @@ pub(super) fn write_folder(
         folder.file("events.txt", events(shrunk).as_bytes())?;
         let page = PageOptions::new(terminal::Exit::Failed, Vec::new());
         folder.file(PAGE_NAME, &page.render(std::slice::from_ref(shrunk)))?;
-        folder.file(SUMMARY_NAME, format!("{summary:#}\n").as_bytes())
+        folder.file(SUMMARY_NAME, format!("{summary}\n").as_bytes())
     })
     .map_err(|error: files::new_folder::WriteError| {
         Diagnosis::new("a failure cannot be written")
@@ -347,41 +343,82 @@ fn events(shrunk: &RunReport) -> String {
     lines.map(|line| line + "\n").collect()
 }
 
-fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> Value {
+/// The content of `failure.json`. Only upgrade paths have `steps`, and only other runs on jars have the last two fields.
+#[derive(Serialize)]
+pub(super) struct FailureFile {
+    pub(super) version: u64,
+    pub(super) violation: Option<Value>,
+    pub(super) known_bugs: Vec<String>,
+    pub(super) profile: String,
+    pub(super) kafka: String,
+    pub(super) failing_seeds: u64,
+    pub(super) seeds: Vec<u64>,
+    pub(super) original_seed: u64,
+    pub(super) commands_before: usize,
+    pub(super) commands: usize,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) steps: Option<Vec<String>>,
+    pub(super) again: Vec<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) signature: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) probably: Option<Vec<String>>,
+}
+
+fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> FailureFile {
     let again = |seed: &u64| args.repeat_command(*seed);
-    json!({
-        "version": format_version::CURRENT,
-        "violation": files::json::violation(&shrunk.violation),
-        "known_bugs": seeds.violation.known_bugs,
-        "profile": args.profile.name(),
-        "kafka": args.releases(),
-        "failing_seeds": seeds.count,
-        "seeds": seeds.seeds,
-        "original_seed": seeds.earliest,
-        "commands_before": shrunk.commands_before,
-        "commands": shrunk.commands,
-        "again": seeds.seeds.iter().map(again).collect::<Vec<_>>(),
-    })
+    FailureFile {
+        version: format_version::CURRENT,
+        violation: Some(files::json::violation(&shrunk.violation)),
+        known_bugs: seeds.violation.known_bugs.clone(),
+        profile: args.profile.name().to_owned(),
+        kafka: args.releases(),
+        failing_seeds: seeds.count,
+        seeds: seeds.seeds.clone(),
+        original_seed: seeds.earliest,
+        commands_before: shrunk.commands_before,
+        commands: shrunk.commands,
+        steps: None,
+        again: seeds.seeds.iter().map(again).collect(),
+        signature: args.has_jars().then(|| seeds.violation.signature.clone()),
+        probably: args.has_jars().then(|| seeds.violation.probably.clone()),
+    }
+}
+
+#[derive(Serialize)]
+pub(super) struct Entry<'a> {
+    id: &'a str,
+    place: &'a str,
+    seeds: u64,
+    symptom: &'a str,
+    first_seeds: &'a [u64],
+    folder: Option<String>,
+    existed: bool,
+    commands: Option<usize>,
+    known_bugs: &'a [String],
+    grouped_with: Option<&'a String>,
 }
 
 impl KeptFailure {
     /// The entry of a distinct failure in JSON; `None` if it is not in this group.
-    pub(super) fn document(&self, failure: &DistinctFailure) -> Option<Value> {
+    pub(super) fn document<'a>(&'a self, failure: &'a DistinctFailure) -> Option<Entry<'a>> {
         let position = self.failures.iter().position(|own| own == failure)?;
         let earlier = self.earlier_folders[position].as_ref();
         let written = self.written.as_ref().filter(|_| earlier.is_none());
-        Some(json!({
-            "id": failure.violation.id,
-            "place": failure.violation.place,
-            "seeds": failure.count,
-            "symptom": failure.violation.symptom,
-            "first_seeds": failure.seeds,
-            "folder": earlier.or(self.folder.as_ref()).map(|folder| folder.display().to_string()),
-            "existed": self.folder.is_some() && written.is_none(),
-            "commands": written.map(|written| written.commands),
-            "known_bugs": failure.violation.known_bugs,
-            "grouped_with": (position > 0).then(|| &self.failures[0].violation.id),
-        }))
+        Some(Entry {
+            id: &failure.violation.id,
+            place: &failure.violation.place,
+            seeds: failure.count,
+            symptom: &failure.violation.symptom,
+            first_seeds: &failure.seeds,
+            folder: earlier
+                .or(self.folder.as_ref())
+                .map(|folder| folder.display().to_string()),
+            existed: self.folder.is_some() && written.is_none(),
+            commands: written.map(|written| written.commands),
+            known_bugs: &failure.violation.known_bugs,
+            grouped_with: (position > 0).then(|| &self.failures[0].violation.id),
+        })
     }
 
     pub(super) fn has_folder(&self) -> bool {

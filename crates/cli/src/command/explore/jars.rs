@@ -1,18 +1,19 @@
 //! `explore` with Kafka's own classes as nodes.
 
+use std::collections::BTreeMap;
 use std::io;
 
-use campaign::{SeedKind, Summary};
+use campaign::{ComparedFailure, SeedKind, Summary};
 use engine::describe::counted;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
-use serde_json::{Value, json};
+use serde::Serialize;
 use terminal::console::Tone;
 use terminal::{Console, Diagnosis};
 
 use super::arguments::ExploreArgs;
-use super::{accept, comparison};
+use super::{accept, comparison, verdict};
 use crate::jars_args;
 use crate::output::print_line;
 use engine::judge::describe_causes;
@@ -157,20 +158,41 @@ pub(super) fn print(
     Ok(())
 }
 
-/// Adds the same to the JSON document.
-pub(super) fn document(args: &ExploreArgs, summary: &Summary, document: &mut Value) {
-    if args.has_jars() {
-        document["not_on_real_nodes"] = jars_args::not_applied().to_vec().into();
-        document["seeds_with_real_nodes"] = seeds_with_real_nodes(summary).into();
-        document["jars_notes"] = jars_args::notes(args.jars()).into();
-    }
-    if args.baseline.is_some() {
-        document["introduced"] = summary.failed.into();
-        document["comparison"] = json!(summary.compared);
-        document["diverged"] = summary.diverged.into();
-        document["changed_classes"] = summary.changed_classes.len().into();
-        document["classes_not_loaded"] = comparison::not_loaded(summary).into();
-        document["fixed"] = super::verdict::document(&summary.fixed);
-        document["shared"] = super::verdict::document(&summary.shared);
-    }
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    not_on_real_nodes: Vec<&'static str>,
+    seeds_with_real_nodes: u64,
+    jars_notes: Vec<String>,
+    #[serde(flatten)]
+    baseline: Option<BaselineResult<'a>>,
+}
+
+#[derive(Serialize)]
+struct BaselineResult<'a> {
+    introduced: u64,
+    comparison: &'a [ComparedFailure],
+    diverged: u64,
+    changed_classes: usize,
+    classes_not_loaded: Vec<&'a str>,
+    fixed: BTreeMap<String, verdict::SeedCount>,
+    shared: BTreeMap<String, verdict::SeedCount>,
+}
+
+/// The same for JSON; `None` without jars.
+pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<Document<'a>> {
+    let baseline = args.baseline.map(|_| BaselineResult {
+        introduced: summary.failed,
+        comparison: &summary.compared,
+        diverged: summary.diverged,
+        changed_classes: summary.changed_classes.len(),
+        classes_not_loaded: comparison::not_loaded(summary),
+        fixed: verdict::document(&summary.fixed),
+        shared: verdict::document(&summary.shared),
+    });
+    args.has_jars().then(|| Document {
+        not_on_real_nodes: jars_args::not_applied().to_vec(),
+        seeds_with_real_nodes: seeds_with_real_nodes(summary),
+        jars_notes: jars_args::notes(args.jars()),
+        baseline,
+    })
 }

@@ -7,12 +7,11 @@ use campaign::{Campaign, PathFailure, Replay, Runner, Summary};
 use engine::describe::{counted, shell};
 use files::format_version;
 use serde::Serialize;
-use serde_json::json;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario::{run_as_scenario, run_without_causes};
-use super::failures::{SHRUNK_NAME, write_folder};
+use super::failures::{FailureFile, SHRUNK_NAME, write_folder};
 use crate::command::run::report::RunStatus;
 
 /// The paths that fail in the same way. Its JSON has the keys of the other profiles.
@@ -141,26 +140,29 @@ impl FailedPath {
                     .text
                     .push_str(super::as_scenario::UNSTATED_FAILURE);
             }
-            self.commands = Some(self.replay.scenario.statements().count());
+            let commands = self.replay.scenario.statements().count();
+            self.commands = Some(commands);
             let violations = &self.replay.violations;
             let violation = violations
                 .iter()
                 .find(|violation| violation.id == self.id)
                 .or(violations.first());
-            let summary = json!({
-                "version": format_version::CURRENT,
-                "violation": violation.map(files::json::violation),
-                "known_bugs": self.known_bugs,
-                "profile": args.profile.name(),
-                "kafka": args.releases(),
-                "failing_seeds": self.seeds,
-                "seeds": self.first_seeds,
-                "original_seed": seed,
-                "commands_before": original.scenario.statements().count(),
-                "commands": self.commands,
-                "steps": self.steps,
-                "again": [args.repeat_command(seed)],
-            });
+            let summary = FailureFile {
+                version: format_version::CURRENT,
+                violation: violation.map(files::json::violation),
+                known_bugs: self.known_bugs.clone(),
+                profile: args.profile.name().to_owned(),
+                kafka: args.releases(),
+                failing_seeds: self.seeds,
+                seeds: self.first_seeds.to_vec(),
+                original_seed: seed,
+                commands_before: original.scenario.statements().count(),
+                commands,
+                steps: Some(self.steps.clone()),
+                again: vec![args.repeat_command(seed)],
+                signature: None,
+                probably: None,
+            };
             write_folder(
                 &args.failures,
                 &name,

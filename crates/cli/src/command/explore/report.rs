@@ -1,14 +1,17 @@
 //! Concludes a campaign, on one machine or after a merge: writes its failures and prints its result.
 
+use std::collections::BTreeMap;
+
 use campaign::{Campaign, Ended, Ledger, Runner, SeedKind, Seeds, Summary};
-use serde_json::json;
+use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::failures::{self, KeptFailure};
 use super::path_failures::{self, FailedPath};
 use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
-use crate::command::run;
+use crate::command::run::document::Trace;
+use crate::command::{checks, run};
 use crate::output_args::OutputForm;
 
 /// `earlier` are the seeds that failed in earlier runs with `--resume`.
@@ -85,6 +88,35 @@ fn exit(summary: &Summary, ended: Ended, earlier: &[Seeds]) -> Exit {
         .max(Exit::interrupted_if(ended == Ended::Interrupted))
 }
 
+/// The result as JSON. It has either `faults` or `paths`.
+#[derive(Serialize)]
+struct Document<'a> {
+    #[serde(flatten)]
+    faults: Option<document::Document<'a>>,
+    #[serde(flatten)]
+    paths: Option<upgrade::Document<'a>>,
+    rules_not_consulted: Vec<String>,
+    accept: &'a [&'static str],
+    excused: BTreeMap<String, verdict::SeedCount>,
+    skipped: BTreeMap<String, verdict::SeedCount>,
+    checks: checks::Document,
+    #[serde(flatten)]
+    jars: Option<jars::Document<'a>>,
+    failed_earlier: &'a [Seeds],
+    passed: bool,
+    distinct: Distinct<'a>,
+    coverage: coverage::Document<'a>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trace: Option<Trace<'a>>,
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Distinct<'a> {
+    Seeds(Vec<failures::Entry<'a>>),
+    Paths(&'a [FailedPath]),
+}
+
 fn print(
     args: &ExploreArgs,
     campaign: &Campaign,
@@ -108,29 +140,27 @@ fn print(
     let not_consulted = super::rule_sets::report(args, summary, console)?;
     let is_upgrade = args.profile == SeedKind::UpgradePath;
     if !is_text {
-        let mut document = if is_upgrade {
-            upgrade::document(args, summary, ended)
+        let entry = |failure| failures.iter().find_map(|kept| kept.document(failure));
+        let distinct = if is_upgrade {
+            Distinct::Paths(paths)
         } else {
-            document::document(args, summary, ended)
+            Distinct::Seeds(summary.distinct.iter().filter_map(entry).collect())
         };
-        document["rules_not_consulted"] = not_consulted.into();
-        document["accept"] = json!(args.accept);
-        document["excused"] = verdict::document(&summary.excused);
-        document["skipped"] = verdict::document(&summary.skipped);
-        document["checks"] = crate::command::checks::document(&summary.checks());
-        jars::document(args, summary, &mut document);
-        document["failed_earlier"] = json!(earlier);
-        document["passed"] = (exit == Exit::Held).into();
-        document["distinct"] = if is_upgrade {
-            json!(paths)
-        } else {
-            let entry = |failure| failures.iter().find_map(|kept| kept.document(failure));
-            summary.distinct.iter().filter_map(entry).collect()
+        let document = Document {
+            faults: (!is_upgrade).then(|| document::document(args, summary, ended)),
+            paths: is_upgrade.then(|| upgrade::document(args, summary, ended)),
+            rules_not_consulted: not_consulted,
+            accept: &args.accept,
+            excused: verdict::document(&summary.excused),
+            skipped: verdict::document(&summary.skipped),
+            checks: checks::document(&summary.checks()),
+            jars: jars::document(args, summary),
+            failed_earlier: earlier,
+            passed: exit == Exit::Held,
+            distinct,
+            coverage: coverage::document(summary, ledger.to_reach()),
+            trace: traced.map(|report| Trace(&report.outcome.journal)),
         };
-        document["coverage"] = coverage::document(summary, ledger.to_reach());
-        if let Some(report) = traced {
-            document["trace"] = json!(run::document::journal(&report.outcome));
-        }
         return files::json::print(console, &document);
     }
     if let Some(report) = traced {

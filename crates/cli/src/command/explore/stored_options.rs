@@ -10,7 +10,8 @@ use jvm::Jars;
 use node::external::DriverError;
 use releases::Release;
 use search::explore::QuorumKind;
-use serde_json::{Value, json};
+use serde::Serialize;
+use serde_json::Value;
 use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
@@ -30,6 +31,31 @@ const VALUES: [&str; 10] = [
     "without",
 ];
 
+/// Shards of earlier versions lack the last four keys, so those are left out unless they are used.
+#[derive(Serialize)]
+#[serde(rename_all = "kebab-case")]
+struct StoredOptions<'a> {
+    profile: &'a str,
+    profile_file: Option<String>,
+    kafka: Vec<String>,
+    situation: Vec<&'static str>,
+    voters: Vec<String>,
+    quorum: Vec<String>,
+    with: &'a [&'static str],
+    without: &'a [&'static str],
+    new_only: bool,
+    beyond: bool,
+    brokers: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    accept: Option<&'a [&'static str]>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    from: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    to: Option<Vec<String>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    baseline: Option<Vec<String>>,
+}
+
 /// What decides the run of a seed, by the names of the options. A profile file is included, so that a merge does not need it.
 pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
@@ -39,38 +65,35 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         .transpose()
         .map_err(|why| Diagnosis::new(why).at(name))?;
     let words = |word: Option<String>| Vec::from_iter(word);
-    let mut options = json!({
-        "profile": name.trim_start_matches("./"),
-        "profile-file": text,
-        "kafka": words(Some(args.releases()).filter(|releases| !releases.is_empty())),
-        "situation": args.situations.iter().map(|one| one.name()).collect::<Vec<_>>(),
-        "voters": words(args.voters.map(|voters| voters.to_string())),
-        "quorum": words(args.quorum.map(QuorumKind::name).map(str::to_owned)),
-        "with": args.quirks.planted,
-        "without": args.quirks.mended,
-        "new-only": args.new_only,
-        "beyond": args.beyond,
-        "brokers": args.brokers,
-    });
-    // Shards of earlier versions lack the key.
-    if !args.accept.is_empty() {
-        options["accept"] = json!(args.accept);
-    }
-    if let Some((from, to)) = args.upgrade.lists() {
-        (options["from"], options["to"]) = (json!([from.to_string()]), json!([to.to_string()]));
-    }
-    if args.has_jars() {
-        match args.upgrade.lists() {
-            Some((from, to)) => {
-                (options["from"], options["to"]) = (stored_names(&from.0)?, stored_names(&to.0)?);
-            }
-            None => options["kafka"] = stored_names(args.kafka.iter().flat_map(|set| &set.0))?,
+    let (mut kafka, mut from, mut to) = (Vec::new(), None, None);
+    match args.upgrade.lists() {
+        Some(lists) if args.has_jars() => {
+            from = Some(stored_names(&lists.0.0)?);
+            to = Some(stored_names(&lists.1.0)?);
         }
+        Some(lists) => [from, to] = [lists.0, lists.1].map(|list| Some(vec![list.to_string()])),
+        None if args.kafka.is_empty() => {}
+        None => kafka = stored_names(args.kafka.iter().flat_map(|set| &set.0))?,
     }
-    if args.baseline.is_some() {
-        options["baseline"] = stored_names(&args.baseline)?;
-    }
-    Ok(options)
+    let baseline = args.baseline.map(|jars| stored_names([&jars]));
+    let options = StoredOptions {
+        profile: name.trim_start_matches("./"),
+        profile_file: text,
+        kafka,
+        situation: args.situations.iter().map(|one| one.name()).collect(),
+        voters: words(args.voters.map(|voters| voters.to_string())),
+        quorum: words(args.quorum.map(QuorumKind::name).map(str::to_owned)),
+        with: &args.quirks.planted,
+        without: &args.quirks.mended,
+        new_only: args.new_only,
+        beyond: args.beyond,
+        brokers: args.brokers,
+        accept: (!args.accept.is_empty()).then_some(&args.accept),
+        from,
+        to,
+        baseline: baseline.transpose()?,
+    };
+    Ok(serde_json::to_value(options).expect("all keys are strings"))
 }
 
 #[derive(Parser)]
@@ -124,7 +147,9 @@ pub(super) fn unreadable(jars: &Jars, error: &DriverError) -> Diagnosis {
         .found(error.to_string())
 }
 
-fn stored_names<'a>(releases: impl IntoIterator<Item = &'a Release>) -> Result<Value, Diagnosis> {
+fn stored_names<'a>(
+    releases: impl IntoIterator<Item = &'a Release>,
+) -> Result<Vec<String>, Diagnosis> {
     let names = releases
         .into_iter()
         .map(|release| match Jars::of(*release) {
@@ -134,9 +159,8 @@ fn stored_names<'a>(releases: impl IntoIterator<Item = &'a Release>) -> Result<V
             )),
             None => Ok(release.to_string()),
         });
-    Ok(json!([names
-        .collect::<Result<Vec<_>, Diagnosis>>()?
-        .join(",")]))
+    let names: Vec<String> = names.collect::<Result<_, Diagnosis>>()?;
+    Ok(vec![names.join(",")])
 }
 
 /// Replaces each digest in the value of an option by the path of the given jars that have it.

@@ -1,9 +1,10 @@
+use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, Instant};
 
 use engine::describe::counted;
 use search::explore::{QuorumKind, Selection, Situation};
-use serde_json::{Value, json};
+use serde::Serialize;
 
 use super::arguments::ExploreArgs;
 use super::document::by_invariant;
@@ -11,7 +12,7 @@ use super::page;
 use super::release_set::ReleaseSet;
 use crate::output::print_line;
 use crate::output_args::OutputForm;
-use campaign::{Campaign, Ended, Runner, Summary};
+use campaign::{Campaign, Ended, Runner, Seeds, Summary};
 use engine::judge::describe_causes;
 use files::json;
 use terminal::console::Tone;
@@ -200,12 +201,7 @@ fn heading(console: &mut Console) -> io::Result<()> {
 }
 
 fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()> {
-    let Row {
-        cell,
-        summary,
-        took,
-        ..
-    } = line;
+    let (cell, summary, took) = (&line.cell, &line.summary, line.took);
     let failed = format!("{:>7}", summary.failed);
     let failed = if summary.failed == 0 {
         failed
@@ -221,7 +217,7 @@ fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Resul
         cell.situation(),
         summary.ran(),
         summary.events,
-        seconds(*took)
+        seconds(took)
     )?;
     for outcome in summary.failures.iter().take(MAX_LISTED) {
         let ids: Vec<String> = outcome
@@ -250,14 +246,45 @@ fn seconds(took: Duration) -> String {
     format!("{}.{} s", took.as_secs(), took.subsec_millis() / 100)
 }
 
-fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
+#[derive(Serialize)]
+struct FailedSeed<'a> {
+    seed: u64,
+    violations: Vec<&'a str>,
+    command: String,
+}
+
+#[derive(Serialize)]
+struct CellDocument<'a> {
+    kafka: Vec<&'static str>,
+    voters: u64,
+    quorum: &'static str,
+    situation: &'static str,
+    ran: u64,
+    failed: u64,
+    violations: BTreeMap<&'a str, u64>,
+    events: u64,
+    simulated_us: u64,
+    hash: String,
+    took_ms: u64,
+    failures: Vec<FailedSeed<'a>>,
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    profile: String,
+    seeds: Seeds,
+    cells: Vec<CellDocument<'a>>,
+    ran: u64,
+    failed: u64,
+    events: u64,
+    simulated_us: u64,
+    took_ms: u64,
+    interrupted: bool,
+}
+
+fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> impl Serialize {
     let cells = lines.iter().map(|line| {
-        let Row {
-            cell,
-            summary,
-            took,
-            ..
-        } = line;
+        let (cell, summary, took) = (&line.cell, &line.summary, line.took);
         let failing = summary.failures.iter().map(|outcome| {
             let ids: Vec<&str> = outcome
                 .violations
@@ -266,32 +293,36 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> Value {
                 .collect();
             let command =
                 args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed);
-            json!({ "seed": outcome.seed, "violations": ids, "command": command })
+            FailedSeed {
+                seed: outcome.seed,
+                violations: ids,
+                command,
+            }
         });
-        json!({
-            "kafka": cell.releases.0.iter().map(|one| one.name()).collect::<Vec<_>>(),
-            "voters": cell.voters(),
-            "quorum": cell.quorum(),
-            "situation": cell.situation(),
-            "ran": summary.ran(),
-            "failed": summary.failed,
-            "violations": by_invariant(summary),
-            "events": summary.events,
-            "simulated_us": summary.simulated_us,
-            "hash": format!("{:016x}", summary.hash()),
-            "took_ms": took.as_millis() as u64,
-            "failures": failing.collect::<Vec<Value>>(),
-        })
+        CellDocument {
+            kafka: cell.releases.0.iter().map(|one| one.name()).collect(),
+            voters: cell.voters(),
+            quorum: cell.quorum(),
+            situation: cell.situation(),
+            ran: summary.ran(),
+            failed: summary.failed,
+            violations: by_invariant(summary),
+            events: summary.events,
+            simulated_us: summary.simulated_us,
+            hash: format!("{:016x}", summary.hash()),
+            took_ms: took.as_millis() as u64,
+            failures: failing.collect(),
+        }
     });
-    json!({
-        "profile": args.profile.name(),
-        "seeds": { "from": args.seeds.from, "to": args.seeds.to },
-        "cells": cells.collect::<Vec<Value>>(),
-        "ran": total.ran,
-        "failed": total.failed,
-        "events": total.events,
-        "simulated_us": total.simulated_us,
-        "took_ms": total.took.as_millis() as u64,
-        "interrupted": total.interrupted,
-    })
+    Document {
+        profile: args.profile.name().to_owned(),
+        seeds: args.seeds,
+        cells: cells.collect(),
+        ran: total.ran,
+        failed: total.failed,
+        events: total.events,
+        simulated_us: total.simulated_us,
+        took_ms: total.took.as_millis() as u64,
+        interrupted: total.interrupted,
+    }
 }

@@ -5,15 +5,17 @@ mod grid;
 use std::collections::BTreeSet;
 use std::io;
 
-use campaign::{Campaign, Ended, PathEnd, Replay, Summary};
+use campaign::{Campaign, Ended, PathEnd, Replay, Seeds, Summary, Transition};
 use rehearse::upgrade::{Beyond, Ending, Table};
-use serde_json::{Value, json};
+use releases::Release;
+use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
 use super::coverage::saturation;
 use super::path_failures::FailedPath;
+use super::upgrade_args::ReleaseList;
 use super::upgrade_table::{FaultCounts, UpgradeTable};
 use crate::command::checks;
 use crate::output::print_line;
@@ -197,75 +199,156 @@ pub(super) fn replays(
         .collect()
 }
 
-pub(super) fn document(args: &ExploreArgs, summary: &Summary, ended: Ended) -> Value {
+#[derive(Clone, Serialize)]
+struct OutcomeCount {
+    beyond: Option<&'static str>,
+    ending: &'static str,
+    outcome: &'static str,
+    paths: u64,
+}
+
+#[derive(Serialize)]
+struct TransitionCount<'a> {
+    #[serde(flatten)]
+    transition: &'a Transition,
+    paths: u64,
+}
+
+#[derive(Serialize)]
+struct CauseCount<'a> {
+    cause: &'a str,
+    paths: u64,
+    first_seed: u64,
+}
+
+#[derive(Serialize)]
+struct FailedSeed<'a> {
+    seed: u64,
+    outcome: Option<&'a String>,
+    causes: Option<&'a Vec<String>>,
+    command: String,
+}
+
+#[derive(Serialize)]
+struct Upgrade {
+    from: Vec<&'static str>,
+    to: Vec<&'static str>,
+    #[serde(flatten)]
+    table: UpgradeTable,
+}
+
+#[derive(Serialize)]
+struct EndCounts {
+    as_asked: u64,
+    as_requested: u64,
+    stated: u64,
+    known_cause: u64,
+}
+
+#[derive(Serialize)]
+struct Tables<'a> {
+    causes: Vec<CauseCount<'a>>,
+    endings: Vec<OutcomeCount>,
+    outcomes: Vec<OutcomeCount>,
+    reached: Vec<TransitionCount<'a>>,
+}
+
+/// With `--from` and `--to`, `upgrade` replaces the other optional parts, which describe the profile `upgrade`.
+#[derive(Serialize)]
+pub(super) struct Document<'a> {
+    profile: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    beyond: Option<bool>,
+    with: &'a [&'static str],
+    without: &'a [&'static str],
+    seeds: Seeds,
+    ran: u64,
+    interrupted: bool,
+    ended: Ended,
+    #[serde(flatten)]
+    ends: Option<EndCounts>,
+    failed: u64,
+    new: u64,
+    #[serde(flatten)]
+    tables: Option<Tables<'a>>,
+    hash: String,
+    failures: Vec<FailedSeed<'a>>,
+    faults: FaultCounts,
+    #[serde(flatten)]
+    upgrade: Option<Upgrade>,
+}
+
+pub(super) fn document<'a>(
+    args: &'a ExploreArgs,
+    summary: &'a Summary,
+    ended: Ended,
+) -> Document<'a> {
     let table = table(summary);
-    let outcomes = table.cells().map(|(beyond, ending, count)| {
-        json!({ "beyond": beyond.map(Beyond::words), "ending": ending.name(), "outcome": ending.label(), "paths": count })
+    let outcomes = table.cells().map(|(beyond, ending, count)| OutcomeCount {
+        beyond: beyond.map(Beyond::words),
+        ending: ending.name(),
+        outcome: ending.label(),
+        paths: count,
     });
-    let outcomes: Vec<Value> = outcomes.collect();
-    let reached = summary.transitions.each().map(|(transition, count)| {
-        let mut value = json!(transition);
-        value["paths"] = count.times.into();
-        value
-    });
-    let causes = summary.causes.each().map(|(cause, count)| {
-        json!({ "cause": cause, "paths": count.times, "first_seed": count.first_seed })
+    let outcomes: Vec<_> = outcomes.collect();
+    let reached = summary
+        .transitions
+        .each()
+        .map(|(transition, count)| TransitionCount {
+            transition,
+            paths: count.times,
+        });
+    let causes = summary.causes.each().map(|(cause, count)| CauseCount {
+        cause,
+        paths: count.times,
+        first_seed: count.first_seed,
     });
     let failures = summary.failures.iter().map(|result| {
         let command = args.repeat_command(result.seed);
         let outcome = result.path.as_ref().map(|path| &path.outcome);
         let causes = result.path.as_ref().map(|path| &path.causes);
-        json!({ "seed": result.seed, "outcome": outcome, "causes": causes, "command": command })
-    });
-    let mut document = json!({
-        "profile": args.profile.name(),
-        "beyond": args.beyond,
-        "with": args.quirks.planted,
-        "without": args.quirks.mended,
-        "seeds": { "from": args.seeds.from, "to": args.seeds.to },
-        "ran": summary.ran(),
-        "interrupted": ended == Ended::Interrupted,
-        "ended": ended,
-        "as_asked": summary.ends.times(&PathEnd::AsAsked),
-        "as_requested": summary.ends.times(&PathEnd::AsAsked),
-        "stated": summary.ends.times(&PathEnd::Stated),
-        "known_cause": summary.ends.times(&PathEnd::KnownCause),
-        "failed": summary.failed,
-        "new": summary.new,
-        "causes": causes.collect::<Vec<Value>>(),
-        "endings": outcomes,
-        "outcomes": outcomes,
-        "reached": reached.collect::<Vec<Value>>(),
-        "hash": format!("{:016x}", summary.hash()),
-        "failures": failures.collect::<Vec<Value>>(),
-        "faults": FaultCounts::of(summary),
-    });
-    if let (Some((from, to)), Value::Object(table), Some(keys)) = (
-        args.upgrade.lists(),
-        json!(UpgradeTable::of(summary)),
-        document.as_object_mut(),
-    ) {
-        // These describe the outcomes of the profile, and the table takes their place.
-        for key in [
-            "beyond",
-            "as_asked",
-            "as_requested",
-            "stated",
-            "known_cause",
-            "causes",
-            "endings",
-            "outcomes",
-            "reached",
-        ] {
-            keys.shift_remove(key);
+        FailedSeed {
+            seed: result.seed,
+            outcome,
+            causes,
+            command,
         }
-        for (key, releases) in [("from", from), ("to", to)] {
-            keys.insert(
-                key.to_owned(),
-                releases.0.iter().map(|release| release.name()).collect(),
-            );
-        }
-        keys.extend(table);
+    });
+    let names = |list: ReleaseList| list.0.into_iter().map(Release::name).collect();
+    let upgrade = args.upgrade.lists().map(|(from, to)| Upgrade {
+        from: names(from),
+        to: names(to),
+        table: UpgradeTable::of(summary),
+    });
+    let is_profile = upgrade.is_none();
+    let ends = EndCounts {
+        as_asked: summary.ends.times(&PathEnd::AsAsked),
+        as_requested: summary.ends.times(&PathEnd::AsAsked),
+        stated: summary.ends.times(&PathEnd::Stated),
+        known_cause: summary.ends.times(&PathEnd::KnownCause),
+    };
+    let tables = Tables {
+        causes: causes.collect(),
+        endings: outcomes.clone(),
+        outcomes,
+        reached: reached.collect(),
+    };
+    Document {
+        profile: args.profile.name(),
+        beyond: is_profile.then_some(args.beyond),
+        with: &args.quirks.planted,
+        without: &args.quirks.mended,
+        seeds: args.seeds,
+        ran: summary.ran(),
+        interrupted: ended == Ended::Interrupted,
+        ended,
+        ends: is_profile.then_some(ends),
+        failed: summary.failed,
+        new: summary.new,
+        tables: is_profile.then_some(tables),
+        hash: format!("{:016x}", summary.hash()),
+        failures: failures.collect(),
+        faults: FaultCounts::of(summary),
+        upgrade,
     }
-    document
 }

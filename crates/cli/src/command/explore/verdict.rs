@@ -1,11 +1,11 @@
 //! What follows the verdict: an entry for each distinct failure, and what was excused or not checked.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, Summary, ViolationRecord};
 use engine::describe::counted;
-use serde_json::{Value, json};
+use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -158,13 +158,22 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     lines
 }
 
+#[derive(Serialize)]
+pub(super) struct SeedCount {
+    seeds: u64,
+    first_seed: u64,
+}
+
 /// For each name, the number of its seeds and the first one.
-pub(super) fn document(counts: &Counts<String>) -> Value {
+pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
     let each = counts.each().map(|(name, count)| {
         (
             name.clone(),
-            json!({ "seeds": count.times, "first_seed": count.first_seed }),
+            SeedCount {
+                seeds: count.times,
+                first_seed: count.first_seed,
+            },
         )
     });
-    Value::Object(each.collect())
+    each.collect()
 }

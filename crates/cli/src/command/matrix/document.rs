@@ -1,40 +1,85 @@
-//! The matrix as a JSON document.
+//! The matrix as a JSON document, with one object for each cell.
 
-use releases::Release;
-use scenario::action::QuorumKind;
-use serde_json::{Value, json};
+use engine::judge::Checks;
+use serde::Serialize;
 
-use super::cell::{CellOutcome, Write};
+use super::cell::{Cell, Write};
 use super::cells::Matrix;
+use super::real_cells::RealCells;
+use crate::builds::JarsCaveats;
+use crate::command::checks;
 
-/// The document has one object for each cell.
-pub(super) fn document(matrix: &Matrix) -> Value {
-    json!({
-        "formatters": matrix.formatters.iter().map(|cell| {
-            with_outcome(json!({ "formatter": cell.row.name() }), cell.quorum, cell.server, &cell.outcome)
-        }).collect::<Vec<_>>(),
-        "states": matrix.states.iter().map(|cell| {
-            let row = json!({ "state": cell.row.number(), "files": cell.row.files(cell.server) });
-            with_outcome(row, cell.quorum, cell.server, &cell.outcome)
-        }).collect::<Vec<_>>(),
-    })
+#[derive(Serialize)]
+struct Document<'a> {
+    formatters: Vec<CellDocument>,
+    states: Vec<CellDocument>,
+    #[serde(flatten)]
+    jars: Option<JarsCaveats>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    checks: Option<checks::Document>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    failures: Option<&'a [String]>,
 }
 
-fn with_outcome(
-    mut row: Value,
-    quorum: QuorumKind,
-    server: Release,
-    outcome: &CellOutcome,
-) -> Value {
-    row["quorum"] = quorum.name().into();
-    row["server"] = server.name().into();
-    row["outcome"] = outcome.verdict.name().into();
-    row["bootstrap_source"] = outcome.source_name().into();
-    row["bootstrap_records"] = outcome.records.into();
-    row["write"] = outcome.write.map(Write::name).into();
-    row["metadata_version"] = outcome.metadata_version.into();
-    row["loses_formatted_records"] = outcome.loses_formatted.into();
-    row["deletes_legacy_file"] = outcome.deletes_legacy_file.into();
-    row["refusal"] = outcome.refusal.clone().into();
-    row
+pub(super) fn document(
+    matrix: &Matrix,
+    jars: Option<JarsCaveats>,
+    real: &RealCells,
+) -> impl Serialize {
+    let formatters = matrix.formatters.iter().map(|cell| {
+        let formatter = cell.row.name();
+        cell_document(Row::Formatter { formatter }, cell)
+    });
+    let states = matrix.states.iter().map(|cell| {
+        let (state, files) = (cell.row.number(), cell.row.files(cell.server));
+        cell_document(Row::State { state, files }, cell)
+    });
+    let has_real_cells = real.checks != Checks::default();
+    Document {
+        formatters: formatters.collect(),
+        states: states.collect(),
+        jars,
+        checks: has_real_cells.then(|| checks::document(&real.checks)),
+        failures: has_real_cells.then_some(&real.failures),
+    }
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Row {
+    Formatter { formatter: &'static str },
+    State { state: u8, files: String },
+}
+
+#[derive(Serialize)]
+struct CellDocument {
+    #[serde(flatten)]
+    row: Row,
+    quorum: &'static str,
+    server: &'static str,
+    outcome: &'static str,
+    bootstrap_source: &'static str,
+    bootstrap_records: usize,
+    write: Option<&'static str>,
+    metadata_version: Option<&'static str>,
+    loses_formatted_records: bool,
+    deletes_legacy_file: bool,
+    refusal: Option<String>,
+}
+
+fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
+    let outcome = &cell.outcome;
+    CellDocument {
+        row,
+        quorum: cell.quorum.name(),
+        server: cell.server.name(),
+        outcome: outcome.verdict.name(),
+        bootstrap_source: outcome.source_name(),
+        bootstrap_records: outcome.records,
+        write: outcome.write.map(Write::name),
+        metadata_version: outcome.metadata_version,
+        loses_formatted_records: outcome.loses_formatted,
+        deletes_legacy_file: outcome.deletes_legacy_file,
+        refusal: outcome.refusal.clone(),
+    }
 }

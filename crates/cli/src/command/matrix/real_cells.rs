@@ -1,7 +1,6 @@
 //! [`RealCells`]: the verdict on the cells in which jars have formatted or started.
 
 use engine::judge::Checks;
-use serde_json::Value;
 
 use super::cell::Cell;
 use super::cells::Matrix;
@@ -40,13 +39,5 @@ impl RealCells {
                 .failures()
                 .map(|judged| format!("{name}: {}", judged.violation)),
         );
-    }
-
-    /// Adds nothing if there is no such cell.
-    pub(super) fn document(&self, document: &mut Value) {
-        if self.checks != Checks::default() {
-            document["checks"] = crate::command::checks::document(&self.checks);
-            document["failures"] = self.failures.clone().into();
-        }
     }
 }

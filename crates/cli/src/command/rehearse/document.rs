@@ -1,27 +1,59 @@
 //! A rehearsal as one JSON document.
 
+use std::collections::BTreeMap;
+
+use records::NodeId;
 use rehearse::diagnose::gathered;
+use rehearse::verdict::VerdictReport;
 use rehearse::{
     Audit, Availability, Ending, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
     QuorumFacts, Rollback,
 };
-use serde_json::{Map, Value, json};
+use serde::{Serialize, Serializer};
+use serde_json::Value;
 
 use super::descriptions;
+use super::given::Given;
 use super::runner::Runs;
+use crate::builds::{Builds, JarsCaveats};
+use crate::output::{node_numbers, strings};
 use files::given::standing::{indexed_log, list, shown_batches};
 use files::given::subject::Subject;
 use files::json;
 use files::json::Secrets;
 
+/// An object with node ids as keys, in the order of insertion.
+struct ByNode<T>(Vec<(NodeId, T)>);
+
+impl<T: Serialize> Serialize for ByNode<T> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_map(self.0.iter().map(|(id, value)| (id.0, value)))
+    }
+}
+
+#[derive(Serialize)]
+struct Document {
+    found: ByNode<FoundFiles>,
+    phases: Vec<Phase>,
+    violations: Vec<Value>,
+    hash: String,
+    outcomes: Vec<Outcome>,
+    rules_not_consulted: Vec<String>,
+    verdict: VerdictReport,
+    #[serde(flatten)]
+    jars: Option<JarsCaveats>,
+}
+
 /// The files that were found, the result of each phase with the first seed, and the outcomes of all seeds.
 pub(super) fn document(
-    subjects: &[Subject],
-    plans: &[Plan],
+    given: &Given,
     runs: &Runs,
+    verdict: VerdictReport,
+    rules_not_consulted: Vec<String>,
+    builds: &Builds,
     secrets: Secrets,
-) -> Value {
-    let rehearsal = &runs.first;
+) -> impl Serialize {
+    let (subjects, plans, rehearsal) = (&given.subjects, given.inputs.plans(), &runs.first);
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
@@ -29,156 +61,344 @@ pub(super) fn document(
             let groups = results.endings.iter();
             groups.map(|group| outcome(plan, group))
         });
-    json!({
-        "found": subjects.iter().map(|subject| (subject.id(), found(subject))).collect::<Map<_, _>>(),
-        "phases": rehearsal.phases.iter().map(|one| phase(subjects, one, secrets)).collect::<Vec<_>>(),
-        "violations": rehearsal.violations.iter().map(json::violation).collect::<Vec<_>>(),
-        "hash": format!("{:016x}", rehearsal.hash),
-        "outcomes": outcomes.collect::<Vec<_>>(),
-    })
+    Document {
+        found: ByNode(subjects.iter().map(found).collect()),
+        phases: rehearsal
+            .phases
+            .iter()
+            .map(|one| phase(subjects, one, secrets))
+            .collect(),
+        violations: rehearsal.violations.iter().map(json::violation).collect(),
+        hash: format!("{:016x}", rehearsal.hash),
+        outcomes: outcomes.collect(),
+        rules_not_consulted,
+        verdict,
+        jars: builds.caveats(),
+    }
+}
+
+#[derive(Serialize)]
+struct Response {
+    command: String,
+    answer: String,
+}
+
+#[derive(Serialize)]
+struct StepResult {
+    step: String,
+    outcome: &'static str,
+    leader: Option<i32>,
+    losses: Vec<LostRecords>,
+    quorum: Option<Quorum>,
+    brokers: Brokers,
+    exited: Vec<i32>,
+    answers: Vec<Response>,
+    way_back: Vec<RollbackDocument>,
+    rollback: Vec<RollbackDocument>,
+    reasons: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Outcome {
+    seeds: Vec<u64>,
+    phases: Vec<StepResult>,
+    violations: Vec<Value>,
+    hash: String,
 }
 
 /// The runs that share one outcome.
-fn outcome(plan: &Plan, group: &Ending) -> Value {
+fn outcome(plan: &Plan, group: &Ending) -> Outcome {
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
-    let phases = steps.zip(&group.example.phases).map(|(step, phase)| {
-        json!({
-            "step": descriptions::phase(plan, step),
-            "outcome": phase.verdict.name(),
-            "leader": phase.leader.map(|leader| leader.0),
-            "losses": phase.losses.iter().map(loss).collect::<Vec<_>>(),
-            "quorum": phase.facts.as_ref().map(quorum),
-            "brokers": brokers(&phase.audit),
-            "exited": phase.nodes.iter().filter(|(_, node)| node.refusal.is_some()).map(|(id, _)| id.0).collect::<Vec<_>>(),
-            "answers": phase.answers.iter().map(|(command, text)| json!({ "command": command, "answer": text })).collect::<Vec<_>>(),
-            "way_back": phase.way_back.iter().map(rollback).collect::<Vec<_>>(),
-            "rollback": phase.way_back.iter().map(rollback).collect::<Vec<_>>(),
-            "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
-        })
-    });
-    json!({
-        "seeds": group.runs.iter().map(|run| run.seed).collect::<Vec<_>>(),
-        "phases": phases.collect::<Vec<_>>(),
-        "violations": group.example.violations.iter().map(json::violation).collect::<Vec<_>>(),
-        "hash": format!("{:016x}", group.example.hash),
-    })
-}
-
-fn brokers(audit: &Audit) -> Value {
-    let brokers = &audit.brokers;
-    let list = |list: &PartitionList| json!({ "count": list.count, "first": list.first });
-    let lists = |of: &Availability| json!({ "offline": list(&of.offline), "under_min_isr": list(&of.under_min_isr) });
-    let rolled: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
-    json!({
-        "not_serving": brokers.not_serving.iter().map(|(id, why)| (id.to_string(), why.as_str().into())).collect::<Map<_, _>>(),
-        "warnings": brokers.warnings.iter().map(|(id, text)| json!({ "broker": id.0, "text": text })).collect::<Vec<_>>(),
-        "during": lists(&brokers.during),
-        "at_end": lists(&brokers.at_end),
-        "under_replicated": brokers.under_replicated,
-        "implied_roll": brokers.implied_roll.map(|release| json!({ "release": release.name(), "brokers": rolled })),
-    })
-}
-
-fn loss(loss: &Loss) -> Value {
-    json!({
-        "held_by": loss.held_by.iter().map(|id| id.0).collect::<Vec<_>>(),
-        "first_offset": loss.offsets.0,
-        "last_offset": loss.offsets.1,
-        "epoch": loss.epoch,
-    })
-}
-
-fn quorum(facts: &QuorumFacts) -> Value {
-    json!({
-        "metadata_version": facts.metadata_version,
-        "features": facts.features,
-        "voters": facts.voters.iter().map(|id| id.0).collect::<Vec<_>>(),
-    })
-}
-
-fn rollback(rollback: &Rollback) -> Value {
-    json!({ "release": rollback.release.name(), "barred_by": rollback.barred_by })
-}
-
-fn found(subject: &Subject) -> Value {
-    json!({
-        "config": subject.config_path,
-        "files": subject.found.iter().map(|one| file(&one.name, one.content.len() as u64, one.text())).collect::<Vec<_>>(),
-        "notes": subject.loaded.notes,
-    })
-}
-
-fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Value {
-    let each = |what: &dyn Fn(&Subject, &NodeOutcome) -> Value| -> Map<String, Value> {
-        let started = subjects
+    let phases = steps
+        .zip(&group.example.phases)
+        .map(|(step, phase)| StepResult {
+            step: descriptions::phase(plan, step),
+            outcome: phase.verdict.name(),
+            leader: phase.leader.map(|leader| leader.0),
+            losses: phase.losses.iter().map(loss).collect(),
+            quorum: phase.facts.as_ref().map(quorum),
+            brokers: brokers(&phase.audit),
+            exited: phase
+                .nodes
+                .iter()
+                .filter(|(_, node)| node.refusal.is_some())
+                .map(|(id, _)| id.0)
+                .collect(),
+            answers: phase
+                .answers
+                .iter()
+                .cloned()
+                .map(|(command, text)| Response {
+                    command,
+                    answer: text,
+                })
+                .collect(),
+            way_back: phase.way_back.iter().map(rollback).collect(),
+            rollback: phase.way_back.iter().map(rollback).collect(),
+            reasons: strings(&gathered(&phase.findings)),
+        });
+    Outcome {
+        seeds: group.runs.iter().map(|run| run.seed).collect(),
+        phases: phases.collect(),
+        violations: group
+            .example
+            .violations
             .iter()
-            .filter_map(|subject| Some((subject, phase.nodes.get(&subject.node())?)));
-        started
-            .map(|(subject, node)| (subject.id(), what(subject, node)))
-            .collect()
+            .map(json::violation)
+            .collect(),
+        hash: format!("{:016x}", group.example.hash),
+    }
+}
+
+#[derive(Serialize)]
+struct Partitions {
+    count: usize,
+    first: Vec<String>,
+}
+
+#[derive(Serialize)]
+struct Unavailable {
+    offline: Partitions,
+    under_min_isr: Partitions,
+}
+
+#[derive(Serialize)]
+struct BrokerWarning {
+    broker: i32,
+    text: String,
+}
+
+#[derive(Serialize)]
+struct ImpliedRoll {
+    release: &'static str,
+    brokers: Vec<i32>,
+}
+
+#[derive(Serialize)]
+struct Brokers {
+    not_serving: ByNode<String>,
+    warnings: Vec<BrokerWarning>,
+    during: Unavailable,
+    at_end: Unavailable,
+    under_replicated: usize,
+    implied_roll: Option<ImpliedRoll>,
+}
+
+fn brokers(audit: &Audit) -> Brokers {
+    let brokers = &audit.brokers;
+    let list = |list: &PartitionList| Partitions {
+        count: list.count,
+        first: list.first.clone(),
     };
-    json!({
-        "release": release(phase),
-        "outcome": phase.verdict.name(),
-        "leader": phase.leader.map(|leader| leader.0),
-        "ended_by": match phase.end {
+    let lists = |of: &Availability| Unavailable {
+        offline: list(&of.offline),
+        under_min_isr: list(&of.under_min_isr),
+    };
+    let warnings = brokers.warnings.iter().map(|(id, text)| BrokerWarning {
+        broker: id.0,
+        text: text.clone(),
+    });
+    let rolled: Vec<i32> = audit.old_brokers.iter().map(|broker| broker.id.0).collect();
+    Brokers {
+        not_serving: ByNode(brokers.not_serving.clone().into_iter().collect()),
+        warnings: warnings.collect(),
+        during: lists(&brokers.during),
+        at_end: lists(&brokers.at_end),
+        under_replicated: brokers.under_replicated,
+        implied_roll: brokers.implied_roll.map(|release| ImpliedRoll {
+            release: release.name(),
+            brokers: rolled,
+        }),
+    }
+}
+
+#[derive(Serialize)]
+struct LostRecords {
+    held_by: Vec<i32>,
+    first_offset: i64,
+    last_offset: i64,
+    epoch: i32,
+}
+
+fn loss(loss: &Loss) -> LostRecords {
+    LostRecords {
+        held_by: node_numbers(&loss.held_by),
+        first_offset: loss.offsets.0,
+        last_offset: loss.offsets.1,
+        epoch: loss.epoch,
+    }
+}
+
+#[derive(Serialize)]
+struct Quorum {
+    metadata_version: Option<i16>,
+    features: BTreeMap<String, i16>,
+    voters: Vec<i32>,
+}
+
+fn quorum(facts: &QuorumFacts) -> Quorum {
+    Quorum {
+        metadata_version: facts.metadata_version,
+        features: facts.features.clone(),
+        voters: node_numbers(&facts.voters),
+    }
+}
+
+#[derive(Serialize)]
+struct RollbackDocument {
+    release: &'static str,
+    barred_by: Option<String>,
+}
+
+fn rollback(rollback: &Rollback) -> RollbackDocument {
+    RollbackDocument {
+        release: rollback.release.name(),
+        barred_by: rollback.barred_by.clone(),
+    }
+}
+
+#[derive(Serialize)]
+struct FoundFiles {
+    config: String,
+    files: Vec<File>,
+    notes: Vec<String>,
+}
+
+fn found(subject: &Subject) -> (NodeId, FoundFiles) {
+    let files = FoundFiles {
+        config: subject.config_path.clone(),
+        files: subject
+            .found
+            .iter()
+            .map(|one| file(&one.name, one.content.len() as u64, one.text()))
+            .collect(),
+        notes: subject.loaded.notes.clone(),
+    };
+    (subject.node(), files)
+}
+
+#[derive(Serialize)]
+struct Phase {
+    release: Releases,
+    outcome: &'static str,
+    leader: Option<i32>,
+    ended_by: &'static str,
+    simulated_us: u64,
+    hash: String,
+    reasons: Vec<String>,
+    nodes: ByNode<Node>,
+    log: ByNode<Vec<Value>>,
+    log_omitted_batches: ByNode<usize>,
+    files: ByNode<Vec<File>>,
+}
+
+fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase {
+    Phase {
+        release: release(phase),
+        outcome: phase.verdict.name(),
+        leader: phase.leader.map(|leader| leader.0),
+        ended_by: match phase.end {
             PhaseEnd::Quiet => "quiet",
             PhaseEnd::TimeLimit => "time-limit",
         },
-        "simulated_us": phase.took.as_micros(),
-        "hash": format!("{:016x}", phase.hash),
-        "reasons": gathered(&phase.findings).iter().map(ToString::to_string).collect::<Vec<_>>(),
-        "nodes": each(&|_, node| node_summary(node)),
-        "log": each(&|subject, node| {
+        simulated_us: phase.took.as_micros(),
+        hash: format!("{:016x}", phase.hash),
+        reasons: strings(&gathered(&phase.findings)),
+        nodes: by_node(subjects, phase, |_, node| node_summary(node)),
+        log: by_node(subjects, phase, |subject, node| {
             let log = indexed_log(&node.disk, subject.server());
-            shown_batches(&log, 0).into_iter().map(|batch| json::batch(batch, secrets)).collect()
+            shown_batches(&log, 0)
+                .into_iter()
+                .map(|batch| json::batch(batch, secrets))
+                .collect()
         }),
-        "log_omitted_batches": each(&|subject, node| {
+        log_omitted_batches: by_node(subjects, phase, |subject, node| {
             let log = indexed_log(&node.disk, subject.server());
-            (log.len() - shown_batches(&log, 0).len()).into()
+            log.len() - shown_batches(&log, 0).len()
         }),
-        "files": each(&|subject, node| {
+        files: by_node(subjects, phase, |subject, node| {
             let mut disk = node.disk.clone();
             let files = list(&mut disk, subject.server(), &subject.config_path);
-            files.iter().map(|one| file(&one.name, one.size, one.text(&mut disk).as_deref())).collect()
+            files
+                .iter()
+                .map(|one| file(&one.name, one.size, one.text(&mut disk).as_deref()))
+                .collect()
         }),
-    })
+    }
 }
 
-/// The release of all nodes, or of each where they differ.
-fn release(phase: &PhaseOutcome) -> Value {
-    let mut nodes = phase
-        .nodes
-        .iter()
-        .map(|(id, node)| (id.to_string(), Value::from(node.release.name())));
-    let all: Map<String, Value> = nodes.by_ref().collect();
-    let first = all.values().next().cloned().unwrap_or_default();
-    if all.values().all(|release| *release == first) {
-        first
+/// A value for each node that has started in this phase.
+fn by_node<T>(
+    subjects: &[Subject],
+    phase: &PhaseOutcome,
+    value: impl Fn(&Subject, &NodeOutcome) -> T,
+) -> ByNode<T> {
+    let entries = subjects.iter().filter_map(|subject| {
+        let id = subject.node();
+        Some((id, value(subject, phase.nodes.get(&id)?)))
+    });
+    ByNode(entries.collect())
+}
+
+#[derive(Serialize)]
+#[serde(untagged)]
+enum Releases {
+    /// `None` if no node has started.
+    Same(Option<&'static str>),
+    Mixed(ByNode<&'static str>),
+}
+
+fn release(phase: &PhaseOutcome) -> Releases {
+    let nodes = phase.nodes.iter();
+    let names: Vec<_> = nodes.map(|(id, node)| (*id, node.release.name())).collect();
+    let first = names.first().map(|(_, name)| *name);
+    if names.iter().all(|(_, name)| Some(*name) == first) {
+        Releases::Same(first)
     } else {
-        Value::Object(all)
+        Releases::Mixed(ByNode(names))
     }
 }
 
-fn node_summary(node: &NodeOutcome) -> Value {
+#[derive(Serialize)]
+struct Node {
+    release: &'static str,
+    exited: bool,
+    refusal: Option<String>,
+    leader: Option<i32>,
+    hangs: Option<String>,
+    bootstrap_source: &'static str,
+    bootstrap_records: usize,
+    activation: Option<String>,
+    warnings: Vec<String>,
+}
+
+fn node_summary(node: &NodeOutcome) -> Node {
     let activation = node.deciding_activation();
-    json!({
-        "release": node.release.name(),
-        "exited": node.refusal.is_some(),
-        "refusal": node.refusal,
-        "leader": node.leader.map(|leader| leader.0),
-        "hangs": node.hangs,
-        "bootstrap_source": activation.map_or("none", |one| one.source.name()),
-        "bootstrap_records": activation.map_or(0, |one| one.records.len()),
-        "activation": activation.map(|one| &one.text),
-        "warnings": node.warnings,
-    })
+    Node {
+        release: node.release.name(),
+        exited: node.refusal.is_some(),
+        refusal: node.refusal.clone(),
+        leader: node.leader.map(|leader| leader.0),
+        hangs: node.hangs.clone(),
+        bootstrap_source: activation.map_or("none", |one| one.source.name()),
+        bootstrap_records: activation.map_or(0, |one| one.records.len()),
+        activation: activation.map(|one| one.text.clone()),
+        warnings: node.warnings.clone(),
+    }
 }
 
-fn file(name: &str, size: u64, text: Option<&str>) -> Value {
-    let mut entry = json!({ "name": name, "size": size });
-    if let Some(text) = text {
-        entry["text"] = Value::from(text);
+#[derive(Serialize)]
+struct File {
+    name: String,
+    size: u64,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    text: Option<String>,
+}
+
+fn file(name: &str, size: u64, text: Option<&str>) -> File {
+    File {
+        name: name.to_owned(),
+        size,
+        text: text.map(str::to_owned),
     }
-    entry
 }

@@ -1,182 +1,274 @@
 //! The results as JSON.
 
 use engine::judge::{JudgedViolation, Status};
-use engine::observer::{EventData, JournalEntry};
-use engine::playback::ScenarioOutcome;
+use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
 use scenario::{Place, Problem};
-use serde::ser::{Serialize, SerializeMap as _, Serializer};
-use serde_json::{Value, json};
+use serde::{Serialize, Serializer};
+use serde_json::Value;
 
 use super::report::{RunReport, RunStatus};
+use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
 use files::json;
-use files::json::Each;
 
-/// All reports as one document. The trace is converted entry by entry during printing.
-pub(crate) struct Document<'a> {
-    pub(crate) reports: &'a [RunReport],
-    pub(crate) unreadable: usize,
-    pub(crate) not_consulted: &'a [String],
-    /// Whether the document contains the trace.
+/// The optional parts of each scenario.
+#[derive(Clone, Copy)]
+pub(crate) struct Include {
     pub(crate) trace: bool,
     pub(crate) transcript: bool,
 }
 
-impl Serialize for Document<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let Document {
-            reports,
-            trace,
-            transcript,
-            ..
-        } = *self;
-        let passed = RunStatus::Passed.count(reports);
-        let mut map = serializer.serialize_map(None)?;
-        map.serialize_entry("version", &files::format_version::CURRENT)?;
-        map.serialize_entry(
-            "scenarios",
-            &Each(reports, |report| Traced {
-                report,
-                trace,
-                transcript,
-            }),
-        )?;
-        map.serialize_entry("held", &passed)?;
-        map.serialize_entry("passed_count", &passed)?;
-        map.serialize_entry("failed", &RunStatus::Failed.count(reports))?;
-        map.serialize_entry(
-            "warnings",
-            &reports.iter().map(RunReport::warnings).sum::<usize>(),
-        )?;
-        map.serialize_entry("rules_not_consulted", self.not_consulted)?;
-        if reports.iter().any(RunReport::has_real_node) {
-            map.serialize_entry("not_on_real_nodes", &crate::jars_args::not_applied())?;
-            let jars = reports.iter().take(1).flat_map(RunReport::all_jars);
-            map.serialize_entry("jars_notes", &crate::jars_args::notes(jars))?;
-        }
-        map.serialize_entry("unreadable", &self.unreadable)?;
-        let hash = format!("{:016x}", super::report::hash(reports));
-        map.serialize_entry("hash", &hash)?;
-        map.end()
+#[derive(Serialize)]
+struct Document<'a> {
+    version: u64,
+    scenarios: Vec<ScenarioResult<'a>>,
+    held: usize,
+    passed_count: usize,
+    failed: usize,
+    warnings: usize,
+    rules_not_consulted: Vec<String>,
+    #[serde(flatten)]
+    jars: Option<JarsCaveats>,
+    unreadable: usize,
+    hash: String,
+}
+
+pub(crate) fn document(
+    reports: &[RunReport],
+    unreadable: usize,
+    rules_not_consulted: Vec<String>,
+    include: Include,
+) -> impl Serialize {
+    let passed = RunStatus::Passed.count(reports);
+    let has_real_node = reports.iter().any(RunReport::has_real_node);
+    let scenarios = reports.iter().map(|report| scenario(report, include));
+    Document {
+        version: files::format_version::CURRENT,
+        scenarios: scenarios.collect(),
+        held: passed,
+        passed_count: passed,
+        failed: RunStatus::Failed.count(reports),
+        warnings: reports.iter().map(RunReport::warnings).sum(),
+        rules_not_consulted,
+        jars: has_real_node.then(|| JarsCaveats::of(reports[0].all_jars())),
+        unreadable,
+        hash: format!("{:016x}", super::report::hash(reports)),
     }
 }
 
-struct Traced<'a> {
-    report: &'a RunReport,
-    trace: bool,
-    transcript: bool,
+#[derive(Serialize)]
+struct Violation {
+    #[serde(flatten)]
+    details: Value,
+    expected: bool,
+    known_bugs: Option<Vec<&'static str>>,
 }
 
-impl Serialize for Traced<'_> {
-    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
-        let mut map = serializer.serialize_map(None)?;
-        for (name, value) in scenario(self.report).as_object().into_iter().flatten() {
-            map.serialize_entry(name, value)?;
-        }
-        if !self.report.all_jars().is_empty() {
-            map.serialize_entry("timing_lines", &self.report.timing_lines)?;
-            map.serialize_entry("real_nodes", &self.report.has_real_node())?;
-            map.serialize_entry(
-                "change",
-                &self.report.change.map(super::report::Change::name),
-            )?;
-        }
-        if self.transcript {
-            map.serialize_entry("transcript", &self.report.transcript())?;
-        }
-        if self.trace {
-            map.serialize_entry("trace", &journal(&self.report.outcome))?;
-        }
-        map.end()
-    }
+#[derive(Serialize)]
+struct ActivationDocument<'a> {
+    node: i32,
+    release: &'static str,
+    epoch: i32,
+    bootstrap_source: &'static str,
+    bootstrap_records: usize,
+    activation: &'a str,
 }
 
-fn scenario(report: &RunReport) -> Value {
+#[derive(Serialize)]
+struct Mismatch<'a> {
+    line: usize,
+    command: String,
+    expected: &'a [String],
+    printed: &'a [String],
+}
+
+#[derive(Serialize)]
+struct ScenarioResult<'a> {
+    file: &'a str,
+    scenario: String,
+    title: Option<&'a str>,
+    verdict: &'static str,
+    passed: bool,
+    only_output_differs: bool,
+    schedules: Option<OtherSeeds<'a>>,
+    seeds: Option<OtherSeeds<'a>>,
+    hash: String,
+    events: u64,
+    simulated_us: u64,
+    activations: Vec<ActivationDocument<'a>>,
+    #[serde(serialize_with = "outcomes::serialize")]
+    outcome: &'a BootstrapOutcome,
+    cause: Vec<String>,
+    failures: Vec<Located>,
+    warnings: Vec<Located>,
+    ineffective: Vec<Located>,
+    violations: Vec<Violation>,
+    exit_warnings: Vec<Violation>,
+    checks: checks::Document,
+    mismatches: Vec<Mismatch<'a>>,
+    #[serde(flatten)]
+    jars: Option<OnJars<'a>>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    transcript: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    trace: Option<Trace<'a>>,
+}
+
+#[derive(Serialize)]
+struct OnJars<'a> {
+    timing_lines: &'a [usize],
+    real_nodes: bool,
+    change: Option<&'static str>,
+}
+
+fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
     let (outcome, text) = (&report.outcome, &report.shown());
-    let problems = |problems: &[Problem]| -> Vec<Value> {
-        problems
-            .iter()
-            .map(|problem| problem_of(problem, text))
-            .collect()
+    let problems = |problems: &[Problem]| {
+        let located = problems.iter().map(|problem| locate(problem, text, None));
+        located.collect()
     };
     let judgement = &outcome.judgement;
-    let violation = |judged: &JudgedViolation| {
-        let mut violation = json::violation(&judged.violation);
-        violation["expected"] = (judgement.status(judged) == Status::Expected).into();
-        violation["known_bugs"] = json!(judged.causes);
-        violation
+    let violation = |judged: &JudgedViolation| Violation {
+        details: json::violation(&judged.violation),
+        expected: judgement.status(judged) == Status::Expected,
+        known_bugs: judged.causes.clone(),
     };
-    let seeds = report.schedules.as_ref().map(|others| {
-        json!({
-            "ran": others.ran,
-            "checks": checks::document(&others.outcomes.checks),
-            "outcomes": outcomes::document(&report.outcomes()),
-            "warnings": others.warnings,
-            "failed": others.failed.iter().map(|(seed, failure)| {
-                json!({ "seed": seed, "failure": failure.what, "known_bugs": failure.causes })
-            }).collect::<Vec<_>>(),
-        })
+    let activations = outcome.activations.iter().map(|one| ActivationDocument {
+        node: one.node.0,
+        release: one.release.name(),
+        epoch: one.epoch,
+        bootstrap_source: one.source.name(),
+        bootstrap_records: one.bootstrap_records,
+        activation: &one.text,
     });
-    json!({
-        "file": report.source.name,
-        "scenario": format!("{:016x}", report.scenario.digest()),
-        "title": outcome.title,
-        "verdict": match report.status() {
+    let ineffective = outcome
+        .ineffective
+        .iter()
+        .map(|one| locate(&one.problem, text, Some(one.is_refusal())));
+    let mismatches = outcome.mismatches.iter().map(|one| Mismatch {
+        line: Place::of(text, one.span.start).line,
+        command: text[one.span.clone()].to_owned(),
+        expected: &one.expected,
+        printed: &one.printed,
+    });
+    let has_jars = !report.all_jars().is_empty();
+    ScenarioResult {
+        file: &report.source.name,
+        scenario: format!("{:016x}", report.scenario.digest()),
+        title: outcome.title.as_deref(),
+        verdict: match report.status() {
             RunStatus::Passed => "held",
             RunStatus::Failed => "failed",
             RunStatus::Interrupted => "interrupted",
             RunStatus::Shared => "shared",
         },
-        "passed": report.status() == RunStatus::Passed,
-        "only_output_differs": report.only_output_differs(),
-        "schedules": seeds,
-        "seeds": seeds,
-        "hash": format!("{:016x}", outcome.hash),
-        "events": outcome.events,
-        "simulated_us": outcome.simulated.as_micros(),
-        "activations": outcome.activations.iter().map(|one| json!({
-            "node": one.node.0,
-            "release": one.release.name(),
-            "epoch": one.epoch,
-            "bootstrap_source": one.source.name(),
-            "bootstrap_records": one.bootstrap_records,
-            "activation": one.text,
-        })).collect::<Vec<_>>(),
-        "outcome": outcomes::of_one(&outcome.bootstrap),
-        "cause": report.cause_lines(),
-        "failures": problems(&outcome.failures),
-        "warnings": problems(&outcome.warnings),
-        "ineffective": outcome.ineffective.iter().map(|one| {
-            let mut problem = problem_of(&one.problem, text);
-            problem["refused"] = one.is_refusal().into();
-            problem
-        }).collect::<Vec<_>>(),
-        "violations": judgement.violations().map(violation).collect::<Vec<_>>(),
-        "exit_warnings": judgement.with_status(Status::Warning).map(violation).collect::<Vec<_>>(),
-        "checks": checks::document(&judgement.checks()),
-        "mismatches": outcome.mismatches.iter().map(|one| json!({
-            "line": Place::of(text, one.span.start).line,
-            "command": text[one.span.clone()],
-            "expected": one.expected,
-            "printed": one.printed,
-        })).collect::<Vec<_>>(),
-    })
+        passed: report.status() == RunStatus::Passed,
+        only_output_differs: report.only_output_differs(),
+        schedules: other_seeds(report),
+        seeds: other_seeds(report),
+        hash: format!("{:016x}", outcome.hash),
+        events: outcome.events,
+        simulated_us: outcome.simulated.as_micros(),
+        activations: activations.collect(),
+        outcome: &outcome.bootstrap,
+        cause: report.cause_lines(),
+        failures: problems(&outcome.failures),
+        warnings: problems(&outcome.warnings),
+        ineffective: ineffective.collect(),
+        violations: judgement.violations().map(violation).collect(),
+        exit_warnings: judgement
+            .with_status(Status::Warning)
+            .map(violation)
+            .collect(),
+        checks: checks::document(&judgement.checks()),
+        mismatches: mismatches.collect(),
+        jars: has_jars.then(|| OnJars {
+            timing_lines: &report.timing_lines,
+            real_nodes: report.has_real_node(),
+            change: report.change.map(super::report::Change::name),
+        }),
+        transcript: include.transcript.then(|| report.transcript()),
+        trace: include.trace.then_some(Trace(&outcome.journal)),
+    }
 }
 
-/// The entries of the journal in order.
-pub(crate) fn journal(outcome: &ScenarioOutcome) -> impl Serialize {
-    Each(&outcome.journal, |entry: &JournalEntry| {
-        json!({
-            "kind": entry.what.kind(),
-            "release": match entry.data { EventData::Start(release) => Some(release.name()), _ => None },
-            "at_us": entry.at.as_micros(),
-            "node": entry.node.map(|node| node.0),
-            "what": entry.to_string(),
-        })
-    })
+#[derive(Serialize)]
+struct TraceEvent {
+    kind: &'static str,
+    release: Option<&'static str>,
+    at_us: u64,
+    node: Option<i32>,
+    what: String,
 }
 
-fn problem_of(problem: &Problem, text: &str) -> Value {
+/// A journal, which can be long, and so is converted entry by entry during printing.
+pub(crate) struct Trace<'a>(pub(crate) &'a [JournalEntry]);
+
+impl Serialize for Trace<'_> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0.iter().map(|entry| TraceEvent {
+            kind: entry.what.kind(),
+            release: match entry.data {
+                EventData::Start(release) => Some(release.name()),
+                _ => None,
+            },
+            at_us: entry.at.as_micros(),
+            node: entry.node.map(|node| node.0),
+            what: entry.to_string(),
+        }))
+    }
+}
+
+/// A problem with its position. Only a command without effect has `refused`.
+#[derive(Serialize)]
+struct Located {
+    line: usize,
+    column: usize,
+    message: String,
+    suggestion: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    refused: Option<bool>,
+}
+
+fn locate(problem: &Problem, text: &str, refused: Option<bool>) -> Located {
     let Place { line, column } = problem.place(text);
-    json!({ "line": line, "column": column, "message": problem.message, "suggestion": problem.suggestion })
+    Located {
+        line,
+        column,
+        message: problem.message.clone(),
+        suggestion: problem.suggestion.clone(),
+        refused,
+    }
+}
+
+#[derive(Serialize)]
+struct FailedSeed<'a> {
+    seed: u64,
+    failure: &'a str,
+    known_bugs: &'a [&'static str],
+}
+
+#[derive(Serialize)]
+struct OtherSeeds<'a> {
+    ran: u64,
+    checks: checks::Document,
+    outcomes: Vec<outcomes::Row>,
+    warnings: usize,
+    failed: Vec<FailedSeed<'a>>,
+}
+
+fn other_seeds(report: &RunReport) -> Option<OtherSeeds<'_>> {
+    let others = report.schedules.as_ref()?;
+    let failed = others.failed.iter().map(|(seed, failure)| FailedSeed {
+        seed: *seed,
+        failure: &failure.what,
+        known_bugs: &failure.causes,
+    });
+    Some(OtherSeeds {
+        ran: others.ran,
+        checks: checks::document(&others.outcomes.checks),
+        outcomes: report.outcomes(),
+        warnings: others.warnings,
+        failed: failed.collect(),
+    })
 }

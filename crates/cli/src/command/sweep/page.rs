@@ -4,12 +4,12 @@ use std::io;
 
 use engine::describe::{counted, visible};
 use engine::judge::describe_causes;
-use scenario::Command;
-use serde_json::{Value, json};
-use terminal::Console;
+use serde::Serialize;
 use terminal::console::Tone;
+use terminal::{Console, Exit};
 
 use super::results::{Group, Results};
+use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
 use crate::output::{print_line, strings};
 
@@ -81,29 +81,68 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
     Ok(())
 }
 
-pub(super) fn document(results: &Results<'_>) -> Value {
-    let rows = results.groups.iter().map(|group| {
-        json!({
-            "ending": group.trial.run.text,
-            "outcome": group.description(),
-            "held": !group.has_failed(),
-            "passed": !group.has_failed(),
-            "runs": group.count,
-            "first": group.first.to_string(),
-            "commands": strings(&group.trial.fault),
-            "failed": group.has_failed(),
-            "recovery": strings(&group.trial.recovery),
-            "known_bugs": group.causes,
-            "exit_warning": group.has_exit_warning,
-            "again": results.again(&group.trial),
-        })
+#[derive(Serialize)]
+#[expect(clippy::struct_excessive_bools, reason = "each is a JSON key")]
+struct GroupDocument<'a> {
+    ending: &'a str,
+    outcome: &'a str,
+    held: bool,
+    passed: bool,
+    runs: usize,
+    first: String,
+    commands: Vec<String>,
+    failed: bool,
+    recovery: Vec<String>,
+    known_bugs: &'a [&'static str],
+    exit_warning: bool,
+    again: String,
+}
+
+#[derive(Serialize)]
+struct Document<'a> {
+    file: &'a str,
+    without_fault: &'a str,
+    unreached_without_fault: Option<&'static str>,
+    endings: Vec<GroupDocument<'a>>,
+    outcomes: Vec<outcomes::Row>,
+    checks: checks::Document,
+    #[serde(flatten)]
+    jars: Option<JarsCaveats>,
+    interrupted: bool,
+    rules_not_consulted: Vec<String>,
+    passed: bool,
+}
+
+pub(super) fn document(
+    results: &Results<'_>,
+    jars: Option<JarsCaveats>,
+    rules_not_consulted: Vec<String>,
+    exit: Exit,
+) -> impl Serialize {
+    let rows = results.groups.iter().map(|group| GroupDocument {
+        ending: &group.trial.run.text,
+        outcome: group.description(),
+        held: !group.has_failed(),
+        passed: !group.has_failed(),
+        runs: group.count,
+        first: group.first.to_string(),
+        commands: strings(&group.trial.fault),
+        failed: group.has_failed(),
+        recovery: strings(&group.trial.recovery),
+        known_bugs: &group.causes,
+        exit_warning: group.has_exit_warning,
+        again: results.again(&group.trial),
     });
-    json!({
-        "file": results.source.name,
-        "without_fault": results.sweep.without.text,
-        "unreached_without_fault": results.sweep.unreached(),
-        "endings": rows.collect::<Vec<_>>(),
-        "outcomes": outcomes::document(&results.outcome_rows()),
-        "checks": checks::document(&results.outcomes.checks),
-    })
+    Document {
+        file: &results.source.name,
+        without_fault: &results.sweep.without.text,
+        unreached_without_fault: results.sweep.unreached(),
+        endings: rows.collect(),
+        outcomes: results.outcome_rows(),
+        checks: checks::document(&results.outcomes.checks),
+        jars,
+        interrupted: results.ran() < results.planned,
+        rules_not_consulted,
+        passed: exit == Exit::Held,
+    }
 }

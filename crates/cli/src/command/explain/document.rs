@@ -1,0 +1,172 @@
+//! Releases, rules, known bugs and invariants as JSON. The keys `quirk` and `quirks` are older names of `known_bug` and `known_bugs`.
+
+use invariants::Invariants;
+use releases::{Behaviour, QUIRKS, Quirk, Release, RuleRow, Rules};
+use serde::Serialize;
+use serde_json::json;
+
+use super::errors;
+
+#[derive(Serialize)]
+struct Index {
+    releases: Vec<&'static str>,
+    rules: Vec<String>,
+    quirks: Vec<&'static str>,
+    known_bugs: Vec<&'static str>,
+    invariants: Vec<&'static str>,
+    errors: Vec<&'static str>,
+}
+
+pub(super) fn index(rules: &Rules) -> impl Serialize {
+    Index {
+        releases: Release::ALL.map(Release::name).to_vec(),
+        rules: rules.rows().iter().map(RuleRow::full_name).collect(),
+        quirks: QUIRKS.iter().map(|bug| bug.id).collect(),
+        known_bugs: QUIRKS.iter().map(|bug| bug.id).collect(),
+        invariants: Invariants::catalogue().iter().map(|(id, ..)| *id).collect(),
+        errors: errors::names().collect(),
+    }
+}
+
+#[derive(Serialize)]
+struct RuleOfRelease {
+    rule: String,
+    question: &'static str,
+    behaviour: &'static str,
+    sentence: &'static str,
+    source: &'static str,
+}
+
+#[derive(Serialize)]
+struct ReleaseDocument {
+    release: &'static str,
+    rules: Vec<RuleOfRelease>,
+    quirks: Vec<&'static str>,
+    known_bugs: Vec<&'static str>,
+}
+
+pub(super) fn release(release: Release) -> impl Serialize {
+    let rules = release.rules();
+    let rows = rules.rows().into_iter().map(|row| RuleOfRelease {
+        rule: row.full_name(),
+        question: row.question,
+        behaviour: row.behaviour.name,
+        sentence: row.behaviour.sentence,
+        source: row.source,
+    });
+    ReleaseDocument {
+        release: release.name(),
+        rules: rows.collect(),
+        quirks: rules.quirks().map(|bug| bug.id).collect(),
+        known_bugs: rules.quirks().map(|bug| bug.id).collect(),
+    }
+}
+
+#[derive(Serialize)]
+struct BugDocument {
+    quirk: &'static str,
+    known_bug: &'static str,
+    summary: &'static str,
+    affects: Vec<&'static str>,
+    decides: &'static str,
+    source: &'static str,
+    scenario: Option<&'static str>,
+}
+
+pub(super) fn known_bug(bug: &Quirk) -> impl Serialize {
+    BugDocument {
+        quirk: bug.id,
+        known_bug: bug.id,
+        summary: bug.summary,
+        affects: bug.affects.iter().map(|release| release.name()).collect(),
+        decides: bug.field,
+        source: bug.source,
+        scenario: bug.scenario,
+    }
+}
+
+#[derive(Serialize)]
+struct InvariantDocument<'a> {
+    invariant: &'a str,
+    sentence: &'a str,
+    source: &'a str,
+}
+
+pub(super) fn invariants(catalogue: &[(&str, &str, &str)]) -> impl Serialize {
+    let rows = catalogue
+        .iter()
+        .map(|(id, description, source)| InvariantDocument {
+            invariant: id,
+            sentence: description,
+            source,
+        });
+    json!({ "invariants": rows.collect::<Vec<_>>() })
+}
+
+#[derive(Serialize)]
+struct BehaviourDocument {
+    name: &'static str,
+    sentence: &'static str,
+    releases: Vec<&'static str>,
+}
+
+#[derive(Serialize)]
+struct RuleDocument {
+    rule: String,
+    question: &'static str,
+    behaviours: Vec<BehaviourDocument>,
+    source: &'static str,
+}
+
+pub(super) fn rules(rows: &[RuleRow]) -> impl Serialize {
+    let rules = rows.iter().map(|row| {
+        let behaviours = row.behaviours.iter().map(|behaviour| BehaviourDocument {
+            name: behaviour.name,
+            sentence: behaviour.sentence,
+            releases: releases_with(row, behaviour),
+        });
+        RuleDocument {
+            rule: row.full_name(),
+            question: row.question,
+            behaviours: behaviours.collect(),
+            source: row.source,
+        }
+    });
+    json!({ "rules": rules.collect::<Vec<_>>() })
+}
+
+/// The names of the releases in which a rule has this behaviour.
+pub(super) fn releases_with(rule: &RuleRow, behaviour: &Behaviour) -> Vec<&'static str> {
+    let is_match =
+        |row: &RuleRow| row.full_name() == rule.full_name() && row.behaviour.name == behaviour.name;
+    Release::ALL
+        .into_iter()
+        .filter(|release| release.rules().rows().iter().any(is_match))
+        .map(Release::name)
+        .collect()
+}
+
+/// The name of a subject that has only a summary. The variant is its key.
+#[derive(Serialize)]
+#[serde(rename_all = "lowercase")]
+pub(super) enum Name {
+    Skipped(&'static str),
+    Finding(&'static str),
+    Mutant(&'static str),
+}
+
+#[derive(Serialize)]
+struct Summarized {
+    #[serde(flatten)]
+    name: Name,
+    summary: &'static str,
+}
+
+impl Name {
+    pub(super) fn with(self, summary: &'static str) -> impl Serialize {
+        Summarized {
+            name: self,
+            summary,
+        }
+    }
+}
