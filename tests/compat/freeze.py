@@ -42,6 +42,15 @@ def interrupt(program: Path, work: Path, group: dict[str, Any]) -> None:
         sys.exit(f"ended before the signal: {ended}")
 
 
+def in_short_form(text: str) -> str:
+    """The output of `--help` without blank lines, and with its lists of values as `-h` prints them."""
+
+    def inline(match: re.Match[str]) -> str:
+        return "[possible values: " + ", ".join(re.findall(r"^ {10}- ([\w-]+)", match[0], re.M)) + "]"
+
+    return re.sub(r"\n\s*\n", "\n", re.sub(r"Possible values:(?:\n {10,}\S.*)+", inline, text))
+
+
 def flags(program: Path, work: Path, parent: str = "") -> Iterator[str]:
     """One line for each fact of `-h`, in the form that the test derives from clap."""
     overview = run(program, work, f"{parent}-h" if parent else "--help-all").stdout
@@ -51,6 +60,8 @@ def flags(program: Path, work: Path, parent: str = "") -> Iterator[str]:
         yield command
         yield from flags(program, work, f"{command} ")
         text, position = run(program, work, f"{command} -h").stdout, 0
+        if "--help lists all options" in text:
+            text = in_short_form(run(program, work, f"{command} --help").stdout)
         for entry in re.findall(r"^(?:  -\w, |  (?=[<\[])|      (?=--)).*(?:\n {7,}.*)*", text, re.M):
             entry = " ".join(entry.split())
             if option := re.match(r"(?:(-\w), )?(--[\w-]+)( <| ?\[=?<)?", entry):

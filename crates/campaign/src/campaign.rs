@@ -18,7 +18,10 @@ use crate::upgrades::Upgrades;
 
 /// What each seed runs.
 #[derive(Clone, Debug)]
-pub struct Campaign(Kind, Policy);
+pub struct Campaign {
+    kind: Kind,
+    policy: Policy,
+}
 
 #[derive(Clone, Debug)]
 enum Kind {
@@ -40,6 +43,11 @@ fn slot_of(slots: &[Slot], seed: u64) -> &Slot {
 }
 
 impl Campaign {
+    fn new(kind: Kind, accepted: Accepted) -> Self {
+        let policy = Policy::of_random_runs(accepted);
+        Campaign { kind, policy }
+    }
+
     /// A campaign that injects faults into clusters. With `new_only`, violations that a known bug causes are omitted.
     pub fn of_faults(exploration: Exploration, new_only: bool) -> Self {
         let slot = Slot {
@@ -77,28 +85,28 @@ impl Campaign {
         } else {
             Accepted::Usual
         };
-        Campaign(Kind::Faults(slots), Policy::of_random_runs(accepted))
+        Campaign::new(Kind::Faults(slots), accepted)
     }
 
     /// The same campaign, but only failures with these causes are excused.
     #[must_use]
     pub fn accepting(self, accepted: Accepted) -> Self {
-        Campaign(self.0, Policy::of_random_runs(accepted))
+        Campaign::new(self.kind, accepted)
     }
 
     pub(crate) fn accepted(&self) -> &Accepted {
-        &self.1.accepted
+        &self.policy.accepted
     }
 
     pub(crate) fn exploration(&self, seed: u64) -> Option<&Exploration> {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(slots) => Some(&slot_of(slots, seed).exploration),
             _ => None,
         }
     }
 
     pub(crate) fn upgrades(&self) -> Option<&Upgrades> {
-        match &self.0 {
+        match &self.kind {
             Kind::Upgrades(paths) => Some(paths),
             _ => None,
         }
@@ -122,14 +130,14 @@ impl Campaign {
 
     /// Upgrade paths through these releases.
     pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: Quirks) -> Self {
-        Campaign(
+        Campaign::new(
             Kind::Paths(ProfilePaths {
                 releases,
                 scope,
                 quirks,
                 with_brokers: false,
             }),
-            Policy::of_random_runs(Accepted::Usual),
+            Accepted::Usual,
         )
     }
 
@@ -144,20 +152,20 @@ impl Campaign {
             .flat_map(<[Release; 2]>::from)
             .collect();
         Checker::of(Accepted::Usual, quirks.clone()).validate(releases.clone())?;
-        Ok(Campaign(
+        Ok(Campaign::new(
             Kind::Upgrades(Upgrades {
                 generator,
                 quirks,
                 releases,
             }),
-            Policy::of_random_runs(Accepted::Usual),
+            Accepted::Usual,
         ))
     }
 
     /// Runs the upgrade paths in clusters with brokers or combined nodes. Other kinds of campaign are unchanged.
     #[must_use]
     pub fn with_brokers(mut self) -> Self {
-        if let Kind::Paths(paths) = &mut self.0 {
+        if let Kind::Paths(paths) = &mut self.kind {
             paths.with_brokers = true;
         }
         self
@@ -165,7 +173,7 @@ impl Campaign {
 
     /// The coverage points that a sufficiently long campaign must reach.
     pub fn to_reach(&self) -> BTreeSet<Point> {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(slots) => slots[0]
                 .exploration
                 .to_reach()
@@ -178,7 +186,7 @@ impl Campaign {
 
     /// The rules that [`Self::seed`] can vary to test whether they affect a run.
     pub fn rules(&self) -> Vec<RuleInForce> {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(slots) => slots[0].exploration.rules_in_force(),
             Kind::Paths(_) | Kind::Upgrades(_) => Vec::new(),
         }
@@ -186,16 +194,19 @@ impl Campaign {
 
     /// Runs a seed and attributes its failures to known causes. The seed is rerun once for each of `rules`.
     pub fn seed(&self, seed: u64, rules: &[RuleInForce]) -> SeedResult {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(slots) => self.fault_result(slot_of(slots, seed), seed, rules),
-            Kind::Paths(paths) => paths.result(seed, &self.1.accepted),
-            Kind::Upgrades(paths) => paths.result(seed, &self.1.accepted),
+            Kind::Paths(paths) => paths.result(seed, &self.policy.accepted),
+            Kind::Upgrades(paths) => paths.result(seed, &self.policy.accepted),
         }
     }
 
     fn judge(&self, exploration: &Exploration, outcome: &SeedOutcome) -> Judgement {
-        let mut judgement =
-            Judgement::of(&outcome.violations, outcome.remarks.clone(), self.1.clone());
+        let mut judgement = Judgement::of(
+            &outcome.violations,
+            outcome.remarks.clone(),
+            self.policy.clone(),
+        );
         // A random run expects nothing, so these are all its violations, in the same order.
         judgement.attribute(Status::Failed, &exploration.quirks().with, |_| {
             exploration.causes(outcome)
@@ -204,9 +215,7 @@ impl Campaign {
     }
 
     fn fault_result(&self, slot: &Slot, seed: u64, rules: &[RuleInForce]) -> SeedResult {
-        let Slot {
-            label, exploration, ..
-        } = slot;
+        let Slot { label, exploration } = slot;
         let mut outcome = exploration.seed(seed);
         let taken = outcome.rules_taken(rules);
         outcome.reached.extend(taken.into_iter().map(Reached::from));
@@ -252,10 +261,10 @@ impl Campaign {
 
     /// The hash of a seed, without the search for its causes.
     pub(crate) fn hash_of(&self, seed: u64) -> u64 {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(slots) => slot_of(slots, seed).exploration.seed(seed).hash,
             Kind::Paths(paths) => paths.hash_of(seed),
-            Kind::Upgrades(paths) => paths.verdict(seed, &self.1.accepted).hash,
+            Kind::Upgrades(paths) => paths.verdict(seed, &self.policy.accepted).hash,
         }
     }
 
@@ -268,22 +277,20 @@ impl Campaign {
         effort: u64,
         is_over: &dyn Fn() -> bool,
     ) -> Replay {
-        match &self.0 {
+        match &self.kind {
             Kind::Faults(_) => self.replay(seed),
             Kind::Paths(paths) => paths.shrunk(seed, effort, is_over),
             Kind::Upgrades(paths) => {
-                paths.shrunk((seed, signature), &self.1.accepted, effort, is_over)
+                paths.shrunk((seed, signature), &self.policy.accepted, effort, is_over)
             }
         }
     }
 
     /// Runs a seed again.
     pub fn replay(&self, seed: u64) -> Replay {
-        let (hash, scenario, description, violations) = match &self.0 {
+        let (hash, scenario, description, violations) = match &self.kind {
             Kind::Faults(slots) => {
-                let Slot {
-                    label, exploration, ..
-                } = slot_of(slots, seed);
+                let Slot { label, exploration } = slot_of(slots, seed);
                 let outcome = exploration.seed(seed);
                 let drawn = crate::standard_description(&outcome.drawn);
                 let mut text = format!("seed {seed}: {label}{drawn}\n");

@@ -50,7 +50,7 @@ impl<K: Ord + Clone> Counts<K> {
     }
 
     /// Iterates over the counts in key order.
-    pub fn each(&self) -> impl Iterator<Item = (&K, Count)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&K, Count)> {
         self.0.iter().map(|(key, count)| (key, *count))
     }
 }

@@ -23,7 +23,7 @@ impl Summary {
     pub fn seeds_until_last_new(&self) -> u64 {
         let last = self
             .coverage
-            .each()
+            .iter()
             .map(|(_, count)| count.first_seed)
             .max();
         last.map_or(0, |seed| self.ran_up_to(seed))
@@ -51,9 +51,9 @@ pub(super) fn text_of_earlier_runs(path: &Path, option: &str) -> Result<String, 
 
 /// The accumulated coverage in one file. Each line has a coverage point and the number of seeds that reached it.
 #[derive(Debug)]
-pub struct AllRuns(BTreeMap<Point, u64>);
+pub struct CoverageFile(BTreeMap<Point, u64>);
 
-impl AllRuns {
+impl CoverageFile {
     /// Reads the file. If it does not exist, there were no runs yet.
     pub fn read(path: &Path) -> Result<Self, Diagnosis> {
         let unreadable = |found: String| {
@@ -77,12 +77,12 @@ impl AllRuns {
         let lines = lines.map(|(at, text)| {
             line(text).ok_or_else(|| unreadable(format!("line {}: {}", at + 1, visible(text))))
         });
-        lines.collect::<Result<_, _>>().map(AllRuns)
+        lines.collect::<Result<_, _>>().map(CoverageFile)
     }
 
     /// Whether any run reached this coverage point.
-    pub fn has(&self, one: &Point) -> bool {
-        let seeds = self.0.get(one);
+    pub fn has(&self, point: &Point) -> bool {
+        let seeds = self.0.get(point);
         seeds.is_some_and(|seeds| *seeds > 0)
     }
 
@@ -93,11 +93,11 @@ impl AllRuns {
         run: &Counts<Point>,
         to_reach: &BTreeSet<Point>,
     ) -> Result<(), Diagnosis> {
-        *self = AllRuns::read(path)?;
-        let wanted = to_reach.iter().map(|one| (one, 0));
-        let reached = run.each().map(|(one, count)| (one, count.times));
-        for (one, seeds) in wanted.chain(reached) {
-            let all = self.0.entry(one.clone()).or_default();
+        *self = CoverageFile::read(path)?;
+        let wanted = to_reach.iter().map(|point| (point, 0));
+        let reached = run.iter().map(|(point, count)| (point, count.times));
+        for (point, seeds) in wanted.chain(reached) {
+            let all = self.0.entry(point.clone()).or_default();
             *all = all.saturating_add(seeds);
         }
         let lines = self.0.iter();
@@ -105,12 +105,15 @@ impl AllRuns {
         save_file(path, &format_version::with_header(lines)).map_err(|error| {
             Diagnosis::new(format!("the coverage cannot be written: {error}"))
                 .at(path.display().to_string())
-                .advice("--coverage needs a file in an existing folder; you must be allowed to write to both")
+                .advice(
+                    "--coverage needs a file in an existing folder; you \
+                     must be allowed to write to both",
+                )
         })
     }
 
     /// Every coverage point in the file, with the number of seeds that reached it.
-    pub fn each(&self) -> impl Iterator<Item = (&Point, u64)> {
+    pub fn iter(&self) -> impl Iterator<Item = (&Point, u64)> {
         self.0.iter().map(|(point, seeds)| (point, *seeds))
     }
 }

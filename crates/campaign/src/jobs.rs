@@ -27,7 +27,7 @@ impl Jobs {
     /// program.
     pub fn new(count: Option<u16>) -> Result<Self, Diagnosis> {
         Ok(Jobs {
-            interrupt: Some(Interrupt::awaited()),
+            interrupt: Some(Interrupt::install()),
             ..Jobs::uninterrupted(count)?
         })
     }
@@ -53,12 +53,12 @@ impl Jobs {
 
     /// Whether Ctrl-C was pressed.
     pub fn interrupted(&self) -> bool {
-        self.interrupt.is_some_and(Interrupt::came)
+        self.interrupt.is_some_and(Interrupt::is_received)
     }
 
     /// Applies `run` to each item and returns the results in order. An item that Ctrl-C interrupted or skipped yields
     /// `None`.
-    pub fn each<T: Send, R: Send>(
+    pub fn map<T: Send, R: Send>(
         &self,
         items: Vec<T>,
         run: impl Fn(T) -> R + Sync + Send,
@@ -177,9 +177,6 @@ impl Jobs {
     }
 }
 
-#[deprecated = "use `MAX_JOBS`"]
-pub const MOST_JOBS: i64 = MAX_JOBS;
-
 #[cfg(test)]
 mod tests {
     use std::ops::ControlFlow;
@@ -218,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn the_first_is_the_same_with_one_job_and_with_four() {
+    fn the_first_match_does_not_depend_on_the_number_of_jobs() {
         for count in [1, 4] {
             let jobs = Jobs::new(Some(count)).unwrap();
             assert_eq!(jobs.first_of(100, &|at| at % 7 == 6 && at > 20), Some(27));

@@ -10,9 +10,9 @@ use std::time::{Duration, Instant};
 use terminal::Diagnosis;
 
 use crate::counts::Counts;
-use crate::coverage::AllRuns;
+use crate::coverage::CoverageFile;
 use crate::result::{Point, SeedResult};
-use crate::resume::{RanSeeds, add_seed};
+use crate::resume::{ResumeFile, add_seed};
 use crate::seeds::Seeds;
 
 /// The time between two writes.
@@ -31,8 +31,8 @@ pub struct LedgerFiles {
 
 /// The resume and coverage files, and the updates that have not been written to them yet.
 pub struct Ledger {
-    ran: Option<RanSeeds>,
-    coverage: Option<(PathBuf, AllRuns)>,
+    ran: Option<ResumeFile>,
+    coverage: Option<(PathBuf, CoverageFile)>,
     to_reach: BTreeSet<Point>,
     new: NewCounts,
     /// The seeds that failed. A later run must run them again if their failures are not written.
@@ -55,10 +55,10 @@ impl Ledger {
         let withholds_failed = files.resume.is_some() && files.writes_failures;
         let ran = files
             .resume
-            .map(|(folder, what)| RanSeeds::read(&folder, what));
+            .map(|(folder, what)| ResumeFile::read(&folder, what));
         let coverage = files
             .coverage
-            .map(|path| AllRuns::read(&path).map(|all| (path, all)));
+            .map(|path| CoverageFile::read(&path).map(|all| (path, all)));
         let mut counts = Ledger {
             withholds_failed,
             ran: ran.transpose()?,
@@ -73,9 +73,9 @@ impl Ledger {
     }
 
     /// The seeds that no earlier run with `--resume` ran.
-    pub fn rest_of(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
         match &self.ran {
-            Some(ran) => ran.rest_of(seeds),
+            Some(ran) => ran.remaining(seeds),
             None => vec![seeds],
         }
     }
@@ -87,7 +87,7 @@ impl Ledger {
     }
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.
-    pub fn take(&mut self, result: &SeedResult) {
+    pub fn record(&mut self, result: &SeedResult) {
         let is_withheld = self.withholds_failed && result.has_failed();
         let counts = if is_withheld {
             &mut self.failed
@@ -108,7 +108,7 @@ impl Ledger {
     }
 
     /// Adds the coverage of shards that ran on other machines.
-    pub fn take_merged(&mut self, summary: &crate::summary::Summary) {
+    pub fn record_merged(&mut self, summary: &crate::summary::Summary) {
         self.new.reached.merge(summary.coverage.clone());
     }
 
@@ -139,7 +139,7 @@ impl Ledger {
     }
 
     /// The content of the coverage file.
-    pub fn coverage(&self) -> Option<&AllRuns> {
+    pub fn coverage(&self) -> Option<&CoverageFile> {
         self.coverage.as_ref().map(|(_, all)| all)
     }
 

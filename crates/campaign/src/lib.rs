@@ -17,8 +17,10 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod build_run;
 mod campaign;
 mod compared;
+mod compat;
 mod consequences;
 mod counts;
 pub mod coverage;
@@ -34,16 +36,15 @@ mod runner;
 pub mod runs_hash;
 mod seeds;
 pub mod shard;
-mod sighting;
 mod stored_checks;
 mod summary;
 #[cfg(test)]
 mod tests;
 mod upgrades;
-mod wording;
 
 pub use self::campaign::Campaign;
 pub use compared::{Attempts, Change, ComparedFailure};
+pub use compat::standard_description;
 pub use consequences::FailureGroup;
 pub use counts::{Count, Counts};
 pub use engine::judge::Accepted;
@@ -55,6 +56,5 @@ pub use result::{
     ViolationRecord,
 };
 pub use runner::{Ended, Runner};
-pub use seeds::{NoSeeds, Seeds, WITHOUT_END};
+pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};
-pub use wording::standard_description;

@@ -69,50 +69,6 @@ impl SeedKind {
         }
     }
 
-    /// The key that identifies the profile in resume files. Its text is frozen by version 1 of that format.
-    pub fn stored_identity(&self) -> String {
-        let capitalized = |name: &str| name[..1].to_ascii_uppercase() + &name[1..];
-        let (name, it) = match self {
-            SeedKind::Faults(profile) => return format!("Faults({})", capitalized(profile.name())),
-            SeedKind::UpgradePath => return "UpgradePath".to_owned(),
-            SeedKind::All | SeedKind::Full => return capitalized(self.name()),
-            SeedKind::Recipe { name, recipe } => (name.escape_debug(), recipe),
-        };
-        let list = |items: Vec<String>| items.join(", ");
-        let voters = list(it.voters.iter().map(u64::to_string).collect());
-        let quorum = it.quorum.map_or("None".to_owned(), |kind| {
-            format!("Some({})", capitalized(kind.name()))
-        });
-        let contract = if it.contract == FaultContract::Kept {
-            "Kept"
-        } else {
-            "Left"
-        };
-        let faults = list(
-            it.faults
-                .iter()
-                .map(|(name, weight)| format!("\"{name}\": {weight}"))
-                .collect(),
-        );
-        let Recipe {
-            most_observers,
-            small_checkpoints,
-            disk_mishaps,
-            faults_for_ms: (min, max),
-            longest_pause_ms,
-            at_activations,
-            changes,
-            clients,
-            ..
-        } = it;
-        format!(
-            "Recipe {{ name: \"{name}\", recipe: Recipe {{ voters: [{voters}], most_observers: {most_observers}, quorum: {quorum}, \
-             small_checkpoints: {small_checkpoints}, disk_mishaps: {disk_mishaps}, faults_for_ms: ({min}, {max}), \
-             longest_pause_ms: {longest_pause_ms}, at_activations: {at_activations}, changes: {changes}, clients: {clients}, \
-             contract: {contract}, faults: {{{faults}}} }} }}"
-        )
-    }
-
     /// Whether the profile lets more nodes lose data than Kafka tolerates.
     pub fn leaves_contract(&self) -> bool {
         matches!(self, SeedKind::Recipe { recipe, .. } if recipe.contract == FaultContract::Left)
@@ -126,9 +82,9 @@ impl SeedKind {
 
     /// The names of all profiles that come with the program.
     pub fn names() -> impl Iterator<Item = &'static str> {
-        let simulators = Profile::all().map(Profile::name);
+        let built_in = Profile::all().map(Profile::name);
         let files = FILES.iter().map(|(name, _)| *name);
-        simulators
+        built_in
             .chain(["upgrade"])
             .chain(files)
             .chain(["all", "full"])

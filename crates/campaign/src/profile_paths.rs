@@ -15,8 +15,8 @@ use crate::result::{
 use crate::stored_checks::StoredChecks;
 
 /// Rehearsals do not count their events. This is about the number of one path with its audit.
-const EVENTS_OF_A_PATH: u64 = 20_000;
-const SEEDS_OF_A_CANDIDATE: u64 = 4;
+const EVENTS_PER_PATH: u64 = 20_000;
+const SEEDS_PER_CANDIDATE: u64 = 4;
 
 #[derive(Clone, Debug)]
 pub(crate) struct ProfilePaths {
@@ -61,8 +61,8 @@ impl ProfilePaths {
         let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
         let path = self.path(seed).shrink(|path| {
             // The audit's requests change with every step, and the failure may need certain ones.
-            (0..SEEDS_OF_A_CANDIDATE).any(|attempt| {
-                effort = effort.saturating_sub(EVENTS_OF_A_PATH);
+            (0..SEEDS_PER_CANDIDATE).any(|attempt| {
+                effort = effort.saturating_sub(EVENTS_PER_PATH);
                 let judged = (effort > 0 && !is_over())
                     .then(|| self.judge(path, seed.wrapping_add(attempt), &Accepted::All));
                 let same =

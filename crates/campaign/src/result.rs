@@ -40,7 +40,7 @@ pub struct SeedResult {
     pub fixed: Vec<String>,
     /// The same seed on the baseline, as long as the two are not compared.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) baseline: Option<Sighting>,
+    pub(crate) baseline: Option<BuildRun>,
     /// The result of the path, for the upgrade profile.
     pub path: Option<PathResult>,
     pub reached: Vec<Point>,
@@ -56,7 +56,7 @@ impl SeedResult {
     pub(crate) fn on_baseline(&self) -> &[ViolationRecord] {
         self.baseline
             .as_ref()
-            .map_or(&[], |sighting| &sighting.violations)
+            .map_or(&[], |build_run| &build_run.violations)
     }
 
     /// Whether its verdict depends on the comparison of all seeds with the baseline.
@@ -97,7 +97,7 @@ impl SeedResult {
             || self.path.as_ref().is_some_and(|path| path.is_rejected)
     }
 
-    /// The first of its violations with the same known or likely causes as this one; `None` if that is this one.
+    /// The first of its violations with the same known or likely causes as `later`; `None` if `later` is itself the first.
     pub fn predecessor_of(&self, later: &ViolationRecord) -> Option<&ViolationRecord> {
         let related = self.violations.iter().filter(|other| {
             (&other.known_bugs, &other.probably) == (&later.known_bugs, &later.probably)
@@ -109,7 +109,9 @@ impl SeedResult {
 
     /// Whether it has a failure without a known cause.
     pub fn is_new(&self) -> bool {
-        self.violations.iter().any(|one| one.known_bugs.is_empty())
+        self.violations
+            .iter()
+            .any(|violation| violation.known_bugs.is_empty())
             || self
                 .path
                 .as_ref()
@@ -119,7 +121,7 @@ impl SeedResult {
 
 /// One seed on one build.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Sighting {
+pub(crate) struct BuildRun {
     pub(crate) hash: u64,
     /// The first violation with each signature, in the order of time.
     pub(crate) violations: Vec<ViolationRecord>,
@@ -220,7 +222,7 @@ pub struct Point {
 }
 
 impl Point {
-    /// It omits the releases, because thousands of combinations would never saturate.
+    /// The point for a step and its fault. It omits the releases, because thousands of combinations would never saturate.
     pub(crate) fn of_step(step: &str, fault: Option<&str>) -> Self {
         Point {
             kind: "step".to_owned(),
@@ -343,6 +345,7 @@ impl PathFailure {
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum PathEnd {
+    /// Every step finished as requested. Shard files store the names of these variants.
     AsAsked,
     /// One of the documented outcomes of the path's unsupported step.
     Stated,

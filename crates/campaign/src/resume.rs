@@ -13,7 +13,7 @@ use terminal::Diagnosis;
 const FILE_NAME: &str = "seeds-that-ran.txt";
 
 /// The seeds that have run, for each kind of exploration, in a file next to the failures.
-pub(super) struct RanSeeds {
+pub(super) struct ResumeFile {
     path: PathBuf,
     /// The options that select the runs, excluding the seeds.
     what: String,
@@ -21,15 +21,15 @@ pub(super) struct RanSeeds {
     ran: BTreeMap<String, Vec<Seeds>>,
 }
 
-impl RanSeeds {
+impl ResumeFile {
     pub(super) fn read(failures: &Path, what: String) -> Result<Self, Diagnosis> {
         let path = failures.join(FILE_NAME);
         let ran = ranges(&path)?;
-        Ok(RanSeeds { path, what, ran })
+        Ok(ResumeFile { path, what, ran })
     }
 
     /// The seeds that have not run, in order.
-    pub(super) fn rest_of(&self, seeds: Seeds) -> Vec<Seeds> {
+    pub(super) fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
         let ran = self.ran.get(&self.what).map_or(&[][..], Vec::as_slice);
         let (mut rest, mut from) = (Vec::new(), seeds.from);
         for range in ran {
@@ -133,14 +133,14 @@ fn add(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, PathBuf, RanSeeds, Seeds, add, add_seed};
+    use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add, add_seed};
 
-    fn ran(ranges: &[&str]) -> RanSeeds {
+    fn ran(ranges: &[&str]) -> ResumeFile {
         let mut ran = Vec::new();
         for range in ranges {
             add(&mut ran, &[range.parse().unwrap()]);
         }
-        RanSeeds {
+        ResumeFile {
             path: PathBuf::new(),
             what: String::new(),
             ran: BTreeMap::from([(String::new(), ran)]),
@@ -158,13 +158,13 @@ mod tests {
             (&["3..4", "8..20"], &["1..3", "4..8"]),
             (&["1..20"], &[]),
         ] {
-            let left: Vec<Seeds> = left.iter().map(|one| one.parse().unwrap()).collect();
-            assert_eq!(ran(ranges).rest_of("1..9".parse().unwrap()), left);
+            let left: Vec<Seeds> = left.iter().map(|range| range.parse().unwrap()).collect();
+            assert_eq!(ran(ranges).remaining("1..9".parse().unwrap()), left);
         }
         let mut seeds = Vec::new();
         for seed in [3, 4, 6] {
             add_seed(&mut seeds, seed);
         }
-        assert_eq!(seeds, ["3..5", "6..7"].map(|one| one.parse().unwrap()));
+        assert_eq!(seeds, ["3..5", "6..7"].map(|range| range.parse().unwrap()));
     }
 }

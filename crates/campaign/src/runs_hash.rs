@@ -12,7 +12,7 @@ pub struct RunsHash {
 
 impl RunsHash {
     /// Adds the hash of the next run.
-    pub fn take(&mut self, hash: u64) {
+    pub fn add(&mut self, hash: u64) {
         if self.runs == 0 {
             self.first = hash;
         }
@@ -38,7 +38,7 @@ mod tests {
         let of = |hashes: &[u64]| {
             let mut all = RunsHash::default();
             for hash in hashes {
-                all.take(*hash);
+                all.add(*hash);
             }
             all.value()
         };

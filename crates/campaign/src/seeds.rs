@@ -13,7 +13,7 @@ pub struct Seeds {
 /// An error from parsing a range of seeds.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
-pub enum NoSeeds {
+pub enum ParseSeedsError {
     /// The text is neither a number nor a range.
     #[error("expected A..B (without B), A..=B or one number")]
     Form,
@@ -26,7 +26,7 @@ pub enum NoSeeds {
 }
 
 /// The effectively unbounded range for an exploration that has another stop condition.
-pub const WITHOUT_END: &str = "1..1000000000000";
+pub const UNBOUNDED: &str = "1..1000000000000";
 
 impl fmt::Display for Seeds {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -38,9 +38,9 @@ impl fmt::Display for Seeds {
 }
 
 impl Seeds {
-    /// Whether these are the seeds of [`WITHOUT_END`].
-    pub fn are_without_end(self) -> bool {
-        Ok(self) == WITHOUT_END.parse()
+    /// Whether these are the seeds of [`UNBOUNDED`].
+    pub fn is_unbounded(self) -> bool {
+        Ok(self) == UNBOUNDED.parse()
     }
 
     pub fn count(self) -> u64 {
@@ -59,27 +59,31 @@ impl Seeds {
 }
 
 impl FromStr for Seeds {
-    type Err = NoSeeds;
+    type Err = ParseSeedsError;
 
-    fn from_str(text: &str) -> Result<Self, NoSeeds> {
+    fn from_str(text: &str) -> Result<Self, ParseSeedsError> {
         let number = |text: &str| {
             let text = text.trim();
             let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
             let refused = if is_number {
-                NoSeeds::TooLarge
+                ParseSeedsError::TooLarge
             } else {
-                NoSeeds::Form
+                ParseSeedsError::Form
             };
             text.parse::<u64>().map_err(|_| refused)
         };
-        let after = |text: &str| number(text)?.checked_add(1).ok_or(NoSeeds::TooLarge);
+        let after = |text: &str| {
+            number(text)?
+                .checked_add(1)
+                .ok_or(ParseSeedsError::TooLarge)
+        };
         let (from, to) = match (text.split_once("..="), text.split_once("..")) {
             (Some((from, last)), _) => (number(from)?, after(last)?),
             (None, Some((from, to))) => (number(from)?, number(to)?),
             (None, None) => (number(text)?, after(text)?),
         };
         if from >= to {
-            return Err(NoSeeds::Empty { to });
+            return Err(ParseSeedsError::Empty { to });
         }
         Ok(Seeds { from, to })
     }
@@ -87,19 +91,22 @@ impl FromStr for Seeds {
 
 #[cfg(test)]
 mod tests {
-    use super::{NoSeeds, Seeds};
+    use super::{ParseSeedsError, Seeds};
 
     #[test]
     fn ranges_and_single_seeds_are_read() {
         assert_eq!("3..7".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("3..=6".parse(), Ok(Seeds { from: 3, to: 7 }));
         assert_eq!("5".parse(), Ok(Seeds { from: 5, to: 6 }));
-        assert_eq!("7..7".parse::<Seeds>(), Err(NoSeeds::Empty { to: 7 }));
-        assert_eq!("a..7".parse::<Seeds>(), Err(NoSeeds::Form));
+        assert_eq!(
+            "7..7".parse::<Seeds>(),
+            Err(ParseSeedsError::Empty { to: 7 })
+        );
+        assert_eq!("a..7".parse::<Seeds>(), Err(ParseSeedsError::Form));
         for large in ["18446744073709551615", "1..18446744073709551616"] {
-            assert_eq!(large.parse::<Seeds>(), Err(NoSeeds::TooLarge));
+            assert_eq!(large.parse::<Seeds>(), Err(ParseSeedsError::TooLarge));
         }
-        assert_eq!("1..".parse::<Seeds>(), Err(NoSeeds::Form));
+        assert_eq!("1..".parse::<Seeds>(), Err(ParseSeedsError::Form));
     }
 
     #[test]

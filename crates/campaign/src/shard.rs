@@ -19,7 +19,7 @@ use crate::summary::Summary;
 
 const MAX_SHARDS: u64 = 100_000;
 /// A shard with more seeds would not fit into its file.
-pub const MAX_SEEDS_OF_A_SHARD: u64 = 10_000_000;
+pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
 /// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
 /// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
 const SAME_RUNS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
@@ -166,7 +166,10 @@ impl ShardFile {
         save_file(path, &text).map_err(|error| {
             Diagnosis::new(format!("the shard cannot be written: {error}"))
                 .at(path.display().to_string())
-                .advice("--out needs a file in an existing folder; you must be allowed to write to both")
+                .advice(
+                    "--out needs a file in an existing folder; you \
+                     must be allowed to write to both",
+                )
         })
     }
 
@@ -216,8 +219,8 @@ impl ShardFile {
             ))
         } else {
             let versions = [&self.kraftsim, &other.kraftsim].map(String::as_str);
-            let have_same_runs =
-                versions[0] == versions[1] || versions.iter().all(|one| SAME_RUNS.contains(one));
+            let have_same_runs = versions[0] == versions[1]
+                || versions.iter().all(|version| SAME_RUNS.contains(version));
             (!have_same_runs).then(|| {
                 format!(
                     "kraftsim {}, not {}",

@@ -14,7 +14,7 @@ use crate::runs_hash::RunsHash;
 use crate::stored_checks::StoredChecks;
 
 /// The maximum number of seeds that are listed for a distinct failure.
-const MAX_NAMED: usize = 10;
+const MAX_LISTED: usize = 10;
 
 /// The results of a set of seeds of one campaign.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,7 +62,7 @@ pub struct Summary {
     /// The seeds that [wait](SeedResult::is_pending) for the comparison, in order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) pending: Vec<SeedResult>,
-    /// How many seeds have another run on the baseline.
+    /// How many seeds run differently on the baseline.
     #[serde(default)]
     pub diverged: u64,
     /// The classes that differ from the baseline's, each with whether a run has loaded it.
@@ -123,7 +123,7 @@ impl Summary {
         summary.diverged = result
             .baseline
             .iter()
-            .any(|sighting| sighting.hash != result.hash)
+            .any(|build_run| build_run.hash != result.hash)
             .into();
         summary
     }
@@ -163,14 +163,19 @@ impl Summary {
                 follows: result.predecessor_of(violation).map(ViolationRecord::key),
             });
         let mut distinct: Vec<_> = distinct.collect();
-        distinct.sort_by(|one, other| one.violation.identity().cmp(&other.violation.identity()));
+        distinct.sort_by(|failure, other| {
+            failure
+                .violation
+                .identity()
+                .cmp(&other.violation.identity())
+        });
         let rejected = path
             .filter(|path| path.is_rejected)
             .map(|path| &path.causes);
         let causes = result
             .violations
             .iter()
-            .map(|one| &one.known_bugs)
+            .map(|violation| &violation.known_bugs)
             .chain(rejected);
         let failed_for: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
@@ -234,10 +239,10 @@ impl Summary {
         self.new += other.new;
         self.hidden += other.hidden;
         for failure in other.failures {
-            let rank = |one: &SeedResult| (!one.is_new(), one.seed);
+            let rank = |result: &SeedResult| (!result.is_new(), result.seed);
             let at = self
                 .failures
-                .partition_point(|one| rank(one) < rank(&failure));
+                .partition_point(|kept| rank(kept) < rank(&failure));
             self.failures.insert(at, failure);
             self.failures.truncate(MAX_FAILURES_KEPT);
         }
@@ -298,7 +303,7 @@ impl Summary {
 
     fn find(&self, violation: &ViolationRecord) -> Result<usize, usize> {
         self.distinct
-            .binary_search_by(|one| one.violation.identity().cmp(&violation.identity()))
+            .binary_search_by(|failure| failure.violation.identity().cmp(&violation.identity()))
     }
 
     /// Whether a seed has failed in this way.
@@ -352,7 +357,7 @@ impl Summary {
     pub fn hash(&self) -> u64 {
         let mut all = RunsHash::default();
         for hash in self.hashes.values().flatten() {
-            all.take(*hash);
+            all.add(*hash);
         }
         all.value()
     }
@@ -363,7 +368,7 @@ impl DistinctFailure {
         self.count += other.count;
         self.seeds.extend(other.seeds);
         self.seeds.sort_unstable();
-        self.seeds.truncate(MAX_NAMED);
+        self.seeds.truncate(MAX_LISTED);
         let always_follows = self.follows.is_some() && other.follows.is_some();
         if (other.violation.at_us, other.earliest) < (self.violation.at_us, self.earliest) {
             (self.earliest, self.violation, self.follows) =

@@ -22,7 +22,7 @@ pub(crate) fn release(text: &str) -> Result<Release, String> {
     }
 }
 
-/// The word of a shell command from which [`release`] reads this release.
+/// The quoted argument that [`release`] parses to this release.
 pub(crate) fn argument(release: Release) -> String {
     match Jars::of(release) {
         Some(jars) => shell::path(format!("{PREFIX}{}", jars.path().display())),
@@ -30,7 +30,7 @@ pub(crate) fn argument(release: Release) -> String {
     }
 }
 
-/// `--jars` for `sweep`. Callers build its struct of arguments with a literal, so that cannot get the field.
+/// `--jars` for `sweep`. It is not a field, because that would break callers that build `SweepArgs` with a literal.
 pub(crate) fn flags() -> Vec<Arg> {
     let command = JarsArgs::augment_args(Command::new("jars"));
     let flags = command.get_arguments().cloned();
@@ -58,7 +58,7 @@ pub(crate) struct Builds {
 }
 
 impl Builds {
-    /// Those of the releases that are jars.
+    /// Keeps only the releases that are jars.
     pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
         let releases: Vec<_> = releases
             .into_iter()
@@ -111,7 +111,8 @@ impl Builds {
         let is_unused =
             |release: &&Release| Jars::of(**release).is_some_and(|jars| !jars.were_used());
         self.releases.iter().find(is_unused).map_or(Ok(()), |release| {
-            let what = format!("no controller and no tool has run the jars of {release}, so there is no verdict on them");
+            let what = format!("no controller and no tool has run the jars of \
+                 {release}, so there is no verdict on them");
             Err(Diagnosis::new(what).advice(
                 "brokers are always modelled; --jars binds each release once, by the name that the scenario uses (4.4.0 by default)",
             ))

@@ -104,6 +104,7 @@ impl CliCommand {
         )
     }
 
+    /// Like [`Self::run`], with the options that are not fields of the released argument structs.
     pub(crate) fn run_with(
         &self,
         secrets: Secrets,

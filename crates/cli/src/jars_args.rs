@@ -10,7 +10,7 @@ use jvm::Jars;
 use releases::Release;
 use terminal::{Console, Diagnosis};
 
-/// What begins a class path in a list of releases.
+/// The prefix of a class path in a list of releases.
 pub(crate) const PREFIX: &str = "jars:";
 
 /// The releases of a scenario that are Kafka's own classes.
@@ -53,13 +53,14 @@ pub(crate) fn release(text: &str) -> Result<Release, String> {
 
 /// The options that bind these releases again, each after a space.
 pub(crate) fn options(releases: &[Release]) -> String {
-    let each = releases.iter().filter_map(|release| {
+    let bindings = releases.iter().filter_map(|release| {
         Some(format!(
             "{release}={}",
             Jars::of(*release)?.path().display()
         ))
     });
-    each.flat_map(|binding| [" --jars ".to_owned(), shell::path(binding)])
+    bindings
+        .flat_map(|binding| [" --jars ".to_owned(), shell::path(binding)])
         .collect()
 }
 
@@ -109,12 +110,18 @@ pub(crate) fn not_applied() -> [&'static str; 2] {
 
 /// Fails if any of these jars could not be driven. No verdict may be printed then.
 pub(crate) fn check(releases: impl IntoIterator<Item = Release>) -> Result<(), Diagnosis> {
-    releases.into_iter().filter_map(Jars::of).try_for_each(|jars| {
-        jars.check().map_err(|error| {
-            Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
-                .at(jars.path().display().to_string())
-                .found(error.to_string())
-                .advice("docs/real-nodes.md says what a build needs; KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output")
+    releases
+        .into_iter()
+        .filter_map(Jars::of)
+        .try_for_each(|jars| {
+            jars.check().map_err(|error| {
+                Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
+                    .at(jars.path().display().to_string())
+                    .found(error.to_string())
+                    .advice(
+                        "docs/real-nodes.md says what a build needs; \
+                     KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output",
+                    )
+            })
         })
-    })
 }

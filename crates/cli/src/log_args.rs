@@ -159,7 +159,7 @@ mod tests {
     #[test]
     fn the_help_names_every_crate_and_level() {
         let command = LogArgs::augment_args(clap::Command::new("kraftsim"));
-        let argument = command.get_arguments().find(|one| one.get_id() == "log");
+        let argument = command.get_arguments().find(|arg| arg.get_id() == "log");
         let help = argument.and_then(clap::Arg::get_long_help);
         let help = help.expect("--log has a help").to_string();
         for name in CRATES.iter().chain(&LEVELS) {
@@ -172,20 +172,20 @@ mod tests {
         let (lines, hash) = logged("raft=info,quorum_controller=info");
         let (nothing, same) = logged("image=error");
         expect_test::expect![[r#"
-            said:
+            log:
                0.000000s  node 1   INFO raft: takes a role role=Unattached epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Prospective epoch=0
                0.000000s  node 1   INFO raft: takes a role role=Candidate epoch=1
                0.000000s  node 1   INFO raft: takes a role role=Leader epoch=1 leader=1
                0.000060s  node 1   INFO quorum_controller: claims leadership epoch=1 next_write_offset=3
                0.000080s  node 1   INFO quorum_controller: activates: the log is empty: 6 bootstrap record(s) at metadata.version 4.4-IV2 from the zero checkpoint, in a metadata transaction epoch=1 log=Empty bootstrap_records=6 metadata_version="4.4-IV2"
-        "#]].assert_eq(&format!("said:\n{lines}"));
+        "#]].assert_eq(&format!("log:\n{lines}"));
         assert_eq!(nothing, "");
-        assert_eq!(hash, same, "to watch a run does not change it");
+        assert_eq!(hash, same, "logging must not change a run");
     }
 
     #[test]
-    fn unknown_crates_and_levels_are_refused_with_a_nearest_one() {
+    fn unknown_crates_and_levels_get_a_suggestion() {
         for (given, advice) in [
             ("raaft=debug", "did you mean raft?"),
             ("raft=dbug", "did you mean debug?"),

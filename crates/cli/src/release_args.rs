@@ -52,7 +52,7 @@ impl QuirkArgs {
             let what = format!("--with {both} and --without {both} contradict each other");
             return Err(Diagnosis::new(what).advice("keep one of them"));
         }
-        let named = |quirks: &[&'static str]| quirks.iter().map(|one| (*one).to_owned()).collect();
+        let named = |quirks: &[&'static str]| quirks.iter().map(|id| (*id).to_owned()).collect();
         if let Err(twice @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
             return Err(Diagnosis::new(twice.to_string()));
         }
@@ -67,7 +67,7 @@ impl QuirkArgs {
         self.planted
             .iter()
             .copied()
-            .chain(self.rules.iter().map(|one| one.id()))
+            .chain(self.rules.iter().map(|change| change.id()))
             .collect()
     }
 

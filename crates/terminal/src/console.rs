@@ -79,7 +79,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn colour_needs_a_terminal_and_no_objection() {
+    fn colour_needs_a_terminal_without_no_color() {
         assert_eq!(Style::of(true, None), Style::Colour);
         assert_eq!(Style::of(true, Some(OsStr::new(""))), Style::Colour);
         assert_eq!(Style::of(true, Some(OsStr::new("1"))), Style::Plain);

@@ -13,15 +13,15 @@ pub const MAX_LISTED: usize = 20;
 /// ```
 /// use terminal::Diagnosis;
 ///
-/// let told = Diagnosis::new("the properties file cannot be used")
+/// let error = Diagnosis::new("the properties file cannot be used")
 ///     .at("server.properties:3")
 ///     .expected("a number")
 ///     .found("\"one\"")
-///     .advice("node.id is the number that stands in meta.properties");
+///     .advice("node.id is the number in meta.properties");
 /// assert_eq!(
-///     told.to_string(),
+///     error.to_string(),
 ///     "error: the properties file cannot be used\n  at:       server.properties:3\n  expected: a number\n  \
-///      found:    \"one\"\n  hint:     node.id is the number that stands in meta.properties\n",
+///      found:    \"one\"\n  hint:     node.id is the number in meta.properties\n",
 /// );
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -84,12 +84,12 @@ impl Diagnosis {
 impl fmt::Display for Diagnosis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "error: {}", visible(&self.what))?;
-        let one = |text: &Option<String>| text.iter().cloned().collect::<Vec<_>>();
+        let optional = |text: &Option<String>| text.iter().cloned().collect::<Vec<_>>();
         let parts = [
-            ("at:", one(&self.place)),
-            ("expected:", one(&self.expected)),
+            ("at:", optional(&self.place)),
+            ("expected:", optional(&self.expected)),
             ("found:", self.found.clone()),
-            ("hint:", one(&self.advice)),
+            ("hint:", optional(&self.advice)),
         ];
         for (name, lines) in parts {
             for (at, line) in lines.iter().enumerate() {

@@ -5,9 +5,9 @@ use std::process::ExitCode;
 /// The results of a command, from the best to the worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Exit {
-    /// 0: success.
+    /// 0: success. Every expectation and invariant held.
     Held,
-    /// 130: Ctrl-C ended the command early, and all finished runs held.
+    /// 130: Ctrl-C ended the command early, and all finished runs passed.
     Interrupted,
     /// 1: a violation, a failed expectation, a refused format, or damage.
     Failed,
@@ -17,18 +17,18 @@ pub enum Exit {
 }
 
 impl Exit {
-    /// Failed if `not_held` is not zero.
-    pub fn failed_if(not_held: u64) -> Self {
-        if not_held == 0 {
+    /// Failed if `failures` is not zero.
+    pub fn failed_if(failures: u64) -> Self {
+        if failures == 0 {
             Exit::Held
         } else {
             Exit::Failed
         }
     }
 
-    /// Bad input if `not_read` is not zero.
-    pub fn bad_input_if(not_read: u64) -> Self {
-        if not_read == 0 {
+    /// Bad input if `unreadable` is not zero.
+    pub fn bad_input_if(unreadable: u64) -> Self {
+        if unreadable == 0 {
             Exit::Held
         } else {
             Exit::BadInput
@@ -66,7 +66,7 @@ mod tests {
     use super::Exit;
 
     #[test]
-    fn the_worst_counts() {
+    fn the_worst_status_wins() {
         assert_eq!(Exit::failed_if(0).max(Exit::bad_input_if(0)), Exit::Held);
         assert_eq!(Exit::failed_if(3).max(Exit::bad_input_if(0)), Exit::Failed);
         assert_eq!(

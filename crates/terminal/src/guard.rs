@@ -25,7 +25,7 @@ pub struct Guard<'a> {
     stream: Stream,
     style: Style,
     /// Whether the reader has closed the stream.
-    gone: bool,
+    is_closed: bool,
     /// The beginning of an incomplete character or colour sequence.
     pending: Vec<u8>,
 }
@@ -40,29 +40,29 @@ impl<'a> Guard<'a> {
             inner,
             stream,
             style,
-            gone: false,
+            is_closed: false,
             pending: Vec::new(),
         }
     }
 
-    fn pass(&mut self, bytes: &[u8]) -> io::Result<()> {
-        if self.gone || bytes.is_empty() {
+    fn forward(&mut self, bytes: &[u8]) -> io::Result<()> {
+        if self.is_closed || bytes.is_empty() {
             return Ok(());
         }
         let written = self.inner.write_all(bytes);
-        self.forgive(written)
+        self.ignore_closed(written)
     }
 
-    fn forgive(&mut self, done: io::Result<()>) -> io::Result<()> {
-        match done {
+    fn ignore_closed(&mut self, result: io::Result<()>) -> io::Result<()> {
+        match result {
             Err(error)
                 if self.stream == Stream::Diagnostics
                     || error.kind() == io::ErrorKind::BrokenPipe =>
             {
-                self.gone = true;
+                self.is_closed = true;
                 Ok(())
             }
-            done => done,
+            result => result,
         }
     }
 
@@ -71,8 +71,8 @@ impl<'a> Guard<'a> {
     fn next(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
         if bytes[0] == 0x1b && self.style == Style::Colour {
             match colour(bytes) {
-                Colour::Whole(length) => return Some((length, None)),
-                Colour::Beginning => return None,
+                Colour::Complete(length) => return Some((length, None)),
+                Colour::Prefix => return None,
                 Colour::None => {}
             }
         }
@@ -85,18 +85,18 @@ impl<'a> Guard<'a> {
         if bytes.len() < length {
             return None;
         }
-        let letter = std::str::from_utf8(&bytes[..length]).ok();
-        let letter = letter.and_then(|text| text.chars().next());
-        let Some(letter) = letter else {
+        let character = std::str::from_utf8(&bytes[..length]).ok();
+        let character = character.and_then(|text| text.chars().next());
+        let Some(character) = character else {
             // These bytes are not text. No command writes them.
             return Some((1, Some(String::from("\u{fffd}"))));
         };
-        let escape = is_hidden(letter) && !matches!(letter, '\n' | '\t');
+        let escape = is_hidden(character) && !matches!(character, '\n' | '\t');
         Some((
             length,
             escape.then(|| {
                 let mut shown = String::new();
-                push_escape(&mut shown, letter);
+                push_escape(&mut shown, character);
                 shown
             }),
         ))
@@ -104,8 +104,8 @@ impl<'a> Guard<'a> {
 }
 
 enum Colour {
-    Whole(usize),
-    Beginning,
+    Complete(usize),
+    Prefix,
     None,
 }
 
@@ -114,12 +114,12 @@ fn colour(bytes: &[u8]) -> Colour {
     for (at, byte) in bytes.iter().enumerate().take(MAX_COLOUR) {
         match (at, byte) {
             (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
-            (2.., b'm') => return Colour::Whole(at + 1),
+            (2.., b'm') => return Colour::Complete(at + 1),
             _ => return Colour::None,
         }
     }
     if bytes.len() < MAX_COLOUR {
-        Colour::Beginning
+        Colour::Prefix
     } else {
         Colour::None
     }
@@ -144,25 +144,25 @@ impl Write for Guard<'_> {
             match self.next(&bytes[at..]) {
                 Some((length, None)) => at += length,
                 Some((length, Some(escape))) => {
-                    self.pass(&bytes[shown..at])?;
-                    self.pass(escape.as_bytes())?;
+                    self.forward(&bytes[shown..at])?;
+                    self.forward(escape.as_bytes())?;
                     at += length;
                     shown = at;
                 }
                 None => break,
             }
         }
-        self.pass(&bytes[shown..at])?;
+        self.forward(&bytes[shown..at])?;
         self.pending = bytes[at..].to_vec();
         Ok(given.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
-        if self.gone {
+        if self.is_closed {
             return Ok(());
         }
         let flushed = self.inner.flush();
-        self.forgive(flushed)
+        self.ignore_closed(flushed)
     }
 }
 
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn colours_pass_where_they_are_wanted_and_nothing_else() {
+    fn only_colour_sequences_pass_unescaped() {
         let text = "\u{1b}[1;31mred\u{1b}[0m";
         assert_eq!(shown(Style::Colour, &[text.as_bytes()]), text);
         assert_eq!(
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn text_may_come_in_any_parts() {
+    fn output_does_not_depend_on_write_boundaries() {
         let text = "é\u{1b}[31m日\u{1b}[2J\u{9b}.";
         let whole = shown(Style::Colour, &[text.as_bytes()]);
         let bytes: Vec<&[u8]> = text.as_bytes().chunks(1).collect();
@@ -228,11 +228,11 @@ mod tests {
     }
 
     #[test]
-    fn a_reader_that_went_away_is_noted_and_no_error() {
+    fn a_closed_pipe_is_not_an_error() {
         let mut broken = Broken(io::ErrorKind::BrokenPipe);
         let mut guard = Guard::new(&mut broken, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_ok() && guard.flush().is_ok());
-        assert!(guard.gone);
+        assert!(guard.is_closed);
         let mut full = Broken(io::ErrorKind::StorageFull);
         let mut guard = Guard::new(&mut full, Stream::Results, Style::Plain);
         assert!(guard.write_all(b"x").is_err());

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 use determinism::unless_stopped;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// Calls a function on this thread. After [`Interrupt::awaited`], Ctrl-C ends the runs in it, and there is no result.
+/// Calls a function on this thread. After [`Interrupt::install`], Ctrl-C ends the runs in it, and there is no result.
 pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
-    unless_stopped(|| CAME.load(Ordering::Relaxed), run)
+    unless_stopped(|| RECEIVED.load(Ordering::Relaxed), run)
 }
 
 /// A bar on standard error, if that is a terminal.
@@ -19,36 +19,47 @@ pub fn progress_bar(count: u64, template: &str) -> ProgressBar {
     bar.with_style(style.expect("the template is well formed"))
 }
 
-/// Whether Ctrl-C was pressed. The first time it is noted, the second time it ends the program.
+/// Whether Ctrl-C was pressed. The first signal sets a flag, and the second terminates the program.
 #[derive(Clone, Copy, Debug)]
 pub struct Interrupt(&'static AtomicBool);
 
-static CAME: AtomicBool = AtomicBool::new(false);
-static AWAITED: OnceLock<()> = OnceLock::new();
+static RECEIVED: AtomicBool = AtomicBool::new(false);
+static HANDLER: OnceLock<()> = OnceLock::new();
 
 /// `timeout` signals the program and then its process group. Signals within this time are one request.
 const SAME_SIGNAL: Duration = Duration::from_millis(500);
 
-/// What a shell shows of a program that was ended by Ctrl-C.
-const ENDED_BY_INTERRUPT: i32 = 130;
+/// The status that a shell reports for a program that SIGINT terminated.
+const INTERRUPTED_STATUS: i32 = 130;
 
 impl Interrupt {
-    pub fn awaited() -> Self {
-        AWAITED.get_or_init(|| {
+    /// Installs the signal handler, unless that is done already.
+    pub fn install() -> Self {
+        HANDLER.get_or_init(|| {
             let mut first = None;
-            let noted = ctrlc::set_handler(move || {
-                CAME.store(true, Ordering::Relaxed);
+            let installed = ctrlc::set_handler(move || {
+                RECEIVED.store(true, Ordering::Relaxed);
                 if first.get_or_insert_with(Instant::now).elapsed() > SAME_SIGNAL {
-                    std::process::exit(ENDED_BY_INTERRUPT);
+                    std::process::exit(INTERRUPTED_STATUS);
                 }
             });
-            // Where no handler can be set, Ctrl-C goes on ending the program.
-            drop(noted);
+            // If no handler can be installed, Ctrl-C still terminates the program.
+            drop(installed);
         });
-        Interrupt(&CAME)
+        Interrupt(&RECEIVED)
     }
 
-    pub fn came(self) -> bool {
+    pub fn is_received(self) -> bool {
         self.0.load(Ordering::Relaxed)
+    }
+
+    #[doc(hidden)]
+    pub fn awaited() -> Self {
+        Self::install()
+    }
+
+    #[doc(hidden)]
+    pub fn came(self) -> bool {
+        self.is_received()
     }
 }

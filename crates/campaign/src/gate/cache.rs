@@ -7,11 +7,11 @@ use std::path::Path;
 
 use files::limits::MAX_SHARD_BYTES;
 
-use crate::result::Sighting;
+use crate::result::BuildRun;
 
 #[derive(Debug, Default)]
 pub(super) struct Cache {
-    known: BTreeMap<u64, Sighting>,
+    known: BTreeMap<u64, BuildRun>,
     file: Option<File>,
 }
 
@@ -29,15 +29,16 @@ impl Cache {
         }
     }
 
-    pub(super) fn get(&self, seed: u64) -> Option<Sighting> {
+    pub(super) fn get(&self, seed: u64) -> Option<BuildRun> {
         self.known.get(&seed).cloned()
     }
 
     /// A single append keeps the lines of concurrent commands apart, and its line break ends a torn line.
-    pub(super) fn add(&self, seed: u64, sighting: &Sighting) {
-        if let (Some(mut file), Ok(line)) =
-            (self.file.as_ref(), serde_json::to_string(&(seed, sighting)))
-        {
+    pub(super) fn add(&self, seed: u64, build_run: &BuildRun) {
+        if let (Some(mut file), Ok(line)) = (
+            self.file.as_ref(),
+            serde_json::to_string(&(seed, build_run)),
+        ) {
             let _ = file.write_all(format!("\n{line}").as_bytes());
         }
     }

@@ -9,17 +9,17 @@ use invariants::signature;
 use releases::Release;
 
 use super::cache::Cache;
-use super::decision::{Suspicion, ratio};
+use super::decision::{Evidence, ratio};
 use super::probe::{Probe, Translation};
 use super::tally::tally;
+use crate::build_run::distinct;
 use crate::campaign::Campaign;
 use crate::compared::{BASELINE, Change, ComparedFailure};
 use crate::jobs::Jobs;
-use crate::result::{SeedResult, Sighting, ViolationRecord};
-use crate::sighting::distinct;
+use crate::result::{BuildRun, SeedResult, ViolationRecord};
 use crate::summary::Summary;
 
-/// The events for which a failure is shrunk before the search, if it may be new and otherwise. A real node runs some thousand a second.
+/// The shrinking budget in events, for a possibly new failure and for a known one. A real node runs a few thousand events a second.
 const EFFORT: [u64; 2] = [60_000, 10_000];
 
 /// A release of jars in both builds. Each pair has the patched build first.
@@ -64,18 +64,18 @@ impl Gate {
 
     /// Adds the run of the baseline to a result, whose verdict then waits for [`Self::conclude`].
     pub(crate) fn add_to(&self, result: &mut SeedResult, campaign: &Campaign) {
-        let mut sighting = self.cache.get(result.seed).unwrap_or_else(|| {
+        let mut build_run = self.cache.get(result.seed).unwrap_or_else(|| {
             let SeedResult {
                 hash, violations, ..
             } = self.baseline.seed(result.seed, &[]);
-            let sighting = Sighting { hash, violations };
+            let build_run = BuildRun { hash, violations };
             if !self.baseline.has_driver_failure() {
-                self.cache.add(result.seed, &sighting);
+                self.cache.add(result.seed, &build_run);
             }
-            sighting
+            build_run
         });
-        sighting.accept(campaign.accepted());
-        result.baseline = Some(sighting);
+        build_run.accept(campaign.accepted());
+        result.baseline = Some(build_run);
     }
 
     /// Decides each failure once, and lets the seeds with an introduced one fail. The searches end at about `until`.
@@ -87,7 +87,7 @@ impl Gate {
     ) {
         let diverged = ratio(summary.diverged, summary.ran());
         let mut failures = tally(summary.pending.iter());
-        // The time goes to what can fail the gate. A consequence needs the result of its cause.
+        // Failures that can fail the gate are searched first. A consequence needs the result of its cause.
         let stage = |failure: &ComparedFailure| (failure.build(), failure.follows.is_some());
         failures.sort_by_key(|failure| {
             (
@@ -99,7 +99,7 @@ impl Gate {
         });
         let mut decided: Vec<ComparedFailure> = Vec::new();
         for group in failures.chunk_by(|first, second| stage(first) == stage(second)) {
-            let results = jobs.each(group.to_vec(), |mut failure| {
+            let results = jobs.map(group.to_vec(), |mut failure| {
                 let cause = decided
                     .iter()
                     .find(|cause| failure.follows.as_ref() == Some(&cause.signature));
@@ -110,7 +110,7 @@ impl Gate {
                 if !is_settled {
                     self.search(campaign, &mut failure, diverged, until);
                 }
-                // Coming later is no proof of a cause, so a failure that nothing explains stays open.
+                // Following another failure does not prove causation, so an unexplained failure stays undecided.
                 if is_settled
                     || failure.follows.is_some()
                         && failure.result != Change::Introduced
@@ -168,7 +168,7 @@ impl Gate {
             )
         });
         let mut was_first = false;
-        let (result, attempts) = Suspicion {
+        let (result, attempts) = Evidence {
             seeds,
             diverged,
             is_known,
@@ -219,7 +219,7 @@ impl Gate {
     }
 }
 
-/// Leaves a seed its introduced violations.
+/// Keeps only the violations that the patch introduced, and lists the shared and the fixed ones.
 pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
     let is = |change, record: &ViolationRecord| {
         decided

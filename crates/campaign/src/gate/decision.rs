@@ -18,7 +18,7 @@ const MAX_ROUNDS: u64 = 200;
 
 /// What the seeds say about one failure, from the side of the build that is suspected of it.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Suspicion {
+pub(super) struct Evidence {
     /// The number of seeds that have it only on this build, only on the other, and on both.
     pub(super) seeds: [u64; 3],
     /// The share of all seeds whose runs differ between the builds.
@@ -27,7 +27,7 @@ pub(super) struct Suspicion {
     pub(super) is_known: bool,
 }
 
-impl Suspicion {
+impl Evidence {
     /// Returns [`Change::Introduced`] if it belongs to the suspected build. `round` runs another schedule on this build and on the other,
     /// and returns whether each had the failure; `None` if there is no time for that. Its flag says that the verdict may depend on it.
     pub(super) fn decide(
@@ -54,7 +54,7 @@ impl Suspicion {
             return (Change::Shared, attempts);
         }
         let is_new = !self.is_known && !is_on_both;
-        // The first seed is the reason for the test, and so no evidence.
+        // The first failing seed prompted the test, so it does not count as evidence.
         let prior = (2.0 * of_seeds).min(1.0) * if is_new { of_divergence } else { 1.0 };
         let mut is_explained = false;
         while attempts.runs < MAX_ROUNDS

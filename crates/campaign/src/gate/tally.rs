@@ -51,7 +51,7 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 .chain(on(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
-                // A known failure with a cause of its own needs no other.
+                // A failure with its own known cause is not a consequence of the first one.
                 .filter(|_| {
                     violation
                         .probably

@@ -3,9 +3,9 @@ use engine::judge::Accepted;
 
 use super::cache::Cache;
 use super::comparison::apply;
-use super::decision::Suspicion;
+use super::decision::Evidence;
 use super::tally::tally;
-use crate::result::Sighting;
+use crate::result::BuildRun;
 use crate::{Change, SeedResult, Summary, ViolationRecord};
 
 /// In how many of 1,000 campaigns of 200 seeds a failure is called introduced. The rates of both builds are per thousand runs.
@@ -17,13 +17,13 @@ fn alarms(of_seeds: [u64; 2], of_search: [u64; 2], is_known: bool) -> usize {
             .collect();
         let seeds = [[true, false], [false, true], [true, true]]
             .map(|kind| runs.iter().filter(|run| **run == kind).count() as u64);
-        let suspicion = Suspicion {
+        let evidence = Evidence {
             seeds,
             diverged: 1.0,
             is_known,
         };
         seeds[0] > 0
-            && suspicion
+            && evidence
                 .decide(|_, _| Some(of_search.map(|rate| rng.chance(rate as _, 1000))))
                 .0
                 == Change::Introduced
@@ -52,7 +52,7 @@ fn a_new_failure_and_a_risen_rate_are_introduced() {
 #[test]
 fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_changed() {
     let decide = |diverged, round| {
-        Suspicion {
+        Evidence {
             seeds: [1, 0, 0],
             diverged,
             is_known: false,
@@ -69,7 +69,7 @@ fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_c
 #[test]
 fn a_suspicious_rate_without_a_search_is_undecided() {
     let decide = |seeds| {
-        Suspicion {
+        Evidence {
             seeds,
             diverged: 1.0,
             is_known: false,
@@ -84,7 +84,7 @@ fn a_suspicious_rate_without_a_search_is_undecided() {
 }
 
 /// A run with a violation of one invariant for each letter.
-fn run(signatures: &str) -> Sighting {
+fn run(signatures: &str) -> BuildRun {
     let records = signatures
         .chars()
         .zip(0..)
@@ -93,7 +93,7 @@ fn run(signatures: &str) -> Sighting {
             at_us,
             ..ViolationRecord::default()
         });
-    Sighting {
+    BuildRun {
         hash: 0,
         violations: records.collect(),
     }
@@ -134,13 +134,13 @@ fn seeds_fail_only_after_the_comparison_also_through_a_shard_file() {
 
 #[test]
 fn accepting_a_change_leaves_the_rest_of_its_invariant() {
-    let mut sighting = run("ab");
-    assert!(sighting.accept(&Accepted::All).is_empty());
+    let mut build_run = run("ab");
+    assert!(build_run.accept(&Accepted::All).is_empty());
     assert_eq!(
-        sighting.accept(&Accepted::Only(["a".to_owned()].into())),
+        build_run.accept(&Accepted::Only(["a".to_owned()].into())),
         ["a"]
     );
-    assert_eq!(sighting.violations, run("ab").violations[1..]);
+    assert_eq!(build_run.violations, run("ab").violations[1..]);
 }
 
 #[test]

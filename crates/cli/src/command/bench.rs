@@ -170,15 +170,15 @@ struct Measurement {
 /// Runs the command.
 pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let is_requested = |work: &Work| args.workloads.is_empty() || args.workloads.contains(work);
-    for (work, usual) in ALL.into_iter().filter(|(work, _)| is_requested(work)) {
-        let runs = args.runs.unwrap_or(usual);
+    for (work, default_runs) in ALL.into_iter().filter(|(work, _)| is_requested(work)) {
+        let runs = args.runs.unwrap_or(default_runs);
         let voters = if work.takes_voters() {
             args.voters.as_slice()
         } else {
             &[USUAL_VOTERS]
         };
         for voters in voters {
-            let line = measured((work, *voters), runs, args.times);
+            let line = measure((work, *voters), runs, args.times);
             let line = match args.output.form() {
                 OutputForm::Json => serde_json::to_string(&line).map_err(std::io::Error::from)?,
                 OutputForm::Text => text(work, &line),
@@ -190,18 +190,18 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
     Ok(Exit::Held)
 }
 
-fn measured((workload, voters): (Work, u64), runs: u64, times: u64) -> Measurement {
+fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measurement {
     process::reset_peak();
     let mut cpu_us = Vec::new();
     let (mut sum, mut digest) = (Measured::default(), Digest::new());
     for _ in 0..times {
         (sum, digest) = (Measured::default(), Digest::new());
         let clock = process::CpuClock::started();
-        workload.run(runs, voters, |measured| {
-            sum.events += measured.events;
-            sum.messages += measured.messages;
-            sum.simulated += measured.simulated;
-            digest.write_u64(measured.hash);
+        workload.run(runs, voters, |run| {
+            sum.events += run.events;
+            sum.messages += run.messages;
+            sum.simulated += run.simulated;
+            digest.write_u64(run.hash);
         });
         cpu_us.push(clock.elapsed_us());
     }

@@ -61,7 +61,10 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     } else if io::stdout().is_terminal() {
         return Err(Diagnosis::new("an archive cannot be written to a terminal")
             .at("--output -")
-            .advice("redirect the output to a file, and run docker exec, kubectl exec or ssh without -t")
+            .advice(
+                "redirect the output to a file, and run docker \
+                 exec, kubectl exec or ssh without -t",
+            )
             .into());
     } else {
         collector.write(console.out, &mut progress)?

@@ -100,11 +100,13 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
 fn is_scenario(name: &str) -> bool {
     Path::new(name)
         .extension()
-        .is_some_and(|it| it == "scenario")
+        .is_some_and(|extension| extension == "scenario")
 }
 
 fn is_path(name: &str) -> bool {
-    Path::new(name).extension().is_some_and(|it| it == "path")
+    Path::new(name)
+        .extension()
+        .is_some_and(|extension| extension == "path")
 }
 
 fn folder(name: &str) -> &str {
@@ -149,7 +151,7 @@ fn with_inputs(files: &[File]) -> Vec<File> {
         let is_input = !is_scenario(name) && !is_path(name);
         files
             .iter()
-            .any(|(one, _)| one == name || (is_input && folder(one) == folder(name)))
+            .any(|(chosen, _)| chosen == name || (is_input && folder(chosen) == folder(name)))
     })
     .collect()
 }
@@ -179,7 +181,7 @@ fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
         files::json::print(console, &json!({ "examples": rows.collect::<Vec<_>>() }))?;
         return Ok(Exit::Held);
     }
-    for group in files.chunk_by(|one, other| folder(one.0) == folder(other.0)) {
+    for group in files.chunk_by(|file, other| folder(file.0) == folder(other.0)) {
         let width = group
             .iter()
             .map(|(name, _)| name.len())

@@ -140,7 +140,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         Some(Err(NoStart::Scenario(problem))) => {
             return reject(console, &LocatedProblem::new(&source, problem));
         }
-        Some(Err(other)) => return Err(without_start(&source, &other).into()),
+        Some(Err(other)) => return Err(cannot_start(&source, &other).into()),
     };
     super::run::page::warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
@@ -152,7 +152,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let line = search
         .expectations
         .first()
-        .map(|one| Place::of(&source.text, one.span.start).line);
+        .map(|expectation| Place::of(&source.text, expectation.span.start).line);
     outcome.rows = page::rows(&outcome.searched, &source.shown(), |commands| {
         outcomes::with_inserted((&source, &scenario), &options, &[(line, commands)])
     });
@@ -174,7 +174,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let failing = report
         .as_ref()
         .map(|report| report.source.text.clone())
-        .or_else(|| with_unmet(&source, &outcome, line));
+        .or_else(|| failing_scenario(&source, &outcome, line));
     let written = args
         .write
         .as_ref()
@@ -200,7 +200,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     )
 }
 
-fn without_start(source: &ScenarioText, why: &NoStart) -> Diagnosis {
+fn cannot_start(source: &ScenarioText, why: &NoStart) -> Diagnosis {
     let advice = "end the scenario just before what you want to test; in a cluster at rest, --window 600ms covers one idle write";
     Diagnosis::new(why.to_string())
         .at(source.name.clone())
@@ -237,7 +237,11 @@ fn not_consulted(
 }
 
 /// The scenario with the commands of a path at whose end an expectation fails.
-fn with_unmet(source: &ScenarioText, outcome: &Outcome, line: Option<usize>) -> Option<String> {
+fn failing_scenario(
+    source: &ScenarioText,
+    outcome: &Outcome,
+    line: Option<usize>,
+) -> Option<String> {
     let (_, (_, commands)) = outcome
         .searched
         .outcomes

@@ -7,6 +7,8 @@ mod errors;
 mod page;
 mod tickets;
 
+use std::io;
+
 use clap::Args;
 use invariants::Invariants;
 use invariants::Skip;
@@ -187,7 +189,7 @@ fn any_rules() -> Rules {
     Release::V4_4_0.rules()
 }
 
-fn print(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
+fn print(subject: &Subject, console: &mut Console) -> io::Result<()> {
     match subject {
         Subject::Everything => print_everything(console),
         Subject::Release(release) => print_release(*release, console),
@@ -200,40 +202,37 @@ fn print(subject: &Subject, console: &mut Console) -> Result<(), CommandError> {
             introduction
                 .iter()
                 .try_for_each(|text| writeln!(console.out, "{text}\n"))?;
-            Ok(comparison.print(console)?)
+            comparison.print(console)
         }
         Subject::KnownBug(bug) => print_known_bug(bug, console),
         Subject::Mutant(mutant) => {
             let (name, summary) = (console.paint(Tone::Strong, mutant.name()), mutant.summary());
-            Ok(writeln!(
+            writeln!(
                 console.out,
                 "{name}\n  {summary}\n  no release has it; --with adds it"
-            )?)
+            )
         }
-        Subject::Ticket(ticket) => Ok(writeln!(console.out, "{ticket}")?),
-        Subject::Skip(skip) => Ok(writeln!(
+        Subject::Ticket(ticket) => writeln!(console.out, "{ticket}"),
+        Subject::Skip(skip) => writeln!(
             console.out,
             "{}: a skipped check. {}",
             skip.name(),
             skip.reason()
-        )?),
+        ),
         Subject::Finding(name, description) => {
             let name = console.paint(Tone::Strong, name);
-            Ok(writeln!(
+            writeln!(
                 console.out,
                 "{name}\n  {description}\n  the model has no fix for it, so --without cannot remove it"
-            )?)
+            )
         }
         Subject::Invariants(invariants) => print_invariants(invariants, console),
-        Subject::Conditions(conditions) => Ok(conditions.print(console)?),
-        Subject::Errors(errors) => Ok(errors.print(console)?),
+        Subject::Conditions(conditions) => conditions.print(console),
+        Subject::Errors(errors) => errors.print(console),
     }
 }
 
-fn print_invariants(
-    invariants: &[ExplainedInvariant],
-    console: &mut Console,
-) -> Result<(), CommandError> {
+fn print_invariants(invariants: &[ExplainedInvariant], console: &mut Console) -> io::Result<()> {
     for (id, description, source) in invariants {
         writeln!(
             console.out,
@@ -247,7 +246,7 @@ fn print_invariants(
     Ok(())
 }
 
-fn print_everything(console: &mut Console) -> Result<(), CommandError> {
+fn print_everything(console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, "releases")?;
     writeln!(
         console.out,
@@ -279,7 +278,7 @@ fn print_everything(console: &mut Console) -> Result<(), CommandError> {
     Ok(())
 }
 
-fn print_release(release: Release, console: &mut Console) -> Result<(), CommandError> {
+fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     let rules = release.rules();
     print_line(console, Tone::Strong, &release.title())?;
     let table = rules.features;
@@ -322,7 +321,7 @@ fn print_release(release: Release, console: &mut Console) -> Result<(), CommandE
     Ok(())
 }
 
-fn print_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> {
+fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
     writeln!(
         console.out,
         "{}: {}",
@@ -330,12 +329,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> 
         row.question
     )?;
     for behaviour in row.behaviours {
-        let release_names = releases_with(row, behaviour);
-        let release_names = if release_names.is_empty() {
-            "no release".to_owned()
-        } else {
-            release_names.join(" ")
-        };
+        let release_names = listed(&releases_with(row, behaviour));
         writeln!(console.out, "  {} ({release_names})", behaviour.name)?;
         writeln!(console.out, "    {}", behaviour.sentence)?;
     }
@@ -352,7 +346,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> Result<(), CommandError> 
     Ok(())
 }
 
-fn print_known_bug(bug: &Quirk, console: &mut Console) -> Result<(), CommandError> {
+fn print_known_bug(bug: &Quirk, console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
     writeln!(console.out, "  releases that have it: {}", affected(bug))?;
@@ -371,6 +365,10 @@ fn print_known_bug(bug: &Quirk, console: &mut Console) -> Result<(), CommandErro
 
 fn affected(bug: &Quirk) -> String {
     let names: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
+    listed(&names)
+}
+
+fn listed(names: &[&str]) -> String {
     if names.is_empty() {
         "no release".to_owned()
     } else {

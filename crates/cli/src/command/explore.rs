@@ -28,7 +28,7 @@ mod verdict;
 
 pub(crate) use chosen::exploration_of;
 
-use campaign::coverage::AllRuns;
+use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{SeedKind, shipped};
 use files::new_folder::{check_different, check_folder, check_new_file};
@@ -132,7 +132,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.counting.rules
         && let Some(path) = &args.counting.coverage
     {
-        let earlier = AllRuns::read(path)?;
+        let earlier = CoverageFile::read(path)?;
         runner.rules = campaign.rules();
         runner
             .rules
@@ -166,7 +166,7 @@ fn explore(
     mut ledger: Ledger,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let seeds = ledger.rest_of(args.seeds);
+    let seeds = ledger.remaining(args.seeds);
     let earlier = ledger.failed_before(args.seeds);
     print_resumed(console, args, &seeds, &earlier)?;
     let earlier_exit = Exit::failed_if(earlier.len() as u64);
@@ -178,12 +178,8 @@ fn explore(
         if args.check_jars().is_err() {
             return;
         }
-        ledger.take(result);
-        page::advance(&progress, result, before);
-        for line in page::new_findings(args, result, before) {
-            // If the stream stays broken, printing the summary fails.
-            let _ = progress.suspend(|| page::print_now(console, &line));
-        }
+        ledger.record(result);
+        page::report_seed(console, args, &progress, result, before);
     });
     progress.finish_and_clear();
     args.check_jars()?;

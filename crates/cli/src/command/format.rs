@@ -115,19 +115,11 @@ impl FromStr for DirectoryId {
 impl FormatArgs {
     /// The request with these options.
     pub fn request(&self) -> FormatRequest {
-        let quorum = match &self.quorum {
-            QuorumArgs {
-                standalone: true, ..
-            } => QuorumFlag::Standalone,
-            QuorumArgs {
-                no_initial_controllers: true,
-                ..
-            } => QuorumFlag::NoInitialControllers,
-            QuorumArgs {
-                initial_controllers: Some(voters),
-                ..
-            } => QuorumFlag::InitialControllers(voters.clone()),
-            QuorumArgs { .. } => QuorumFlag::None,
+        let quorum = match &self.quorum.initial_controllers {
+            _ if self.quorum.standalone => QuorumFlag::Standalone,
+            _ if self.quorum.no_initial_controllers => QuorumFlag::NoInitialControllers,
+            Some(voters) => QuorumFlag::InitialControllers(voters.clone()),
+            None => QuorumFlag::None,
         };
         FormatRequest {
             cluster_id: self.cluster_id.clone(),

@@ -57,26 +57,11 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
         }
         OutputForm::Text => print(&found, console)?,
     }
-    Ok(if found.problems.is_empty() {
-        Exit::Held
-    } else {
-        Exit::Failed
-    })
+    Ok(Exit::failed_if(found.problems.len() as u64))
 }
 
 fn print(info: &DirectoryInfo, console: &mut Console) -> Result<(), CommandError> {
-    if !info.found.is_empty() {
-        let heading = if info.found.len() == 1 {
-            "Found log directory:"
-        } else {
-            "Found log directories:"
-        };
-        writeln!(console.out, "{heading}")?;
-        for directory in &info.found {
-            writeln!(console.out, "  {directory}")?;
-        }
-        writeln!(console.out)?;
-    }
+    print_list(console, ["log directory", "log directories"], &info.found)?;
     if let Some(metadata) = &info.metadata {
         let pairs: Vec<String> = metadata
             .iter()
@@ -84,17 +69,18 @@ fn print(info: &DirectoryInfo, console: &mut Console) -> Result<(), CommandError
             .collect();
         writeln!(console.out, "Found metadata: {{{}}}\n", pairs.join(", "))?;
     }
-    if !info.problems.is_empty() {
-        let heading = if info.problems.len() == 1 {
-            "Found problem:"
-        } else {
-            "Found problems:"
-        };
-        writeln!(console.out, "{heading}")?;
-        for problem in &info.problems {
-            writeln!(console.out, "  {problem}")?;
-        }
-        writeln!(console.out)?;
+    Ok(print_list(
+        console,
+        ["problem", "problems"],
+        &info.problems,
+    )?)
+}
+
+/// `nouns` are the singular and the plural for the heading.
+fn print_list(console: &mut Console, nouns: [&str; 2], items: &[String]) -> std::io::Result<()> {
+    if items.is_empty() {
+        return Ok(());
     }
-    Ok(())
+    let noun = nouns[usize::from(items.len() > 1)];
+    writeln!(console.out, "Found {noun}:\n  {}\n", items.join("\n  "))
 }

@@ -99,7 +99,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
 }
 
 impl MatrixArgs {
-    /// Each release once. None if the options choose none.
+    /// The distinct releases of `--kafka` and `--rule`; empty without these options.
     fn chosen(&self) -> Result<Vec<Release>, Diagnosis> {
         let newest = [Release::Kip1170.published()];
         let named = if self.kafka.is_empty() && !self.rules.is_empty() {
@@ -112,8 +112,8 @@ impl MatrixArgs {
             let changed = release
                 .with_rules(&self.rules)
                 .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
-            for one in [*release, changed] {
-                chosen.extend((!chosen.contains(&one)).then_some(one));
+            for variant in [*release, changed] {
+                chosen.extend((!chosen.contains(&variant)).then_some(variant));
             }
         }
         Ok(chosen)
@@ -130,13 +130,13 @@ fn not_consulted(matrix: &Matrix) -> Vec<String> {
         let mut users = matrix
             .releases
             .iter()
-            .filter(|release| release.changes().iter().any(|one| one.id() == id));
+            .filter(|release| release.changes().iter().any(|change| change.id() == id));
         users.any(|release| {
             let others: Vec<RuleChange> = release
                 .changes()
                 .iter()
                 .copied()
-                .filter(|one| one.id() != id)
+                .filter(|change| change.id() != id)
                 .collect();
             let base = release.base().with_rules(&others).ok();
             let without = base.and_then(|base| Some((base, Matrix::compute(&[base]).ok()?)));

@@ -217,7 +217,7 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
     })
 }
 
-/// The lines that got `try`, `refused` or `all of`, and the added ones. Each of them permits something.
+/// The lines that got `try`, `refused` or `all of`, and the added ones. Each relaxes a check, so the user should review it.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     let (mut before, text) = (commands(old), new.shown());
     let changed = commands(new).filter(|statement| {

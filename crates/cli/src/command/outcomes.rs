@@ -164,13 +164,13 @@ pub(crate) fn with_inserted(
         .iter()
         .filter(|(_, commands)| !commands.is_empty());
     let parts = insertions.map(|(line, commands)| {
-        let each = commands.iter().map(|command| {
+        let lines = commands.iter().map(|command| {
             let may_fail = scenario.demands_effects() && command.can_lack_effect();
             let line = format!("{}{command}", if may_fail { "try " } else { "" });
             scenario::respelled(&line).unwrap_or(line)
         });
         let line = line.map(|line| format!("{line}:")).unwrap_or_default();
-        format!("{line}{}", each.collect::<Vec<_>>().join("; "))
+        format!("{line}{}", lines.collect::<Vec<_>>().join("; "))
     });
     let inserted = parts.collect::<Vec<_>>().join("; ");
     format!(
@@ -212,9 +212,10 @@ pub(crate) fn not_consulted(
 ) -> Vec<String> {
     changes.sort_unstable();
     changes.dedup();
-    // A run with half of a pair would compare nothing.
-    let is_single = |one: &&RuleChange| !changes.iter().any(|other| one.is_coupled_with(*other));
-    let ids = changes.iter().filter(is_single).map(|one| one.id());
+    // Coupled rules are only valid together, so neither can be switched off alone.
+    let is_single =
+        |change: &&RuleChange| !changes.iter().any(|other| change.is_coupled_with(*other));
+    let ids = changes.iter().filter(is_single).map(|change| change.id());
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
 }
 
@@ -231,6 +232,10 @@ pub(crate) fn warn_not_consulted(
     runs: &str,
 ) -> io::Result<()> {
     ids.iter().try_for_each(|id| {
-        writeln!(console.err, "warning: {id} was not consulted, or changed nothing: {runs} the same without it, so the result says nothing about this rule")
+        writeln!(
+            console.err,
+            "warning: {id} was not consulted, or changed nothing: {runs} the same \
+             without it, so the result says nothing about this rule"
+        )
     })
 }

@@ -30,7 +30,10 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
     if !viewer::is_alive() {
         let problem = Diagnosis::new("this build has no simulator for pages");
         return Err(problem
-            .advice("build kraftsim with `cargo xtask dist`: see docs/debugging.md#changing-a-run-in-the-browser")
+            .advice(
+                "build kraftsim with `cargo xtask dist`: see \
+                 docs/debugging.md#changing-a-run-in-the-browser",
+            )
             .into());
     }
     check_new_file(&args.page, "PAGE")?;

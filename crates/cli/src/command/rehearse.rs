@@ -85,7 +85,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
             verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
             args.require
                 .iter()
-                .for_each(|one| verdict.require((*one).into()));
+                .for_each(|requirement| verdict.require((*requirement).into()));
             verdict
         });
     let mut verdicts: Vec<Verdict> = verdicts.collect();
@@ -97,7 +97,7 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     }
     let summaries: Vec<Summary> = verdicts
         .iter()
-        .map(|one| Summary::of(&given, one, &runs))
+        .map(|verdict| Summary::of(&given, verdict, &runs))
         .collect();
     // If something cannot be written, the results are printed first.
     let written = write(args, console, (&given, &builds), &runs, &summaries[0]);
@@ -121,10 +121,9 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
     }
     check_absent_nodes(given, &nodes)?;
     let is_controller = |id: &NodeId| {
-        given
-            .subjects
-            .iter()
-            .any(|one| one.node() == *id && one.server().has_role(ProcessRole::Controller))
+        given.subjects.iter().any(|subject| {
+            subject.node() == *id && subject.server().has_role(ProcessRole::Controller)
+        })
     };
     let has_brokers = nodes
         .iter()
@@ -143,26 +142,20 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
         .at("--roll-brokers")
         .advice("--roll upgrades combined nodes"));
     }
-    let folders = [("--write", &args.write), ("--keep", &args.keep)];
-    check_different(&[folders[0], folders[1], ("--report", &args.report)])?;
-    for (option, target) in folders {
+    check_different(&[
+        ("--write", &args.write),
+        ("--keep", &args.keep),
+        ("--report", &args.report),
+    ])?;
+    let (data, plans) = (&args.copies.nodes.data, given.inputs.plans());
+    for (option, target) in [("--write", &args.write), ("--keep", &args.keep)] {
         if let Some(target) = target {
-            kept::is_outside_of_data(
-                option,
-                target,
-                &args.copies.nodes.data,
-                given.inputs.plans(),
-            )?;
+            kept::check_outside_data(option, target, data, plans)?;
             check_new_folder(target, option)?;
         }
     }
     if let Some(file) = &args.report {
-        kept::is_outside_of_data(
-            "--report",
-            file,
-            &args.copies.nodes.data,
-            given.inputs.plans(),
-        )?;
+        kept::check_outside_data("--report", file, data, plans)?;
         check_new_file(file, "--report")?;
     }
     Ok(())
@@ -236,13 +229,13 @@ fn print(
         ReportForm::Markdown => {
             summaries
                 .iter()
-                .try_for_each(|one| markdown::print(console, one))?;
+                .try_for_each(|summary| markdown::print(console, summary))?;
             note.map_or(Ok(()), |note| writeln!(console.out, "* {note}"))
         }
         ReportForm::Text | ReportForm::Json => {
             summaries
                 .iter()
-                .try_for_each(|one| text::print(console, one))?;
+                .try_for_each(|summary| text::print(console, summary))?;
             if args.verbose {
                 page::print(console, &given.subjects, &runs.first)?;
             }

@@ -131,7 +131,7 @@ pub(crate) fn run_with(
     }
     let run = |options: &Options| -> Result<Replayed, Refusal> {
         let source = scenarios::one(&args.scenario)?;
-        let report = run::report_under(source, options, secrets)?;
+        let report = run::report_with_secrets(source, options, secrets)?;
         Ok(Replayed::of(report))
     };
     let runs = || {
@@ -262,12 +262,14 @@ fn compare(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let events = first.trace.iter().zip(&second.trace);
-    let same = events.take_while(|(one, other)| one.is_like(other)).count();
-    let (one, other) = (first.trace.get(same), second.trace.get(same));
-    let identical = first.hash == second.hash && one.is_none() && other.is_none();
+    let same = events
+        .take_while(|(left, right)| left.is_like(right))
+        .count();
+    let (left, right) = (first.trace.get(same), second.trace.get(same));
+    let identical = first.hash == second.hash && left.is_none() && right.is_none();
     let new = |first: &[LineMessage], second: &[LineMessage]| -> Vec<LineMessage> {
-        let is_like = |one: &LineMessage, other: &LineMessage| {
-            one.line == other.line && is_same_output(&one.message, &other.message)
+        let is_like = |left: &LineMessage, right: &LineMessage| {
+            left.line == right.line && is_same_output(&left.message, &right.message)
         };
         let new = second
             .iter()
@@ -283,7 +285,7 @@ fn compare(
             identical,
             same_events: same,
             other_releases: releases,
-            difference: (!identical).then_some([one, other]),
+            difference: (!identical).then_some([left, right]),
             without_effect: warnings,
             failures,
         };
@@ -303,9 +305,9 @@ fn compare(
         print_line(console, Tone::Good, &line)?;
         return Ok(exit);
     }
-    let heading = match (one, other) {
-        (Some(one), Some(other)) => {
-            format!("event {} {}", same + 1, one.differs_from(other))
+    let heading = match (left, right) {
+        (Some(left), Some(right)) => {
+            format!("event {} {}", same + 1, left.differs_from(right))
         }
         (None, None) => "the same events, but messages or files differ".to_owned(),
         _ => format!("one run has only {}", counted(same as u64, "event")),
@@ -314,7 +316,7 @@ fn compare(
     for event in &first.trace[same.saturating_sub(MAX_BEFORE)..same] {
         writeln!(console.out, "  both:    {event}")?;
     }
-    for (name, event) in [("first: ", one), ("second:", other)] {
+    for (name, event) in [("first: ", left), ("second:", right)] {
         let text = event.map_or("no more events".to_owned(), ToString::to_string);
         writeln!(console.out, "  {name}  {text}")?;
     }
@@ -334,11 +336,11 @@ fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<Stri
     let pairs = first
         .iter()
         .zip(second)
-        .filter(|(one, other)| one.what != other.what);
+        .filter(|(left, right)| left.what != right.what);
     let pairs: BTreeSet<_> = pairs
-        .filter_map(|(one, other)| Some((one.release()?, other.release()?)))
+        .filter_map(|(left, right)| Some((left.release()?, right.release()?)))
         .collect();
-    let describe = |(one, other)| format!("{one} in the first run, {other} in the second");
+    let describe = |(left, right)| format!("{left} in the first run, {right} in the second");
     pairs.into_iter().map(describe).collect()
 }
 

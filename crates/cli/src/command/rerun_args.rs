@@ -10,7 +10,7 @@ use world::Wire;
 use crate::command::run::{inserted, wire};
 use crate::release_args::{QuirkArgs, build_parser};
 
-/// Callers build the argument structs of these commands with literals, so those cannot get the fields.
+/// These options are parsed separately, because a new field would break callers that build `StepArgs` or `ShrinkArgs` with a literal.
 #[derive(Clone, Debug, Default, Args)]
 pub(crate) struct RerunArgs {
     /// Take the run that `run --seeds` makes with this seed

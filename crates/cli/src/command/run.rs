@@ -2,13 +2,13 @@
 
 pub(crate) mod baseline;
 pub(crate) mod document;
+pub(crate) mod html;
 pub(crate) mod inserted;
 pub(crate) mod kafka_logs;
 pub(crate) mod keep;
 pub(crate) mod page;
 pub(crate) mod report;
 mod schedules;
-pub(crate) mod viewed;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -219,7 +219,7 @@ fn run_each(
             .iter()
             .try_for_each(|commands| inserted::insert(&mut source, commands))?;
         let mut load = Loader::beside(&source.path);
-        let report = unexplained(
+        let report = run_once(
             (source, &args.jars.bound),
             options,
             &mut load,
@@ -253,9 +253,14 @@ fn run_each(
         unreadable == 0 && jvm::Jars::of(*release).is_some_and(|jars| !jars.were_used())
     };
     match args.tested_jars().find(is_unused) {
-        Some(release) => Err(Diagnosis::new(format!("no scenario uses the jars that are given for {release}"))
-            .advice("bind each release once, and by the name that the scenarios use; without `release` and `on`, that is 4.4.0")
-            .into()),
+        Some(release) => Err(Diagnosis::new(format!(
+            "no scenario uses the jars that are given for {release}"
+        ))
+        .advice(
+            "bind each release once, and by the name that the scenarios \
+                 use; without `release` and `on`, that is 4.4.0",
+        )
+        .into()),
         None => Ok((reports, unreadable)),
     }
 }
@@ -320,10 +325,10 @@ fn save_page(
             .filter_map(|others| others.failed.first());
         failed.map(|(seed, _)| format!("{} fails with --seed {seed}", report.source.name))
     });
-    let page = viewed::PageOptions {
+    let page = html::PageOptions {
         typed: typed.as_deref(),
         secrets: Secrets::shown_if(args.show_secrets),
-        ..viewed::PageOptions::new(exit, failures.collect())
+        ..html::PageOptions::new(exit, failures.collect())
     };
     page.save(file, reports)?.warn(file, console);
     Ok(())
@@ -342,19 +347,19 @@ pub(crate) fn report_on(
     options: &Options,
     mut load: Loader,
 ) -> Result<RunReport, LocatedProblem> {
-    let mut report = unexplained((source, jars), options, &mut load, None, Secrets::Redacted)?;
+    let mut report = run_once((source, jars), options, &mut load, None, Secrets::Redacted)?;
     explain(&mut report, load);
     Ok(report)
 }
 
 /// Like [`report()`], but the secrets may be shown.
-pub(crate) fn report_under(
+pub(crate) fn report_with_secrets(
     source: ScenarioText,
     options: &Options,
     secrets: Secrets,
 ) -> Result<RunReport, LocatedProblem> {
     let mut load = Loader::beside(&source.path);
-    let mut report = unexplained((source, &[]), options, &mut load, None, secrets)?;
+    let mut report = run_once((source, &[]), options, &mut load, None, secrets)?;
     explain(&mut report, load);
     Ok(report)
 }
@@ -377,10 +382,10 @@ pub(crate) fn report_without_causes(
     options: &Options,
 ) -> Result<RunReport, LocatedProblem> {
     let mut load = Loader::beside(&source.path);
-    unexplained((source, jars), options, &mut load, None, Secrets::Redacted)
+    run_once((source, jars), options, &mut load, None, Secrets::Redacted)
 }
 
-fn unexplained(
+fn run_once(
     (source, jars): (ScenarioText, &[Release]),
     options: &Options,
     load: &mut Loader,

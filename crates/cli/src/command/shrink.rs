@@ -203,7 +203,7 @@ pub(crate) fn run_with(
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {
-            // If the file cannot be written, the scenario is printed, so that the search was not in vain.
+            // If the file cannot be written, the scenario is printed, so that the result is not lost.
             if !matches!(written, Ok(true)) {
                 write!(console.out, "{text}")?;
                 if is_masked {
@@ -262,9 +262,15 @@ fn nothing_to_shrink(
 ) -> Result<Exit, CommandError> {
     let failures = plain_run(source, jars, &source.text)?.outcome.failures;
     let why = failures.first().map_or_else(
-            || "no invariant is violated, and no expectation fails".to_owned(),
-            |first| format!("only a violation or a false expectation can be shrunk, and this fails otherwise: {}", first.message),
-        );
+        || "no invariant is violated, and no expectation fails".to_owned(),
+        |first| {
+            format!(
+                "only a violation or a false expectation can be \
+                 shrunk, and this fails otherwise: {}",
+                first.message
+            )
+        },
+    );
     writeln!(
         console.err,
         "{}: {}",
@@ -333,16 +339,11 @@ fn table(
             expectation: shrunk.expectation,
         });
         if args.output.form() == OutputForm::Text {
-            let Shortest {
-                invariant,
-                commands_before,
-                commands,
-                ..
-            } = shrunk;
+            let (commands_before, commands) = (shrunk.commands_before, shrunk.commands);
             writeln!(
                 console.out,
                 "{commands_before:>3} commands became {commands:>2} in {seconds:>4.1} s  {:<8} {}",
-                invariant.unwrap_or("expect"),
+                shrunk.invariant.unwrap_or("expect"),
                 visible(&source.name)
             )?;
         }
@@ -431,11 +432,7 @@ pub(crate) fn report_of(
 }
 
 fn commented(shrunk: &Shrunk) -> String {
-    let Shrunk {
-        violation,
-        scenario,
-        ..
-    } = shrunk;
+    let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     format!(
         "# {}.\n# {}: {}\n{scenario}",
         visible(&violation.to_string()),

@@ -17,7 +17,7 @@ use search::{Sweep, SweepEnding, SweepPoint};
 use self::results::{Group, Results};
 use super::outcomes;
 use super::run::report::{RunReport, reproducer, with_text};
-use super::run::{self, viewed};
+use super::run::{self, html};
 use crate::builds::Builds;
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputForm};
@@ -162,10 +162,10 @@ fn conclude(
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
         let reports = reports(source, results.bound, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
-        let page = viewed::PageOptions {
+        let page = html::PageOptions {
             typed: Some(&console.typed),
             secrets,
-            ..viewed::PageOptions::new(exit, details)
+            ..html::PageOptions::new(exit, details)
         };
         page.save(file, &reports)
             .map(|access| access.warn(file, console))
@@ -201,7 +201,7 @@ fn not_consulted(
                     sweep
                         .run_under(point, options)
                         .1
-                        .map(|one| one.hash_with_files)
+                        .map(|outcome| outcome.hash_with_files)
                 });
                 own != base || jobs.interrupted()
             })

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::io;
 
-use engine::describe::{counted, visible};
+use engine::describe::{self, counted, visible};
 use rehearse::diagnose::{Cause, NodeFacts};
 use rehearse::recovery::{Diagnosis, Instruction, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
 use rehearse::{MessageState, level_name};
 
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
-use crate::command::rehearse::{descriptions, text, tool_outputs};
+use crate::command::rehearse::{text, tool_outputs};
 use crate::output::print_line;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
@@ -36,7 +36,7 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         }
         lines
             .into_iter()
-            .map(|one| line(one.tone, format!("  {}", one.text)))
+            .map(|entry| line(entry.tone, format!("  {}", entry.text)))
     };
     let mut lines = vec![line(
         summary::tone(verdict.status()),
@@ -69,7 +69,7 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
     }
     lines
         .iter()
-        .try_for_each(|one| text::painted(console, "", one))?;
+        .try_for_each(|line| text::painted(console, "", line))?;
     if verbose {
         nodes(console, diagnosis)?;
         tool_outputs::print(console, diagnosis.tools())?;
@@ -104,7 +104,7 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     let has_damage = diagnosis
         .findings
         .iter()
-        .any(|one| one.cause == Cause::DamagedFile);
+        .any(|finding| finding.cause == Cause::DamagedFile);
     let mut problems: Vec<_> = diagnosis.verdict.problems.iter().collect();
     // The runs differ in which partitions are unavailable, and one list is enough.
     problems.dedup_by(|a, b| {
@@ -132,8 +132,8 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     lines.collect()
 }
 
-/// `room` is the number of lines that are left on the first screen.
-fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine> {
+/// `free_lines` is the number of lines that are left on the first screen.
+fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<SummaryLine> {
     let (procedures, mut lines) = (&diagnosis.procedures, vec![line(Tone::Faint, "")]);
     if diagnosis.verdict.has(
         |kind| matches!(kind, ProblemKind::Fault(finding) if finding.cause == Cause::UnsafeRestart),
@@ -149,7 +149,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, room: usize) -> Vec<SummaryLine>
     if procedures.is_empty() {
         lines.push(line(Tone::Strong, without_procedure(diagnosis)));
         let backup = script(&diagnosis.backup);
-        if verbose || lines.len() + 1 + backup.len() <= room {
+        if verbose || lines.len() + 1 + backup.len() <= free_lines {
             lines.push(line(
                 Tone::Strong,
                 "back up all nodes before any start or change:",
@@ -213,7 +213,7 @@ fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
     Some(format!(
         "the given files do not show the log ends of {} (such as {example}) on {}; stop these brokers, and run `kraftsim collect` on them",
         counted(partitions.len() as u64, "partition"),
-        descriptions::nodes(&unread.keys().copied().collect::<Vec<_>>()),
+        describe::nodes(&unread.keys().copied().collect::<Vec<_>>()),
     ))
 }
 
@@ -227,7 +227,7 @@ fn without_procedure(diagnosis: &Diagnosis) -> String {
     } else if diagnosis
         .findings
         .iter()
-        .any(|one| one.cause == Cause::Configuration)
+        .any(|finding| finding.cause == Cause::Configuration)
         || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))
     {
         ": change the configuration as described above, and diagnose again"
@@ -241,7 +241,7 @@ fn without_procedure(diagnosis: &Diagnosis) -> String {
             !ranges.is_empty()
                 || missing
                     .iter()
-                    .any(|one| !matches!(one, rehearse::Entity::PartitionFolder { .. }))
+                    .any(|entity| !matches!(entity, rehearse::Entity::PartitionFolder { .. }))
         }
         kind => matches!(kind, ProblemKind::Damage(_)),
     }) {
@@ -289,10 +289,10 @@ pub(super) fn print_procedure(
                 ),
             ];
             let assumed = diagnosis.verdict.assumptions();
-            lines.extend(assumed.map(|one| {
+            lines.extend(assumed.map(|assumption| {
                 line(
                     Tone::Warning,
-                    format!("# It is assumed that {}.", visible(&one.to_string())),
+                    format!("# It is assumed that {}.", visible(&assumption.to_string())),
                 )
             }));
             lines.extend(script(&procedure.commands));
@@ -309,7 +309,7 @@ pub(super) fn print_procedure(
     };
     Ok(lines
         .iter()
-        .try_for_each(|one| text::painted(console, "", one))?)
+        .try_for_each(|line| text::painted(console, "", line))?)
 }
 
 /// Renders instructions as a shell script, with everything but the commands as comments.
@@ -319,16 +319,16 @@ fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
     };
     let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
     for group in instructions.chunk_by(is_same) {
-        let mut nodes: Vec<_> = group.iter().filter_map(|one| one.node).collect();
+        let mut nodes: Vec<_> = group.iter().filter_map(|step| step.node).collect();
         nodes.dedup();
         let place = nodes
             .first()
-            .map(|_| format!("on {}: ", descriptions::nodes(&nodes)));
+            .map(|_| format!("on {}: ", describe::nodes(&nodes)));
         lines.push(line(
             Tone::Faint,
             format!("# {}{}", place.unwrap_or_default(), visible(&group[0].text)),
         ));
-        let commands = group.iter().filter_map(|one| one.shell.as_ref());
+        let commands = group.iter().filter_map(|step| step.shell.as_ref());
         lines.extend(commands.map(|shell| line(Tone::Strong, visible(shell))));
     }
     lines

@@ -93,8 +93,9 @@ fn bounds_text(bounds: Bounds) -> String {
         (bounds.reorderings, "reordering", "reorderings"),
         (bounds.timeouts, "early timeout", "early timeouts"),
     ];
-    let counts =
-        counts.map(|(count, one, many)| format!("{count} {}", if count == 1 { one } else { many }));
+    let counts = counts.map(|(count, singular, plural)| {
+        format!("{count} {}", if count == 1 { singular } else { plural })
+    });
     let window = Some(bounds.window)
         .filter(|window| window.as_micros() > 0)
         .map(|window| format!(", and for at least {}", window.with_unit()));
@@ -195,20 +196,15 @@ pub(super) fn print(
     if form == OutputForm::Json {
         return files::json::print(console, &document((name, bounds), outcome, report));
     }
-    let Searched {
-        states,
-        paths,
-        counterexample,
-        ..
-    } = &outcome.searched;
-    let size = format!("{}, {}", counted(*states, "state"), counted(*paths, "path"));
+    let (states, paths) = (outcome.searched.states, outcome.searched.paths);
+    let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
     writeln!(
         console.out,
         "{}\nbounds: {}",
         console.paint(Tone::Strong, &visible(name)),
         bounds_text(bounds)
     )?;
-    if let Some(found) = counterexample {
+    if let Some(found) = &outcome.searched.counterexample {
         let heading = format!(
             "a counterexample with {}, and none with fewer; {size}",
             counted(found.deviations.len() as u64, "fault")
@@ -252,10 +248,10 @@ pub(super) fn print(
         )?;
     }
     if outcome.unmet() > 0 {
-        let (unmet, paths) = (outcome.unmet(), counted(*paths, "path"));
+        let (unmet, paths) = (outcome.unmet(), counted(paths, "path"));
         let failed = format!("an expectation fails on {unmet} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
-        writeln!(console.out, "{failed}; {}", counted(*states, "state"))?;
+        writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
     }
     checks::print_gaps(console, &outcome.searched.checks)?;
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)

@@ -66,18 +66,19 @@ impl Comparison {
         let rows =
             (0..columns[0].len()).map(|at| columns.iter().map(|rows| rows[at]).collect::<Vec<_>>());
         let rows = rows.filter(|row| differ(row)).collect();
-        let each = |value: &dyn Fn(&Rules) -> String| rules.iter().map(value).collect::<Vec<_>>();
-        let versions = each(&|one| {
+        let per_release =
+            |value: &dyn Fn(&Rules) -> String| rules.iter().map(value).collect::<Vec<_>>();
+        let versions = per_release(&|rules| {
             let [oldest, newest] = [
-                one.features.minimum_supported,
-                one.features.latest_production,
+                rules.features.minimum_supported,
+                rules.features.latest_production,
             ]
             .map(engine::describe::version_name);
             format!("{oldest} to {newest}")
         });
         let bugs = QUIRKS.iter().map(|bug| {
-            let has = each(&|one| {
-                if one.quirks().any(|own| own.id == bug.id) {
+            let has = per_release(&|rules| {
+                if rules.quirks().any(|own| own.id == bug.id) {
                     "yes"
                 } else {
                     "no"
@@ -111,7 +112,11 @@ impl Comparison {
     }
 
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
-        let names: Vec<&str> = self.rules.iter().map(|one| one.release.name()).collect();
+        let names: Vec<&str> = self
+            .rules
+            .iter()
+            .map(|rules| rules.release.name())
+            .collect();
         if self.rows.is_empty() && self.others.is_empty() {
             return writeln!(
                 console.out,
@@ -126,14 +131,16 @@ impl Comparison {
                 console.paint(Tone::Strong, &row[0].full_name()),
                 row[0].question
             )?;
-            let each: Vec<_> = names
+            let cells: Vec<_> = names
                 .iter()
                 .zip(row)
                 .map(|(name, own)| (*name, own.behaviour))
                 .collect();
-            for same in each.chunk_by(|one, next| one.1 == next.1) {
-                let (names, behaviour) =
-                    (same.iter().map(|one| one.0).collect::<Vec<_>>(), same[0].1);
+            for same in cells.chunk_by(|entry, next| entry.1 == next.1) {
+                let (names, behaviour) = (
+                    same.iter().map(|entry| entry.0).collect::<Vec<_>>(),
+                    same[0].1,
+                );
                 writeln!(
                     console.out,
                     "  {} ({})\n    {}",
@@ -144,7 +151,7 @@ impl Comparison {
             }
         }
         for (what, values) in &self.others {
-            let each: Vec<String> = names
+            let cells: Vec<String> = names
                 .iter()
                 .zip(values)
                 .map(|(name, value)| format!("{name}: {value}"))
@@ -153,7 +160,7 @@ impl Comparison {
                 console.out,
                 "{}\n  {}",
                 console.paint(Tone::Strong, what),
-                each.join("; ")
+                cells.join("; ")
             )?;
         }
         Ok(())
@@ -173,7 +180,11 @@ impl Comparison {
             .iter()
             .map(|(what, values)| OtherDifference { what, values });
         Document {
-            releases: self.rules.iter().map(|one| one.release.name()).collect(),
+            releases: self
+                .rules
+                .iter()
+                .map(|rules| rules.release.name())
+                .collect(),
             rules: rules.collect(),
             others: others.collect(),
         }
@@ -181,5 +192,5 @@ impl Comparison {
 }
 
 fn differ<T: PartialEq>(values: &[T]) -> bool {
-    values.iter().any(|one| *one != values[0])
+    values.iter().any(|value| *value != values[0])
 }

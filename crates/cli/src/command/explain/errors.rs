@@ -88,12 +88,12 @@ impl Explained {
     }
 
     pub(super) fn document(&self) -> impl Serialize {
-        let errors = self.symptoms.iter().map(|one| ErrorDocument {
-            error: one.names[0],
-            code: one.code,
-            also: &one.names[1..],
-            meaning: one.meaning,
-            causes: one.causes,
+        let errors = self.symptoms.iter().map(|symptom| ErrorDocument {
+            error: symptom.names[0],
+            code: symptom.code,
+            also: &symptom.names[1..],
+            meaning: symptom.meaning,
+            causes: symptom.causes,
         });
         let cause = self.cause.map(|cause| CauseDocument {
             name: cause.name(),

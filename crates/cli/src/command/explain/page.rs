@@ -34,7 +34,7 @@ fn write_page(page: &mut String) -> fmt::Result {
     )?;
     writeln!(page, "|---|---|---|---|---|")?;
     for rule_set in RuleSet::ALL {
-        let rules = plain(rule_set);
+        let rules = rules_without_bugs(rule_set);
         let table = rules.features;
         let name = |version| {
             table
@@ -52,7 +52,7 @@ fn write_page(page: &mut String) -> fmt::Result {
     }
     let columns: Vec<Vec<RuleRow>> = RuleSet::ALL
         .iter()
-        .map(|rule_set| plain(*rule_set).rows())
+        .map(|rule_set| rules_without_bugs(*rule_set).rows())
         .collect();
     write_overview(page, &columns)?;
     let mut component = "";
@@ -119,7 +119,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             .collect();
         let bugs = QUIRKS.iter().filter(|bug| bug.field == row.full_name());
         let bug_ids: Vec<&str> = bugs
-            .filter(|bug| sets(bug.id, row) == behaviour.name)
+            .filter(|bug| behaviour_set_by(bug.id, row) == behaviour.name)
             .map(|bug| bug.id)
             .collect();
         let names_in_force = [names_in_force, bug_ids].concat().join(", ");
@@ -131,7 +131,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
     }
     for bug in QUIRKS.iter().filter(|bug| bug.field == row.full_name()) {
         if !bug.affects.is_empty() {
-            let releases: Vec<&str> = bug.affects.iter().map(|one| one.name()).collect();
+            let releases: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
             let (id, releases) = (bug.id, releases.join(", "));
             writeln!(page, "\nReleases with {id}: {releases}.")?;
         }
@@ -151,8 +151,8 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
 }
 
 /// The behaviour that a known bug sets.
-fn sets(bug: &str, row: &RuleRow) -> &'static str {
-    let rules = plain(RuleSet::V4_4)
+fn behaviour_set_by(bug: &str, row: &RuleRow) -> &'static str {
+    let rules = rules_without_bugs(RuleSet::V4_4)
         .with(bug)
         .expect("the bug is in the list");
     let rows = rules.rows();
@@ -164,7 +164,7 @@ fn sets(bug: &str, row: &RuleRow) -> &'static str {
 }
 
 /// The rules of a line without any known bug.
-fn plain(rule_set: RuleSet) -> Rules {
+fn rules_without_bugs(rule_set: RuleSet) -> Rules {
     let newest = Release::ALL
         .into_iter()
         .filter(|release| PATCHES.iter().all(|patch| patch.release != *release))

@@ -21,7 +21,7 @@ pub(super) fn is_signature(name: &str) -> bool {
             .all(|c| c.is_ascii_alphanumeric() || "/-._".contains(c))
 }
 
-/// A signature, or the standard spelling of a known bug, of a finding, or of one of the two words.
+/// A signature, or the standard spelling of a known bug, of a finding, or of `all` or `none`.
 pub(super) fn cause(given: &str) -> Result<&'static str, String> {
     let others = || {
         findings()
@@ -34,13 +34,23 @@ pub(super) fn cause(given: &str) -> Result<&'static str, String> {
         return Ok(given.to_owned().leak());
     }
     let found = others().find(|name| name.eq_ignore_ascii_case(given));
-    found.or(Quirk::named(given).ok().map(|bug| bug.id)).ok_or_else(|| {
-        let nearest = releases::nearest(given, findings().map(|(name, _)| name).chain(QUIRKS.iter().map(|bug| bug.id)));
-        format!("expected `all`, `none`, or a known bug, finding or signature that explore has printed, such as {nearest}")
-    })
+    found
+        .or(Quirk::named(given).ok().map(|bug| bug.id))
+        .ok_or_else(|| {
+            let nearest = releases::nearest(
+                given,
+                findings()
+                    .map(|(name, _)| name)
+                    .chain(QUIRKS.iter().map(|bug| bug.id)),
+            );
+            format!(
+                "expected `all`, `none`, or a known bug, finding or signature \
+             that explore has printed, such as {nearest}"
+            )
+        })
 }
 
-/// `None` if nothing is given.
+/// The policy for the values of `--accept`; `None` if there are none.
 pub(super) fn accepted(names: &[&str]) -> Result<Option<Accepted>, terminal::Diagnosis> {
     Ok(Some(match names {
         [] => return Ok(None),

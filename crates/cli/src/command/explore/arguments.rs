@@ -17,7 +17,7 @@ use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
 use campaign::jobs::MAX_JOBS;
 use campaign::shard::Shard;
-use campaign::{SeedKind, Seeds, WITHOUT_END};
+use campaign::{SeedKind, Seeds, UNBOUNDED};
 use rehearse::upgrade::published;
 
 const AFTER_HELP: &str = "\
@@ -101,8 +101,8 @@ pub struct ExploreArgs {
         default_value = "1..101",
         default_value_ifs([
             ("table", ArgPredicate::Equals("true".into()), Some("1..101")),
-            ("length", ArgPredicate::IsPresent, Some(WITHOUT_END)),
-            ("until_saturated", ArgPredicate::Equals("true".into()), Some(WITHOUT_END)),
+            ("length", ArgPredicate::IsPresent, Some(UNBOUNDED)),
+            ("until_saturated", ArgPredicate::Equals("true".into()), Some(UNBOUNDED)),
         ])
     )]
     pub seeds: Seeds,
@@ -213,7 +213,7 @@ impl ExploreArgs {
     }
 
     /// The file for a page about the whole result.
-    pub(super) fn report_of_several(&self) -> Option<&PathBuf> {
+    pub(super) fn campaign_report(&self) -> Option<&PathBuf> {
         self.report
             .as_ref()
             .filter(|_| !self.shows_one_seed() || self.upgrade.lists().is_some())
@@ -231,7 +231,7 @@ impl ExploreArgs {
         self.profile == SeedKind::UpgradePath || self.upgrade.lists().is_some()
     }
 
-    /// What the first line of the result begins with.
+    /// The profile or the upgrade, as the headline names it.
     pub(super) fn subject(&self) -> String {
         self.upgrade.lists().map_or_else(
             || self.profile.to_string(),
@@ -349,7 +349,11 @@ impl ExploreArgs {
             ),
         }];
         if !selection.situations.is_empty() {
-            let names: Vec<&str> = selection.situations.iter().map(|one| one.name()).collect();
+            let names: Vec<&str> = selection
+                .situations
+                .iter()
+                .map(|situation| situation.name())
+                .collect();
             words.push(format!("--situation {}", names.join(",")));
         }
         words.extend(selection.voters.map(|voters| format!("--voters {voters}")));
@@ -399,7 +403,7 @@ fn situation_parser() -> impl clap::builder::TypedValueParser<Value = Situation>
 fn quorum_parser() -> impl clap::builder::TypedValueParser<Value = QuorumKind> {
     PossibleValuesParser::new(QuorumKind::ALL.map(QuorumKind::name)).map(|name| {
         let mut all = QuorumKind::ALL.into_iter();
-        all.find(|one| one.name() == name)
+        all.find(|kind| kind.name() == name)
             .expect("the possible values are kinds of quorum")
     })
 }

@@ -9,7 +9,7 @@ use scenario::action::Declaration;
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::{RunReport, RunStatus};
-use crate::command::run::{self, keep, viewed};
+use crate::command::run::{self, html, keep};
 use files::scenarios::{ScenarioText, write_new};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
@@ -35,12 +35,12 @@ pub(super) fn report(
     if let Some(path) = args
         .report
         .as_ref()
-        .filter(|_| args.report_of_several().is_none())
+        .filter(|_| args.campaign_report().is_none())
     {
         let details = outcome.description.lines().filter(|_| is_hidden);
-        let page = viewed::PageOptions {
+        let page = html::PageOptions {
             typed: Some(typed),
-            ..viewed::PageOptions::new(exit, details.map(str::to_owned).collect())
+            ..html::PageOptions::new(exit, details.map(str::to_owned).collect())
         };
         page.save(path, std::slice::from_ref(&report))?;
     }
@@ -54,13 +54,13 @@ pub(super) fn report(
 pub(super) fn save_page(
     path: &Path,
     runs: &[RunReport],
-    page: viewed::PageOptions<'_>,
+    page: html::PageOptions<'_>,
     console: &mut Console,
 ) -> Result<(), CommandError> {
     if runs.is_empty() {
         writeln!(console.err, "no seed ran, so --report writes no page")?;
     } else {
-        let page = viewed::PageOptions {
+        let page = html::PageOptions {
             typed: Some(&console.typed),
             ..page
         };
@@ -116,8 +116,8 @@ pub(super) fn run_without_causes(
     let report = run::report_without_causes(source, &args.jars(), &options)
         .map_err(|_| defect(outcome, "it cannot be read again").found(text))?;
     // A seed ends at the endless loop of a real node, and its scenario continues.
-    let is_endless = |one: &invariants::Violation| {
-        one.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
+    let is_endless = |violation: &invariants::Violation| {
+        violation.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
     };
     let ends_early = args.has_jars() && report.outcome.violations.iter().any(is_endless);
     if ends_early || report.outcome.hash == outcome.hash {

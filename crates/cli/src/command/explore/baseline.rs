@@ -79,7 +79,8 @@ impl ExploreArgs {
     }
 }
 
-/// The options have the digests of the jars. The version of this program would not tell two of its builds apart.
+/// The cache file for these options, which include the digests of the jars; `None` if there is no cache. The key covers this
+/// executable, because two builds can have the same version.
 fn cache_of(options: &str) -> Option<PathBuf> {
     let mut digest = Digest::new();
     digest.write_bytes(options.as_bytes());

@@ -22,7 +22,7 @@ impl ExploreArgs {
         if let Some(bug) = self
             .accept
             .iter()
-            .find(|it| self.quirks.planted.contains(it))
+            .find(|cause| self.quirks.planted.contains(cause))
         {
             let what = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
@@ -76,7 +76,7 @@ impl ExploreArgs {
                 })
             }
             kind @ (SeedKind::All | SeedKind::Full) => {
-                // A profile that these releases or options rule out gives its turns to the others.
+                // A profile that these releases or options rule out gives its slots to the others.
                 let mix = if *kind == SeedKind::All {
                     SeedKind::mix()
                 } else {
@@ -89,8 +89,8 @@ impl ExploreArgs {
                 let possible = mix
                     .iter()
                     .filter(|(profile, _)| !needs_model(profile))
-                    .filter_map(|(profile, turns)| {
-                        Some((profile.name(), exploration(profile).ok()?, *turns))
+                    .filter_map(|(profile, slots)| {
+                        Some((profile.name(), exploration(profile).ok()?, *slots))
                     });
                 Ok(Campaign::of_several(possible.collect(), self.new_only))
             }

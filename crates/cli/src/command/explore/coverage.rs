@@ -14,7 +14,7 @@ use terminal::console::Tone;
 /// Fewer seeds are not expected to reach much.
 const FEW_SEEDS: u64 = 100;
 /// How many unreached points are listed without a coverage file.
-const NAMED: usize = 4;
+const MAX_LISTED: usize = 4;
 
 /// Says whether more seeds would probably reach something new.
 pub(super) fn saturation(summary: &Summary) -> String {
@@ -31,7 +31,7 @@ pub(super) fn saturation(summary: &Summary) -> String {
 fn missing<'a>(summary: &Summary, to_reach: &'a BTreeSet<Point>) -> Vec<&'a Point> {
     to_reach
         .iter()
-        .filter(|one| summary.coverage.times(one) == 0)
+        .filter(|point| summary.coverage.times(point) == 0)
         .collect()
 }
 
@@ -43,17 +43,17 @@ pub(super) struct Document<'a> {
 
 pub(super) fn document<'a>(summary: &'a Summary, to_reach: &BTreeSet<Point>) -> Document<'a> {
     let mut kinds: BTreeMap<&str, BTreeMap<&str, u64>> = BTreeMap::new();
-    for (one, count) in summary.coverage.each() {
+    for (point, count) in summary.coverage.iter() {
         kinds
-            .entry(&one.kind)
+            .entry(&point.kind)
             .or_default()
-            .insert(&one.what, count.times);
+            .insert(&point.what, count.times);
     }
     let missing = missing(summary, to_reach).into_iter();
     Document {
         reached: kinds,
         not_reached: missing
-            .map(|one| format!("{}: {}", one.kind, one.what))
+            .map(|point| format!("{}: {}", point.kind, point.what))
             .collect(),
     }
 }
@@ -64,16 +64,16 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
         return print_unreached(console, summary, ledger.to_reach());
     };
     let absent = file
-        .each()
-        .filter(|(one, _)| summary.coverage.times(one) == 0);
+        .iter()
+        .filter(|(point, _)| summary.coverage.times(point) == 0);
     let (earlier, never): (Vec<_>, Vec<_>) = absent.partition(|(_, seeds)| *seeds > 0);
     for (heading, all) in [
         ("reached by earlier runs only", earlier),
         ("never reached", never),
     ] {
         writeln!(console.out, "{heading}: {}", all.len())?;
-        for (one, _) in all {
-            writeln!(console.out, "  {}: {}", one.kind, visible(&one.what))?;
+        for (point, _) in all {
+            writeln!(console.out, "  {}: {}", point.kind, visible(&point.what))?;
         }
     }
     Ok(())
@@ -90,10 +90,10 @@ fn print_unreached(
     }
     let named: Vec<String> = missing
         .iter()
-        .take(NAMED)
-        .map(|one| format!("{} {}", one.kind, one.what))
+        .take(MAX_LISTED)
+        .map(|point| format!("{} {}", point.kind, point.what))
         .collect();
-    let more = match missing.len().saturating_sub(NAMED) {
+    let more = match missing.len().saturating_sub(MAX_LISTED) {
         0 => String::new(),
         more => format!("; and {more} more (--coverage FILE lists them)"),
     };

@@ -49,7 +49,7 @@ pub(super) fn document<'a>(
     ended: Ended,
 ) -> Document<'a> {
     let releases = args.kafka.iter().flat_map(|set| &set.0);
-    let releases: Vec<&str> = releases.map(|one| one.name()).collect();
+    let releases: Vec<&str> = releases.map(|release| release.name()).collect();
     let failures = summary
         .failures
         .iter()
@@ -58,7 +58,11 @@ pub(super) fn document<'a>(
     Document {
         profile: args.profile.name(),
         kafka: releases,
-        situations: args.situations.iter().map(|one| one.name()).collect(),
+        situations: args
+            .situations
+            .iter()
+            .map(|situation| situation.name())
+            .collect(),
         voters: args.voters,
         quorum: args.quorum.map(QuorumKind::name),
         with: &args.quirks.planted,
@@ -111,7 +115,7 @@ fn failure<'a>(args: &ExploreArgs, outcome: &'a SeedResult) -> FailedSeed<'a> {
 pub(super) fn by_invariant(summary: &Summary) -> BTreeMap<&str, u64> {
     summary
         .by_invariant
-        .each()
+        .iter()
         .map(|(id, count)| (id.as_str(), count.times))
         .collect()
 }

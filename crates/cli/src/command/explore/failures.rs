@@ -12,9 +12,9 @@ use serde_json::Value;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
+use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
-use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use crate::command::shrink::{Shrinking, report_of};
 use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
 use engine::describe::shell;
@@ -58,31 +58,31 @@ pub(super) fn keep(
     let groups = summary.groups();
     let count = groups.len();
     for (at, group) in groups.into_iter().enumerate() {
-        let seeds = group.worst;
+        let distinct = group.worst;
         let (mut folder, mut written) = (None, None);
         // Writing a failure runs it several times.
         let is_late = runner.until.is_some_and(|until| Instant::now() >= until)
-            && kept.iter().any(|one| one.written.is_some());
+            && kept.iter().any(|failure| failure.written.is_some());
         if args.writes_failures() && !is_late {
-            let (name, exists) = folder_for(args, seeds, &kept)?;
+            let (name, exists) = folder_for(args, distinct, &kept)?;
             if !exists {
                 let what = format!(
                     "failure {} of {count}, {}: looking for a shorter scenario",
                     at + 1,
-                    seeds.violation.id
+                    distinct.violation.id
                 );
                 written = Some(write(
                     args,
                     campaign,
-                    seeds,
+                    distinct,
                     &name,
-                    &shrinking(args, runner, seeds, what, count - at),
+                    &shrinking(args, runner, distinct, what, count - at),
                 )?);
             }
             folder = Some(args.failures.join(name));
         }
         let earlier_folders = group.failures.iter().map(|failure| {
-            if folder.is_none() || *failure == seeds {
+            if folder.is_none() || *failure == distinct {
                 return None;
             }
             let (name, exists) = folder_for(args, failure, &kept).ok()?;
@@ -103,26 +103,26 @@ pub(super) fn keep(
 fn shrinking<'a>(
     args: &ExploreArgs,
     runner: &'a Runner,
-    seeds: &DistinctFailure,
+    distinct: &DistinctFailure,
     what: String,
     failures: usize,
 ) -> Shrinking<'a> {
     let now = Instant::now();
     let share = |until: Instant| now + until.saturating_duration_since(now) / failures as u32;
     // An injected bug gets the full effort, because its shortest scenario is the point of injecting it.
-    let causes = &seeds.violation.known_bugs;
+    let causes = &distinct.violation.known_bugs;
     let is_injected = args
         .quirks
         .planted
         .iter()
-        .any(|id| causes.iter().any(|it| it == id));
+        .any(|id| causes.iter().any(|cause| cause == id));
     let effort = args.effort_source.events(
         args.effort,
         args.has_jars() || !causes.is_empty() && !is_injected,
     );
     // Every trial would wait for the watchdog.
     let is_endless = args.has_jars()
-        && seeds.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
+        && distinct.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
     Shrinking {
         jobs: &runner.jobs,
         effort: if is_endless { 0 } else { effort },
@@ -134,10 +134,10 @@ fn shrinking<'a>(
 /// The name of a failure's folder, and whether an earlier run wrote it. The folder of a known bug is never reused for a new failure.
 fn folder_for(
     args: &ExploreArgs,
-    seeds: &DistinctFailure,
+    distinct: &DistinctFailure,
     kept: &[KeptFailure],
 ) -> Result<(String, bool), Diagnosis> {
-    let (violation, seed) = (&seeds.violation, seeds.earliest);
+    let (violation, seed) = (&distinct.violation, distinct.earliest);
     // Returns the first name that is free or has this failure.
     let search = |stem: String| {
         let names = [stem.clone(), format!("{stem}-{seed}")].into_iter();
@@ -147,7 +147,7 @@ fn folder_for(
                 return Ok((name, false));
             }
             let is_taken = |other: &KeptFailure| other.folder.as_ref() == Some(&folder);
-            if !kept.iter().any(is_taken) && contains_failure(&folder, seeds)? {
+            if !kept.iter().any(is_taken) && contains_failure(&folder, distinct)? {
                 return Ok((name, true));
             }
         }
@@ -161,7 +161,7 @@ fn folder_for(
 }
 
 /// Whether a folder has this failure, with the same cause.
-fn contains_failure(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diagnosis> {
+fn contains_failure(folder: &Path, distinct: &DistinctFailure) -> Result<bool, Diagnosis> {
     let file = folder.join(SUMMARY_NAME);
     let bytes = disk::regular::read(&file, MAX_CONFIG_BYTES).unwrap_or_default();
     let Ok(stored) = serde_json::from_slice::<Value>(&bytes) else {
@@ -170,11 +170,11 @@ fn contains_failure(folder: &Path, seeds: &DistinctFailure) -> Result<bool, Diag
     format_version::of_json(&stored).map_err(|newer| newer.at(&file))?;
     let symptom = stored["violation"]["symptom"].as_str();
     Ok(folder.join(SHRUNK_NAME).is_file()
-        && stored["known_bugs"] == Value::from(&seeds.violation.known_bugs[..])
+        && stored["known_bugs"] == Value::from(&distinct.violation.known_bugs[..])
         && stored["signature"]
             .as_str()
-            .is_none_or(|stored| stored == seeds.violation.signature)
-        && symptom.is_none_or(|name| name == seeds.violation.symptom))
+            .is_none_or(|stored| stored == distinct.violation.signature)
+        && symptom.is_none_or(|name| name == distinct.violation.symptom))
 }
 
 /// The invariant with the symptom, or with the last word of the exit reason: `EXIT-1-LevelTooOld`.
@@ -186,45 +186,39 @@ fn folder_name(violation: &ViolationRecord) -> String {
 }
 
 /// The run of the earliest seed, its shortest scenario, and the run of this scenario.
-fn shortened(
+fn shrink_failure(
     args: &ExploreArgs,
     campaign: &Campaign,
-    seeds: &DistinctFailure,
+    distinct: &DistinctFailure,
     search: &Shrinking<'_>,
 ) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
-    let outcome = &campaign.replay(seeds.earliest);
+    let outcome = &campaign.replay(distinct.earliest);
     let names = QUIRKS
         .iter()
         .map(|bug| bug.id)
         .chain(findings().map(|(name, _)| name));
     let bugs: Vec<&str> = names
-        .filter(|name| seeds.violation.known_bugs.iter().any(|it| it == name))
+        .filter(|name| distinct.violation.known_bugs.iter().any(|bug| bug == name))
         .collect();
     let original = as_scenario::run_without_causes(args, outcome)?;
     let violation = outcome.violations.iter().find(|violation| {
-        violation.id == seeds.violation.id
+        violation.id == distinct.violation.id
             && violation
                 .breach
                 .exit_reason()
                 .map(node::ExitReason::stored_name)
-                == seeds.violation.exit
-            && (!args.has_jars() || invariants::signature(violation) == seeds.violation.signature)
+                == distinct.violation.exit
+            && (!args.has_jars()
+                || invariants::signature(violation) == distinct.violation.signature)
     });
-    let shrunk = violation.and_then(|one| {
-        search
-            .run(
-                &outcome.scenario,
-                &Given::new(),
-                (
-                    if args.has_jars() {
-                        engine::TrialEnd::like(one)
-                    } else {
-                        engine::TrialEnd::at(one)
-                    },
-                    &bugs,
-                ),
-            )
-            .ok()
+    let shrunk = violation.and_then(|violation| {
+        let end = if args.has_jars() {
+            engine::TrialEnd::like(violation)
+        } else {
+            engine::TrialEnd::at(violation)
+        };
+        let shrunk = search.run(&outcome.scenario, &Given::new(), (end, &bugs));
+        shrunk.ok()
     });
     let shrunk = shrunk.flatten().ok_or_else(|| {
         Diagnosis::new(format!("seed {} does not fail as a scenario", outcome.seed))
@@ -250,29 +244,29 @@ pub(super) fn runs_to_show(
             .collect();
     }
     // `keep` has returned the failures in the same order.
-    let mut known = kept.into_iter().map(|one| one.written?.run);
+    let mut known = kept.into_iter().map(|failure| failure.written?.run);
     let groups = summary.groups();
     let left = (1..=groups.len()).rev();
     let runs = groups
         .iter()
         .map(|group| group.worst)
         .zip(left)
-        .map(|(seeds, left)| {
-            let (id, seed) = (&seeds.violation.id, seeds.earliest);
+        .map(|(distinct, left)| {
+            let (id, seed) = (&distinct.violation.id, distinct.earliest);
             let what = format!("{id}: looking for a shorter scenario");
             let mut run = match known.next().flatten() {
                 Some(run) => run,
                 None => {
-                    shortened(
+                    shrink_failure(
                         args,
                         campaign,
-                        seeds,
-                        &shrinking(args, runner, seeds, what, left),
+                        distinct,
+                        &shrinking(args, runner, distinct, what, left),
                     )?
                     .2
                 }
             };
-            let count = counted(seeds.count, "seed");
+            let count = counted(distinct.count, "seed");
             run.outcome.title = Some(format!(
                 "{id} is violated in {count}, for example seed {seed}"
             ));
@@ -285,18 +279,18 @@ pub(super) fn runs_to_show(
 fn write(
     args: &ExploreArgs,
     campaign: &Campaign,
-    seeds: &DistinctFailure,
+    distinct: &DistinctFailure,
     name: &str,
     search: &Shrinking<'_>,
 ) -> Result<WrittenFailure, Diagnosis> {
-    let (original, shrunk, mut report) = shortened(args, campaign, seeds, search)?;
+    let (original, shrunk, mut report) = shrink_failure(args, campaign, distinct, search)?;
     SHRUNK_NAME.clone_into(&mut report.source.name);
     let mut written = WrittenFailure {
         commands: shrunk.commands,
         is_cut_short: search.is_over(),
         run: None,
     };
-    let summary = document(args, seeds, &shrunk);
+    let summary = document(args, distinct, &shrunk);
     write_folder(&args.failures, name, (&original, &report), &summary)?;
     written.run = args.report.is_some().then_some(report);
     Ok(written)
@@ -329,7 +323,7 @@ pub(super) fn write_folder(
     })
 }
 
-/// A transcript would describe the bug, so that the scenario would fail on a fixed build too.
+/// The text of a scenario file. On jars it omits the transcript, which records the bug and would fail on a fixed build.
 fn text_of(report: &RunReport) -> String {
     let text = report.written();
     text.split_inclusive('\n')
@@ -365,23 +359,25 @@ pub(super) struct FailureFile {
     pub(super) probably: Option<Vec<String>>,
 }
 
-fn document(args: &ExploreArgs, seeds: &DistinctFailure, shrunk: &Shrunk) -> FailureFile {
+fn document(args: &ExploreArgs, distinct: &DistinctFailure, shrunk: &Shrunk) -> FailureFile {
     let again = |seed: &u64| args.repeat_command(*seed);
     FailureFile {
         version: format_version::CURRENT,
         violation: Some(files::json::violation(&shrunk.violation)),
-        known_bugs: seeds.violation.known_bugs.clone(),
+        known_bugs: distinct.violation.known_bugs.clone(),
         profile: args.profile.name().to_owned(),
         kafka: args.releases(),
-        failing_seeds: seeds.count,
-        seeds: seeds.seeds.clone(),
-        original_seed: seeds.earliest,
+        failing_seeds: distinct.count,
+        seeds: distinct.seeds.clone(),
+        original_seed: distinct.earliest,
         commands_before: shrunk.commands_before,
         commands: shrunk.commands,
         steps: None,
-        again: seeds.seeds.iter().map(again).collect(),
-        signature: args.has_jars().then(|| seeds.violation.signature.clone()),
-        probably: args.has_jars().then(|| seeds.violation.probably.clone()),
+        again: distinct.seeds.iter().map(again).collect(),
+        signature: args
+            .has_jars()
+            .then(|| distinct.violation.signature.clone()),
+        probably: args.has_jars().then(|| distinct.violation.probably.clone()),
     }
 }
 

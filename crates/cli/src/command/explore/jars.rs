@@ -21,12 +21,8 @@ use engine::judge::describe_causes;
 impl ExploreArgs {
     /// The releases of jars among `--kafka`, `--from` and `--to`.
     pub(super) fn jars(&self) -> Vec<Release> {
-        let of_paths = self
-            .upgrade
-            .from
-            .iter()
-            .chain(&self.upgrade.to)
-            .flat_map(|list| &list.0);
+        let lists = self.upgrade.from.iter().chain(&self.upgrade.to);
+        let of_paths = lists.flat_map(|list| &list.0);
         let all = self.kafka.iter().flat_map(|set| &set.0).chain(of_paths);
         all.copied().filter(|release| release.is_jars()).collect()
     }
@@ -60,8 +56,12 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         to.0.iter().all(|release| release.is_jars())
     });
     if args.baseline.is_some() && !is_compared {
-        return Err(Diagnosis::new("--baseline compares two builds of Kafka")
-            .advice("name the other one with --kafka jars:DIR, or with --to jars:DIR and no modelled release"));
+        return Err(
+            Diagnosis::new("--baseline compares two builds of Kafka").advice(
+                "name the other one with --kafka jars:DIR, or with \
+                 --to jars:DIR and no modelled release",
+            ),
+        );
     }
     if !args.has_jars() {
         return args

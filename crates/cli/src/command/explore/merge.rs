@@ -86,7 +86,10 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
             .found(visible(&why))
-            .advice("merge with the kraftsim that ran them, and name each set of their jars with --jars DIR")
+            .advice(
+                "merge with the kraftsim that ran them, and name each \
+                 set of their jars with --jars DIR",
+            )
     })?;
     if args.has_jars() {
         args = args.with_default_release()?;
@@ -110,7 +113,7 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         Runner::new(given.jobs, None)?,
     );
     runner.gate = args.gate()?;
-    let are_own = runner.jobs.each(files.iter().collect(), |(_, file)| {
+    let same_build = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.is_of_this_build(&campaign)
     });
     if runner.jobs.interrupted() {
@@ -119,8 +122,8 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     args.check_jars()?;
     let others = files
         .iter()
-        .zip(are_own)
-        .filter(|(_, is_own)| *is_own != Some(true));
+        .zip(same_build)
+        .filter(|(_, is_same)| *is_same != Some(true));
     let problems: Vec<_> = others
         .map(|((path, _), _)| {
             ShardProblem::Foreign(path.clone(), "runs of another build".to_owned())
@@ -132,7 +135,7 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
     let mut kept = LedgerFiles::default();
     kept.coverage.clone_from(&given.coverage);
     let mut ledger = Ledger::begin(kept, campaign.to_reach())?;
-    ledger.take_merged(&whole.summary);
+    ledger.record_merged(&whole.summary);
     report::conclude(
         &args,
         &campaign,

@@ -1,3 +1,5 @@
+//! The progress of a campaign, and the result of a profile with faults as text.
+
 use std::io;
 
 use campaign::{Ended, Runner, SeedResult, Summary, ViolationRecord};
@@ -25,7 +27,7 @@ pub(super) fn progress(runner: &Runner, seeds: u64) -> ProgressBar {
     progress_bar(seeds, template)
 }
 
-/// Call it on the thread that holds standard error: another one would wait for that forever.
+/// Advances the bar. Only the thread that holds the lock on standard error may call this; any other would deadlock.
 pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summary) {
     progress.inc(1);
     if result.has_failed() && !result.is_pending() {
@@ -42,28 +44,25 @@ pub(super) fn slow_seed(seed: u64, waited: std::time::Duration) {
 }
 
 /// A line for each failure and each cause that no earlier seed had.
-pub(super) fn new_findings(
-    args: &ExploreArgs,
-    result: &SeedResult,
-    before: &Summary,
-) -> Vec<String> {
+fn new_findings(args: &ExploreArgs, result: &SeedResult, before: &Summary) -> Vec<String> {
     if args.seeds.count() == 1 || result.is_pending() {
         return Vec::new();
     }
     let found = format!("found with seed {}", result.seed);
-    let is_new = |one: &&ViolationRecord| {
+    let is_new = |violation: &&ViolationRecord| {
         result.path.is_none()
-            && !before.has(one)
-            && (args.verbose || one.known_bugs.is_empty() && result.predecessor_of(one).is_none())
+            && !before.has(violation)
+            && (args.verbose
+                || violation.known_bugs.is_empty() && result.predecessor_of(violation).is_none())
     };
     let mut lines: Vec<String> = result
         .violations
         .iter()
         .filter(is_new)
-        .map(|one| {
+        .map(|violation| {
             format!(
-                "{found} ({}): {one}",
-                args.describe_causes(&one.known_bugs, &one.probably)
+                "{found} ({}): {violation}",
+                args.describe_causes(&violation.known_bugs, &violation.probably)
             )
         })
         .collect();
@@ -90,10 +89,19 @@ pub(super) fn new_findings(
     lines
 }
 
-/// Prints a line at once, while seeds still run. Standard output is for the result.
-pub(super) fn print_now(console: &mut Console, line: &str) -> io::Result<()> {
-    writeln!(console.err, "{line}")?;
-    console.err.flush()
+/// Advances the bar, and prints new failures on standard error while seeds still run.
+pub(super) fn report_seed(
+    console: &mut Console,
+    args: &ExploreArgs,
+    progress: &ProgressBar,
+    result: &SeedResult,
+    before: &Summary,
+) {
+    advance(progress, result, before);
+    for line in new_findings(args, result, before) {
+        // If the stream stays broken, printing the summary fails.
+        let _ = progress.suspend(|| writeln!(console.err, "{line}").and(console.err.flush()));
+    }
 }
 
 /// Prints the failing seeds.
@@ -128,7 +136,7 @@ pub(super) fn failures(
         writeln!(console.out, "  again: {again}\n")?;
     }
     let more = summary.failures.iter().skip(MAX_PRINTED);
-    let more: Vec<String> = more.map(|one| one.seed.to_string()).collect();
+    let more: Vec<String> = more.map(|result| result.seed.to_string()).collect();
     if !more.is_empty() {
         writeln!(console.out, "… and of seeds {}\n", more.join(" "))?;
     }
@@ -198,7 +206,7 @@ pub(super) fn verdict(
 
 /// How many seeds have run, and why the other requested ones have not.
 pub(super) fn extent(args: &ExploreArgs, summary: &Summary, ended: Ended, unit: &str) -> String {
-    let is_bounded = !args.seeds.are_without_end();
+    let is_bounded = !args.seeds.is_unbounded();
     let why = match ended {
         Ended::Interrupted => ", then interrupted",
         Ended::Time if is_bounded => ", then out of time",

@@ -46,7 +46,7 @@ pub(super) fn shrunk(
     let none: &[String] = &[];
     let new = summary
         .new_paths
-        .each()
+        .iter()
         .map(|(failure, count)| (Some(failure), none, count.times, count.first_seed));
     // The shards of earlier versions do not say which paths have the same failure.
     let single = summary.failures.iter().filter(|result| {
@@ -58,7 +58,7 @@ pub(super) fn shrunk(
     });
     let known = summary
         .failed_for
-        .each()
+        .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
     let groups: Vec<_> = new
         .chain(single.map(|result| (None, none, 1, result.seed)))
@@ -70,7 +70,7 @@ pub(super) fn shrunk(
         0
     };
     let remaining = (1..=groups.len() as u32).rev();
-    let each = groups.into_iter().zip(remaining).map(
+    let paths = groups.into_iter().zip(remaining).map(
         |((failure, causes, seeds, seed), remaining): ((Option<&PathFailure>, _, _, _), _)| {
             let now = Instant::now();
             let until = runner
@@ -107,7 +107,7 @@ pub(super) fn shrunk(
             }
         },
     );
-    each.collect()
+    paths.collect()
 }
 
 impl FailedPath {

@@ -23,15 +23,15 @@ impl ReleaseSet {
             Release::Kip1170,
         ];
         let mixed = ReleaseSet(vec![Release::V4_3_1, Release::V4_4_0]);
-        let alone = alone.into_iter().map(|one| ReleaseSet(vec![one]));
+        let alone = alone.into_iter().map(|release| ReleaseSet(vec![release]));
         alone.chain([mixed]).collect()
     }
 }
 
 impl fmt::Display for ReleaseSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let name = |one: &Release| {
-            Jars::of(*one).map_or(one.to_string(), |jars| {
+        let name = |release: &Release| {
+            Jars::of(*release).map_or(release.to_string(), |jars| {
                 format!("{PREFIX}{}", jars.path().display())
             })
         };

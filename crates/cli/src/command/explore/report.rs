@@ -63,8 +63,8 @@ pub(super) fn conclude(
     let kept = kept?;
     noted?;
     let exit = exit(summary, ended, earlier);
-    if let Some(path) = args.report_of_several() {
-        let mut page = run::viewed::PageOptions::new(exit, Vec::new());
+    if let Some(path) = args.campaign_report() {
+        let mut page = run::html::PageOptions::new(exit, Vec::new());
         let runs = if args.runs_paths() {
             page.verdict = Some(upgrade::page_verdict(args, (summary, ended), &paths));
             let replays = upgrade::replays(campaign, summary, paths);
@@ -127,12 +127,12 @@ fn print(
 ) -> Result<(), CommandError> {
     let is_text = args.output.form() == OutputForm::Text;
     let is_shown = args.seeds.count() == 1 && (is_text || args.shows_one_seed());
-    let one = summary
+    let single_run = summary
         .last_seed()
         .filter(|_| is_shown)
         .map(|seed| campaign.replay(seed));
     let exit = exit(summary, ended, earlier);
-    let report = one.as_ref().filter(|_| args.shows_one_seed());
+    let report = single_run.as_ref().filter(|_| args.shows_one_seed());
     let report = report
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
@@ -173,13 +173,13 @@ fn print(
     }
     verdict::print(console, args, summary, failures)?;
     jars::print(console, args, summary)?;
-    let is_detailed = args.verbose || one.is_some();
+    let is_detailed = args.verbose || single_run.is_some();
     if is_detailed {
         writeln!(console.out)?;
         if !is_upgrade {
             page::failures(console, args, summary)?;
         }
-        if let Some(replay) = one.filter(|_| paths.is_empty()) {
+        if let Some(replay) = single_run.filter(|_| paths.is_empty()) {
             writeln!(console.out, "{}", replay.description)?;
         }
         if is_upgrade {

@@ -21,7 +21,7 @@ pub(super) fn report(
 ) -> Result<Vec<String>, CommandError> {
     for (point, count) in summary
         .coverage
-        .each()
+        .iter()
         .filter(|(point, _)| point.kind == NOT_AS_FORMATTED)
     {
         let again = args.repeat_command(count.first_seed);
@@ -69,7 +69,7 @@ fn differs(summary: &Summary, base: &Campaign) -> bool {
     let ignored: BTreeSet<_> = rules.map(|rule| Reached::from(rule).kind).collect();
     let is_complete = repeated.ran() == summary.ran();
     let [original, again] = [summary, &repeated].map(|runs| {
-        let points = runs.coverage.each().filter(|(point, count)| {
+        let points = runs.coverage.iter().filter(|(point, count)| {
             Some(count.first_seed) <= repeated.last_seed() && !ignored.contains(&*point.kind)
         });
         points.map(|(point, count)| (point, count.first_seed, is_complete.then_some(count.times)))

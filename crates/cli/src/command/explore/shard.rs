@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use campaign::shard::{MAX_SEEDS_OF_A_SHARD, Shard, ShardFile};
+use campaign::shard::{MAX_SEEDS_PER_SHARD, Shard, ShardFile};
 use campaign::{Campaign, Runner, Summary};
 use engine::describe::{counted, visible};
 use terminal::{CommandError, Console, Diagnosis, Exit};
@@ -26,9 +26,9 @@ fn open_or_create(
         return Err(Diagnosis::new("a shard shows no single run")
             .advice("leave out --shard, or the options that show one seed"));
     }
-    if !(shard.count..=shard.count * MAX_SEEDS_OF_A_SHARD).contains(&args.seeds.count()) {
+    if !(shard.count..=shard.count * MAX_SEEDS_PER_SHARD).contains(&args.seeds.count()) {
         let what = format!(
-            "each of {} needs 1 to {MAX_SEEDS_OF_A_SHARD} seeds",
+            "each of {} needs 1 to {MAX_SEEDS_PER_SHARD} seeds",
             counted(shard.count, "shard")
         );
         return Err(Diagnosis::new(what)
@@ -83,11 +83,7 @@ pub(super) fn run(
     let progress = page::progress(runner, rest.iter().map(|seeds| seeds.count()).sum());
     let mut written = Instant::now();
     let (summary, _) = runner.run(campaign, &rest, |result, before| {
-        page::advance(&progress, result, before);
-        for line in page::new_findings(args, result, before) {
-            // If the stream stays broken, printing the summary fails.
-            let _ = progress.suspend(|| page::print_now(console, &line));
-        }
+        page::report_seed(console, args, &progress, result, before);
         if written.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
             let _ = save(before);

@@ -80,7 +80,11 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         profile: name.trim_start_matches("./"),
         profile_file: text,
         kafka,
-        situation: args.situations.iter().map(|one| one.name()).collect(),
+        situation: args
+            .situations
+            .iter()
+            .map(|situation| situation.name())
+            .collect(),
         voters: words(args.voters.map(|voters| voters.to_string())),
         quorum: words(args.quorum.map(QuorumKind::name).map(str::to_owned)),
         with: &args.quirks.planted,

@@ -1,3 +1,5 @@
+//! `explore --table`: one campaign for each situation, kind of quorum and release.
+
 use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, Instant};
@@ -91,10 +93,10 @@ fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
         [] => ReleaseSet::usual(),
         given => given.to_vec(),
     };
-    let voters = args.voters.map_or(VOTERS.to_vec(), |one| vec![one]);
+    let voters = args.voters.map_or(VOTERS.to_vec(), |count| vec![count]);
     let quorums = args
         .quorum
-        .map_or(QuorumKind::ALL.to_vec(), |one| vec![one]);
+        .map_or(QuorumKind::ALL.to_vec(), |kind| vec![kind]);
     let situations = match args.situations.as_slice() {
         [] => Situation::ALL.to_vec(),
         given => given.to_vec(),
@@ -131,7 +133,7 @@ impl Cell {
         self.selection
             .situations
             .first()
-            .map_or("", |one| one.name())
+            .map_or("", |situation| situation.name())
     }
 
     fn voters(&self) -> u64 {
@@ -163,9 +165,9 @@ impl Total {
             cells: lines.len(),
             planned,
             ran: sum(Summary::ran),
-            failed: sum(|one| one.failed),
-            events: sum(|one| one.events),
-            simulated_us: sum(|one| one.simulated_us),
+            failed: sum(|summary| summary.failed),
+            events: sum(|summary| summary.events),
+            simulated_us: sum(|summary| summary.simulated_us),
             took,
             interrupted: lines.iter().any(|line| line.ended == Ended::Interrupted),
         }
@@ -223,7 +225,13 @@ fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Resul
         let ids: Vec<String> = outcome
             .violations
             .iter()
-            .map(|one| format!("{} ({})", one.id, describe_causes(&one.known_bugs)))
+            .map(|violation| {
+                format!(
+                    "{} ({})",
+                    violation.id,
+                    describe_causes(&violation.known_bugs)
+                )
+            })
             .collect();
         writeln!(
             console.out,
@@ -232,12 +240,8 @@ fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Resul
             args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed)
         )?;
     }
-    if summary.failed > MAX_LISTED as u64 {
-        writeln!(
-            console.out,
-            "    and {} more",
-            summary.failed - MAX_LISTED as u64
-        )?;
+    if let more @ 1.. = summary.failed.saturating_sub(MAX_LISTED as u64) {
+        writeln!(console.out, "    and {more} more")?;
     }
     console.out.flush()
 }
@@ -289,7 +293,7 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> impl Serialize 
             let ids: Vec<&str> = outcome
                 .violations
                 .iter()
-                .map(|one| one.id.as_str())
+                .map(|violation| violation.id.as_str())
                 .collect();
             let command =
                 args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed);
@@ -300,7 +304,12 @@ fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> impl Serialize 
             }
         });
         CellDocument {
-            kafka: cell.releases.0.iter().map(|one| one.name()).collect(),
+            kafka: cell
+                .releases
+                .0
+                .iter()
+                .map(|release| release.name())
+                .collect(),
             voters: cell.voters(),
             quorum: cell.quorum(),
             situation: cell.situation(),

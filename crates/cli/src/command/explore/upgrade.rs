@@ -64,7 +64,7 @@ pub(super) fn tables(
     if args.beyond {
         writeln!(console.out, "{}", table(summary))?;
     }
-    for (cause, count) in summary.causes.each().filter(|_| !args.new_only) {
+    for (cause, count) in summary.causes.iter().filter(|_| !args.new_only) {
         writeln!(
             console.out,
             "{cause:34}{:>7}, first with seed {}",
@@ -187,7 +187,7 @@ pub(super) fn replays(
 ) -> Vec<Replay> {
     let mut seeds: BTreeSet<u64> = summary
         .excused
-        .each()
+        .iter()
         .map(|(_, count)| count.first_seed)
         .collect();
     if seeds.is_empty() && failures.is_empty() {
@@ -293,12 +293,12 @@ pub(super) fn document<'a>(
     let outcomes: Vec<_> = outcomes.collect();
     let reached = summary
         .transitions
-        .each()
+        .iter()
         .map(|(transition, count)| TransitionCount {
             transition,
             paths: count.times,
         });
-    let causes = summary.causes.each().map(|(cause, count)| CauseCount {
+    let causes = summary.causes.iter().map(|(cause, count)| CauseCount {
         cause,
         paths: count.times,
         first_seed: count.first_seed,

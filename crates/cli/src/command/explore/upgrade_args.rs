@@ -10,15 +10,16 @@ use search::upgrade::Generator;
 use super::release_set::ReleaseSet;
 
 const ANY: &str = "any";
-const OF_OTHER_RUNS: [&str; 6] = ["profile", "kafka", "situations", "table", "beyond", "rules"];
+const CONFLICTING_OPTIONS: [&str; 6] =
+    ["profile", "kafka", "situations", "table", "beyond", "rules"];
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct UpgradeArgs {
     /// Test upgrade paths that begin on these releases or rule sets, or on `any`, which is the default with --to
-    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
+    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) from: Option<ReleaseList>,
     /// The releases, rule sets or jars:DIR to upgrade to, or `any`; the default with --from is the newest release
-    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = OF_OTHER_RUNS)]
+    #[arg(long, value_name = "RELEASE,…", value_parser = ReleaseList::parse, conflicts_with_all = CONFLICTING_OPTIONS)]
     pub(super) to: Option<ReleaseList>,
 }
 

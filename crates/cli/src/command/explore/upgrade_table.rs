@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use campaign::{Count, PathEnd, PathEvent, Summary};
+use campaign::{PathEnd, PathEvent, Summary};
 use engine::describe::counted;
 use search::upgrade::{Hazard, Outcome, Stage};
 use serde::Serialize;
@@ -78,8 +78,9 @@ impl RollbackRow {
         }
     }
 
-    /// The result for one feature says nothing about another, and a downgrade is no plain rollback.
-    fn is_of_guide(&self) -> bool {
+    /// Whether every upgrade passes through this stage. The result for one feature says nothing about another, and a downgrade
+    /// is not a plain rollback.
+    fn is_standard_stage(&self) -> bool {
         !matches!(self.stage, Stage::FeatureUpgrade | Stage::FeatureDowngrade)
     }
 
@@ -100,31 +101,19 @@ impl RollbackRow {
 
 impl UpgradeTable {
     pub(super) fn of(summary: &Summary) -> Self {
-        let hazards = summary.path_events.each().filter_map(
-            |(
-                event,
-                Count {
-                    times, first_seed, ..
-                },
-            )| {
-                let PathEvent::Hazard(name) = event else {
-                    return None;
-                };
-                let Hazard {
-                    name,
-                    precondition,
-                    workaround,
-                    ..
-                } = Hazard::named(name)?;
-                Some(HazardRow {
-                    name,
-                    paths: times,
-                    first_seed,
-                    precondition,
-                    workaround,
-                })
-            },
-        );
+        let hazards = summary.path_events.iter().filter_map(|(event, count)| {
+            let PathEvent::Hazard(name) = event else {
+                return None;
+            };
+            let hazard = Hazard::named(name)?;
+            Some(HazardRow {
+                name: hazard.name,
+                paths: count.times,
+                first_seed: count.first_seed,
+                precondition: hazard.precondition,
+                workaround: hazard.workaround,
+            })
+        });
         let mut hazards: Vec<_> = hazards.collect();
         hazards.sort_by_key(|row| Reverse(row.paths));
         let rollbacks: Vec<_> = Stage::ALL
@@ -133,7 +122,7 @@ impl UpgradeTable {
             .collect();
         let tried = rollbacks
             .iter()
-            .filter(|row| row.is_of_guide() && row.total() > 0);
+            .filter(|row| row.is_standard_stage() && row.total() > 0);
         let shown = tried
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathEnd::AsAsked);
@@ -198,13 +187,16 @@ impl UpgradeTable {
         let untried = self
             .rollbacks
             .iter()
-            .filter(|row| row.is_of_guide() && row.total() == 0);
+            .filter(|row| row.is_standard_stage() && row.total() == 0);
         lines.extend(
             untried.map(|row| format!("  no path has tried a rollback after {}", row.label())),
         );
         if self.made_dynamic > 0 {
             let paths = counted(self.made_dynamic, "path");
-            lines.push(format!("`upgrade --release-version` made a static quorum dynamic in {paths}; no rollback makes it static again (KAFKA-21426)"));
+            lines.push(format!(
+                "`upgrade --release-version` made a static quorum dynamic in \
+                 {paths}; no rollback makes it static again (KAFKA-21426)"
+            ));
         }
         lines
     }

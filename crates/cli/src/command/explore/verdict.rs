@@ -23,7 +23,7 @@ struct Entry<'a> {
     seeds: u64,
     causes: &'a [String],
     likely: &'a [String],
-    /// What a new failure looks like.
+    /// The description of a violation; `None` if its cause is known.
     example: Option<&'a str>,
     /// The worst consequence; `None` if none is worse than the first failure.
     worst: Option<&'a ViolationRecord>,
@@ -141,7 +141,7 @@ pub(super) fn print(
 fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     let line = |heading: &str, counts: &Counts<String>| {
         let parts: Vec<String> = counts
-            .each()
+            .iter()
             .map(|(name, count)| format!("{name} in {}", count.times))
             .collect();
         (!parts.is_empty()).then(|| format!("{heading}, by number of seeds: {}", parts.join(", ")))
@@ -166,7 +166,7 @@ pub(super) struct SeedCount {
 
 /// For each name, the number of its seeds and the first one.
 pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
-    let each = counts.each().map(|(name, count)| {
+    let entries = counts.iter().map(|(name, count)| {
         (
             name.clone(),
             SeedCount {
@@ -175,5 +175,5 @@ pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
             },
         )
     });
-    each.collect()
+    entries.collect()
 }

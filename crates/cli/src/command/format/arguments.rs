@@ -332,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn options_are_taken_as_the_tool_takes_them() {
+    fn options_are_parsed_like_kafka_storage() {
         for (given, expected) in [
             ("-c f -t x", "--config=f --cluster-id=x"),
             ("--con f --cl=x", "--config=f --cluster-id=x"),
@@ -366,7 +366,7 @@ mod tests {
     }
 
     #[test]
-    fn what_the_tool_refuses() {
+    fn invalid_arguments_are_rejected_like_kafka_storage() {
         for (given, message) in [
             ("-c f -t -abc", "expected one argument"),
             ("-c f -t", "expected one argument"),

@@ -80,9 +80,9 @@ impl CellOutcome {
         let mut node = phase.nodes.remove(&id).expect("the node was started");
         let activation = node.deciding_activation();
         let records = activation
-            .map(|one| one.records.clone())
+            .map(|activation| activation.records.clone())
             .unwrap_or_default();
-        let source = activation.map_or(SourceKind::None, |one| one.source);
+        let source = activation.map_or(SourceKind::None, |activation| activation.source);
         let begins = standing::log(&mut node.disk, prepared.config.server())
             .iter()
             .any(|batch| {
@@ -92,7 +92,7 @@ impl CellOutcome {
                     .filter_map(Result::ok);
                 let mut decoded =
                     data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
-                decoded.any(|one| matches!(one.record, MetadataRecord::BeginTransaction(_)))
+                decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
             });
         let write = if begins {
             Write::Transaction
@@ -102,7 +102,7 @@ impl CellOutcome {
         let outcome = CellOutcome {
             loses_formatted: phase.verdict == PhaseVerdict::Active
                 && prepared.formatted.is_some_and(|own| own != source),
-            deletes_legacy_file: prepared.has_legacy_file_unlike(&node.disk),
+            deletes_legacy_file: prepared.is_legacy_file_deleted_on(&node.disk),
             verdict: phase.verdict,
             source,
             records: records.len(),
@@ -114,11 +114,6 @@ impl CellOutcome {
             refusal: node.refusal,
         };
         (outcome, judgement)
-    }
-
-    /// `legacy-file`, …, `none`.
-    pub(super) fn source_name(&self) -> &'static str {
-        self.source.name()
     }
 
     /// The source, or why there is none.

@@ -42,8 +42,8 @@ impl Matrix {
         }
         Ok(Matrix {
             releases: releases.to_vec(),
-            formatters: started(formatters),
-            states: started(states),
+            formatters: start_all(formatters),
+            states: start_all(states),
         })
     }
 
@@ -60,7 +60,7 @@ impl Matrix {
     }
 }
 
-fn started<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell<T>> {
+fn start_all<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell<T>> {
     let cell = |(row, quorum, server, prepared)| {
         let (outcome, judgement) = CellOutcome::of(&prepared, server);
         Cell {
@@ -74,11 +74,11 @@ fn started<T: Send>(starts: Vec<(T, QuorumKind, Release, Prepared)>) -> Vec<Cell
     starts.into_par_iter().map(cell).collect()
 }
 
-/// Those of the releases that have this kind of quorum.
+/// The releases that support this kind of quorum.
 pub(super) fn with_quorum(releases: &[Release], quorum: QuorumKind) -> Vec<Release> {
-    let has_it = |release: &Release| {
+    let supports = |release: &Release| {
         quorum == QuorumKind::Static
             || release.base().rules().raft.voter_records != VoterRecords::Unsupported
     };
-    releases.iter().copied().filter(has_it).collect()
+    releases.iter().copied().filter(supports).collect()
 }

@@ -74,7 +74,7 @@ fn cell_document<T>(row: Row, cell: &Cell<T>) -> CellDocument {
         quorum: cell.quorum.name(),
         server: cell.server.name(),
         outcome: outcome.verdict.name(),
-        bootstrap_source: outcome.source_name(),
+        bootstrap_source: outcome.source.name(),
         bootstrap_records: outcome.records,
         write: outcome.write.map(Write::name),
         metadata_version: outcome.metadata_version,

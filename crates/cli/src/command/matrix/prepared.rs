@@ -197,7 +197,7 @@ impl Prepared {
     }
 
     /// Whether another disk lacks the legacy file that this one has.
-    pub(super) fn has_legacy_file_unlike(&self, disk: &SimDisk) -> bool {
+    pub(super) fn is_legacy_file_deleted_on(&self, disk: &SimDisk) -> bool {
         self.disk.has_entry(LEGACY_FILE) && !disk.has_entry(LEGACY_FILE)
     }
 

@@ -14,7 +14,7 @@ use super::cell::{Cell, CellOutcome, Write};
 use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
 use crate::command::run::report::RunReport;
-use crate::command::run::{self, viewed};
+use crate::command::run::{self, html};
 use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
@@ -22,7 +22,7 @@ const NOTE: &str = "A row is a disk, a column the release that starts with it. A
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";
 
 /// A cell with the scenario that shows it.
-struct Shown<'a> {
+struct CellScenario<'a> {
     outcome: &'a CellOutcome,
     title: String,
     commands: String,
@@ -76,7 +76,7 @@ pub(super) fn save(
         ));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
-    let cells: Vec<&Shown<'_>> = cells.flat_map(|(_, cells)| cells).collect();
+    let cells: Vec<&CellScenario<'_>> = cells.flat_map(|(_, cells)| cells).collect();
     let reports: Result<Vec<RunReport>, Diagnosis> = cells
         .into_par_iter()
         .map(|cell| cell.report(jars))
@@ -99,10 +99,10 @@ pub(super) fn save(
             .collect(),
     });
     let grids: Vec<Grid> = grids.collect();
-    let page = viewed::PageOptions {
+    let page = html::PageOptions {
         grids: &grids,
         typed: Some(typed),
-        ..viewed::PageOptions::new(terminal::Exit::Held, Vec::new())
+        ..html::PageOptions::new(terminal::Exit::Held, Vec::new())
     };
     page.save(path, &reports?).map(drop)
 }
@@ -122,13 +122,13 @@ fn table<'a, T: Copy + PartialEq>(
     commands: impl Fn(T, Release) -> String,
     (quorum, servers): (QuorumKind, &[Release]),
     cells: &'a [Cell<T>],
-) -> Vec<(String, Vec<Shown<'a>>)> {
+) -> Vec<(String, Vec<CellScenario<'a>>)> {
     rows.map(|(name, row)| {
         let of_row = servers.iter().copied().filter_map(|server| {
             let mut cells = cells.iter();
             let cell = cells
                 .find(|cell| cell.quorum == quorum && cell.row == row && cell.server == server)?;
-            Some(Shown {
+            Some(CellScenario {
                 outcome: &cell.outcome,
                 title: format!("{name}, {} quorum, started on {server}", quorum.name()),
                 commands: format!("quorum {}\n{}", quorum.name(), commands(row, server)),
@@ -179,10 +179,10 @@ fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String
     }
 }
 
-impl Shown<'_> {
+impl CellScenario<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
     fn report(&self, jars: &[Release]) -> Result<RunReport, Diagnosis> {
-        let Shown {
+        let CellScenario {
             title,
             commands,
             server,

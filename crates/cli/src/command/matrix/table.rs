@@ -98,8 +98,8 @@ fn label(release: Release) -> String {
         return release.to_string();
     }
     let changes = release.changes().iter();
-    changes.fold(release.base().to_string(), |all, one| {
-        format!("{all}\n+{}={}", one.name, one.behaviour)
+    changes.fold(release.base().to_string(), |all, change| {
+        format!("{all}\n+{}={}", change.name, change.behaviour)
     })
 }
 
@@ -199,7 +199,7 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
                 quorum.name(),
                 server.name(),
                 outcome.verdict.name(),
-                outcome.source_name(),
+                outcome.source.name(),
                 &outcome.records.to_string(),
                 outcome.write.map_or("", super::cell::Write::name),
                 outcome.metadata_version.unwrap_or(""),

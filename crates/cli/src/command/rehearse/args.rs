@@ -223,7 +223,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_a_typed_number_of_seeds_is_given() {
+    fn an_explicit_seed_count_is_distinguished_from_the_default() {
         for (more, is_given) in [(None, false), (Some("--seeds=32"), true)] {
             let words = ["rehearse", "-c", "file", "--on", "4.4.0"]
                 .into_iter()

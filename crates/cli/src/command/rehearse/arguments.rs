@@ -58,7 +58,7 @@ pub(super) fn assign(
     before: &BTreeMap<NodeId, Release>,
     assignments: &[Assignment],
 ) -> Result<BTreeMap<NodeId, Release>, Diagnosis> {
-    one_release_each(assignments)?;
+    check_no_conflict(assignments)?;
     let mut assigned = before.clone();
     for assignment in assignments
         .iter()
@@ -84,13 +84,19 @@ fn check_default_is_used(
     assignments: &[Assignment],
     assigned: &BTreeMap<NodeId, Release>,
 ) -> Result<(), Diagnosis> {
-    let mut for_all = assignments.iter().filter(|one| one.node.is_none());
-    let unused = for_all.find(|one| !assigned.values().any(|release| *release == one.release));
+    let mut for_all = assignments
+        .iter()
+        .filter(|assignment| assignment.node.is_none());
+    let unused = for_all.find(|assignment| {
+        !assigned
+            .values()
+            .any(|release| *release == assignment.release)
+    });
     match unused {
         None => Ok(()),
-        Some(one) => Err(Diagnosis::new(format!(
+        Some(assignment) => Err(Diagnosis::new(format!(
             "{} is given for all nodes, but every node has its own release",
-            one.release
+            assignment.release
         ))
         .expected("a node without a release of its own")
         .advice("remove one of them; for a release after a restart, add another --then")),
@@ -99,20 +105,20 @@ fn check_default_is_used(
 
 /// Refuses two releases for the same node, or twice for all nodes, in one phase: one of them would be dropped. One for
 /// all and another for a single node is not a contradiction.
-fn one_release_each(assignments: &[Assignment]) -> Result<(), Diagnosis> {
-    for (at, one) in assignments.iter().enumerate() {
+fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
+    for (at, assignment) in assignments.iter().enumerate() {
         let mut earlier = assignments[..at].iter();
-        let Some(other) = earlier.find(|other| other.node == one.node) else {
+        let Some(other) = earlier.find(|other| other.node == assignment.node) else {
             continue;
         };
-        if other.release != one.release {
-            let whose = match one.node {
+        if other.release != assignment.release {
+            let whose = match assignment.node {
                 Some(node) => format!("node {node}"),
                 None => "all nodes".to_owned(),
             };
             let what = format!(
                 "two releases for {whose} in one step: {} and {}",
-                other.release, one.release
+                other.release, assignment.release
             );
             return Err(Diagnosis::new(what)
                 .expected("one release for all nodes, and at most one for each node")
@@ -131,7 +137,7 @@ mod tests {
     }
 
     #[test]
-    fn one_for_all_and_one_for_a_node() {
+    fn the_release_of_a_node_overrides_the_default() {
         let nodes = [NodeId(1), NodeId(2)];
         let assigned = assign(&nodes, &BTreeMap::new(), &parsed("2=4.4.0,4.3.1")).unwrap();
         assert_eq!(assigned[&NodeId(1)].to_string(), "4.3.1");

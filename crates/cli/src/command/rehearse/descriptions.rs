@@ -1,6 +1,6 @@
 //! Descriptions of steps and their results.
 
-use records::NodeId;
+use engine::describe::nodes;
 use rehearse::{CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, level_name, on, sequence};
 
 /// Describes a phase by its step. `None` is the first start.
@@ -19,11 +19,6 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
         );
     };
     step.to_string()
-}
-
-/// `node 1`, `nodes 1 and 2`, `nodes 1, 2 and 3`.
-pub(in crate::command) fn nodes(ids: &[NodeId]) -> String {
-    engine::describe::nodes(ids)
 }
 
 /// Where a process was killed.

@@ -66,7 +66,7 @@ pub(super) fn document(
         phases: rehearsal
             .phases
             .iter()
-            .map(|one| phase(subjects, one, secrets))
+            .map(|outcome| phase(subjects, outcome, secrets))
             .collect(),
         violations: rehearsal.violations.iter().map(json::violation).collect(),
         hash: format!("{:016x}", rehearsal.hash),
@@ -270,7 +270,7 @@ fn found(subject: &Subject) -> (NodeId, FoundFiles) {
         files: subject
             .found
             .iter()
-            .map(|one| file(&one.name, one.content.len() as u64, one.text()))
+            .map(|entry| file(&entry.name, entry.content.len() as u64, entry.text()))
             .collect(),
         notes: subject.loaded.notes.clone(),
     };
@@ -321,7 +321,7 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase 
             let files = list(&mut disk, subject.server(), &subject.config_path);
             files
                 .iter()
-                .map(|one| file(&one.name, one.size, one.text(&mut disk).as_deref()))
+                .map(|entry| file(&entry.name, entry.size, entry.text(&mut disk).as_deref()))
                 .collect()
         }),
     }
@@ -380,9 +380,9 @@ fn node_summary(node: &NodeOutcome) -> Node {
         refusal: node.refusal.clone(),
         leader: node.leader.map(|leader| leader.0),
         hangs: node.hangs.clone(),
-        bootstrap_source: activation.map_or("none", |one| one.source.name()),
-        bootstrap_records: activation.map_or(0, |one| one.records.len()),
-        activation: activation.map(|one| one.text.clone()),
+        bootstrap_source: activation.map_or("none", |activation| activation.source.name()),
+        bootstrap_records: activation.map_or(0, |activation| activation.records.len()),
+        activation: activation.map(|activation| activation.text.clone()),
         warnings: node.warnings.clone(),
     }
 }

@@ -33,15 +33,15 @@ impl Given {
             .read_with_archives(&copies.archives, &releases, console)?;
         let copies = &as_collected(copies, &subjects);
         let plans = plans(copies, steps, &mut subjects, &releases)?;
-        let not_checked = subjects.iter().flat_map(|one| &one.not_checked);
-        let doubtful = not_checked.filter_map(|one| match one {
+        let not_checked = subjects.iter().flat_map(|subject| &subject.not_checked);
+        let doubtful = not_checked.filter_map(|gap| match gap {
             NotChecked::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
         let doubtful: Vec<String> = doubtful.collect();
         let nodes = subjects
             .iter_mut()
-            .map(|one| (one.node(), node_input(one, &doubtful)))
+            .map(|subject| (subject.node(), node_input(subject, &doubtful)))
             .collect();
         let mut inputs = if copies.live_copies {
             Inputs::of_running(plans, nodes)
@@ -113,18 +113,18 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     let service = subject.setting("node.id").service;
     node.is_vote_assumed =
         subject.has_idle_command() || service.as_ref().is_some_and(|name| doubtful.contains(name));
-    for one in &subject.not_checked {
-        node.not_checked.push((one.name(), one.to_string()));
+    for gap in &subject.not_checked {
+        node.not_checked.push((gap.name(), gap.to_string()));
         node.assumed
-            .extend(one.is_assumption().then(|| one.to_string()));
-        if let NotChecked::NoVolume { dir } = one {
+            .extend(gap.is_assumption().then(|| gap.to_string()));
+        if let NotChecked::NoVolume { dir } = gap {
             node.without_volume.push(dir.clone());
         }
-        if let NotChecked::UnknownHost { host, service } = one {
+        if let NotChecked::UnknownHost { host, service } = gap {
             node.unknown_hosts.push((host.clone(), service.clone()));
         }
         // The controller of a combined node exits with its broker.
-        node.is_vote_assumed |= matches!(one, NotChecked::LogDirEntries { .. });
+        node.is_vote_assumed |= matches!(gap, NotChecked::LogDirEntries { .. });
     }
     node.exit = subject.exit.as_ref().map(early_exit);
     node.cluster_id_variable = subject.cluster_id_variable();

@@ -15,7 +15,7 @@ pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
     Builds::unify(first.chain(args.path.steps.iter_mut().flat_map(releases)))
 }
 
-/// The other steps come only from files, which cannot name jars.
+/// The releases of a step that may be jars. The remaining steps come only from path files, which cannot name jars.
 fn releases(step: &mut TypedStep) -> Vec<&mut Release> {
     match step {
         TypedStep::Then(all) | TypedStep::Roll(all) => {

@@ -14,9 +14,9 @@ use scenario::{Command, Scenario, ScenarioLine, Statement};
 use super::descriptions;
 use super::runner::Runs;
 use crate::command::run;
+use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
-use crate::command::run::viewed::{PAGE_NAME, PageOptions};
 use files::given::Gathered;
 use files::json::Secrets;
 use files::loader::Loader;
@@ -61,7 +61,7 @@ fn private_folder(
 }
 
 /// Refuses a target inside a directory that is read. Nothing may change there.
-pub(super) fn is_outside_of_data(
+pub(super) fn check_outside_data(
     option: &str,
     target: &Path,
     gathered: &[Gathered],
@@ -74,7 +74,7 @@ pub(super) fn is_outside_of_data(
     };
     let configured = plans.iter().flat_map(|plan| &plan.nodes);
     let configured = configured.flat_map(|node| node.config.server().all_directories());
-    let gathered = gathered.iter().map(|one| one.path.clone());
+    let gathered = gathered.iter().map(|data| data.path.clone());
     for place in configured.chain(gathered) {
         let inside = Path::new(&place).canonicalize();
         if inside.is_ok_and(|place| place.is_dir() && existing.starts_with(place)) {
@@ -118,7 +118,10 @@ fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagno
     for (number, plan, group) in outcomes(plans, runs) {
         let last = group.example.phases.last();
         for (id, node) in last.into_iter().flat_map(|phase| &phase.nodes) {
-            let config = plan.nodes.iter().find(|one| one.config.node_id() == *id);
+            let config = plan
+                .nodes
+                .iter()
+                .find(|planned| planned.config.node_id() == *id);
             let config = config
                 .expect("a rehearsal has the plan's nodes")
                 .config
@@ -129,7 +132,7 @@ fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagno
                 directories: config.all_directories(),
                 disk: node.disk.clone(),
             };
-            keep::node_left(&left, folder, &format!("ending-{number}/node-{id}"))
+            keep::write_node(&left, folder, &format!("ending-{number}/node-{id}"))
                 .map_err(|error| error.of_option("--keep"))?;
         }
     }
@@ -236,7 +239,9 @@ fn replays(
                 reports.push(report);
                 continue;
             }
-            Ok(_) => "it depends on input that scenarios leave out, such as a password or an empty directory".to_owned(),
+            Ok(_) => "it depends on input that scenarios leave out, such \
+                 as a password or an empty directory"
+                .to_owned(),
             Err(problem) => problem.rendered(terminal::Style::Plain),
         };
         let note = format!("outcome {number} cannot be shown as a scenario: {why}");

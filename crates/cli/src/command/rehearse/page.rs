@@ -39,7 +39,7 @@ pub(super) fn print(
     for subject in subjects {
         let last = phases.last();
         if let Some(node) = last.and_then(|last| last.nodes.get(&subject.node())) {
-            left_behind(console, subject, node)?;
+            changed_files(console, subject, node)?;
         }
     }
     Ok(())
@@ -125,12 +125,12 @@ fn releases(phase: &PhaseOutcome) -> String {
         .map(|node| node.release.name())
         .collect();
     names.dedup();
-    if let [one] = names.as_slice() {
-        return (*one).to_owned();
+    if let [name] = names.as_slice() {
+        return (*name).to_owned();
     }
-    let each = phase.nodes.iter();
-    let each = each.map(|(id, node)| format!("{} (node {id})", node.release));
-    each.collect::<Vec<_>>().join(", ")
+    let nodes = phase.nodes.iter();
+    let nodes = nodes.map(|(id, node)| format!("{} (node {id})", node.release));
+    nodes.collect::<Vec<_>>().join(", ")
 }
 
 fn timeout_note(phase: &PhaseOutcome) -> String {
@@ -213,7 +213,7 @@ fn source(activation: &ActivationOutcome) -> String {
 }
 
 /// Prints the files that the rehearsal created or changed.
-fn left_behind(console: &mut Console, subject: &Subject, node: &NodeOutcome) -> io::Result<()> {
+fn changed_files(console: &mut Console, subject: &Subject, node: &NodeOutcome) -> io::Result<()> {
     let now = files(
         &mut node.disk.clone(),
         subject.server(),

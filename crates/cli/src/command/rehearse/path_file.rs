@@ -17,7 +17,7 @@ use files::text_file;
 use terminal::Diagnosis;
 
 /// Options whose values name files: in a path file they are relative to that file.
-const NAMES_A_FILE: [&str; 3] = ["config", "then-config", "data"];
+const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
 
 /// The arguments of `rehearse` or `diagnose` with the lines of each `--path FILE` in its place, and with a range of seeds as
 /// `--seed` and a count. Options of a file that `diagnose` has no use for are added to `unused`.
@@ -149,7 +149,7 @@ fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
     {
         (name, value) = ("release-version", version.trim_start_matches('='));
     }
-    if (is_step(name) || name == "on") && !NAMES_A_FILE.contains(&name) {
+    if (is_step(name) || name == "on") && !FILE_OPTIONS.contains(&name) {
         let comment = value
             .match_indices('#')
             .find(|(at, _)| value[..*at].ends_with(char::is_whitespace));
@@ -239,16 +239,16 @@ fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
 }
 
 /// `[ID=]RELEASE,…` with each rule-set file in the folder of the path.
-fn beside(releases: &str, folder: &Path) -> String {
-    let each = releases.split(',').map(|one| {
-        let (node, file) = one.split_at(one.find('=').map_or(0, |at| at + 1));
+fn resolve_rule_files(releases: &str, folder: &Path) -> String {
+    let resolved = releases.split(',').map(|assignment| {
+        let (node, file) = assignment.split_at(assignment.find('=').map_or(0, |at| at + 1));
         if is_rule_file(file) {
             format!("{node}{}", folder.join(file).display())
         } else {
-            one.to_owned()
+            assignment.to_owned()
         }
     });
-    each.collect::<Vec<_>>().join(",")
+    resolved.collect::<Vec<_>>().join(",")
 }
 
 fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
@@ -268,11 +268,11 @@ fn values(name: &str, value: &str, folder: &Path) -> Vec<OsString> {
     {
         return value
             .split_whitespace()
-            .map(|word| beside(word, folder).into())
+            .map(|word| resolve_rule_files(word, folder).into())
             .collect();
     }
 
-    if !NAMES_A_FILE.contains(&name) {
+    if !FILE_OPTIONS.contains(&name) {
         return vec![value.into()];
     }
     let (node, file) = match value.split_once('=') {

@@ -33,7 +33,7 @@ pub(super) fn plans(
     let nodes = distinct(subjects)?;
     let controllers: Vec<NodeId> = subjects
         .iter()
-        .filter(|one| one.server().has_role(ProcessRole::Controller))
+        .filter(|subject| subject.server().has_role(ProcessRole::Controller))
         .map(Subject::node)
         .collect();
     if controllers.is_empty() {
@@ -206,7 +206,10 @@ impl Steps<'_> {
             TypedStep::RollBrokers(release) => Step::RollBrokers(*release),
             TypedStep::RollOrder(order) => return self.roll_order(order),
             TypedStep::Config(id, file) => {
-                let subject = self.subjects.iter_mut().find(|one| one.node() == *id);
+                let subject = self
+                    .subjects
+                    .iter_mut()
+                    .find(|subject| subject.node() == *id);
                 let subject = subject.ok_or_else(|| no_such_node(self.nodes, *id))?;
                 let config = subject.next_configuration(file, self.image, self.rules)?;
                 if config.node_id != *id {
@@ -253,7 +256,7 @@ impl Steps<'_> {
         let is_named = |id: &NodeId| {
             releases
                 .iter()
-                .any(|one| one.node.map_or(all.contains(id), |node| node == *id))
+                .any(|named| named.node.map_or(all.contains(id), |node| node == *id))
         };
         let mut runs = assign(self.nodes, &self.runs, releases)?;
         runs.retain(|id, _| self.controllers.contains(id) || is_named(id));

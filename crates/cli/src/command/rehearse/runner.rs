@@ -145,7 +145,7 @@ impl<'a> Runner<'a> {
         self.bar
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
-        let first = until_interrupted(|| self.one(plan, keys[0], LookBack::Tried))?;
+        let first = until_interrupted(|| self.run_once(plan, keys[0], LookBack::Tried))?;
         let fewer_seeds = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|fewer| *fewer < keys.len() as u64);
@@ -166,14 +166,19 @@ impl<'a> Runner<'a> {
     /// Holds one run for each job at a time, and adds them in the order of their keys.
     fn fold(&self, plan: &Plan, keys: &[RunKey], results: &mut Timings) {
         for keys in keys.chunks(self.jobs.count()) {
-            let runs = self
-                .jobs
-                .each(keys.to_vec(), |key| self.one(plan, key, LookBack::NotTried));
+            let runs = self.jobs.map(keys.to_vec(), |key| {
+                self.run_once(plan, key, LookBack::NotTried)
+            });
             runs.into_iter().flatten().for_each(|run| results.add(run));
         }
     }
 
-    fn one(&self, plan: &Plan, RunKey { seed, crash }: RunKey, rollback: LookBack) -> Rehearsal {
+    fn run_once(
+        &self,
+        plan: &Plan,
+        RunKey { seed, crash }: RunKey,
+        rollback: LookBack,
+    ) -> Rehearsal {
         let run = rehearse_against(
             &Plan {
                 seed,
@@ -200,7 +205,7 @@ impl<'a> Runner<'a> {
         };
         let candidates = first_seeds(plan, count + ELECTIONS_TRIED);
         let chunks = candidates.chunks(self.jobs.count());
-        let won = chunks.flat_map(|keys| self.jobs.each(keys.to_vec(), wins));
+        let won = chunks.flat_map(|keys| self.jobs.map(keys.to_vec(), wins));
         let won: Vec<RunKey> = won.flatten().flatten().take(count as usize).collect();
         if won.is_empty() {
             first_seeds(plan, count)
@@ -215,7 +220,7 @@ impl rehearse::recovery::Runner for Runner<'_> {
         self.bar.inc_length(count);
         let mut results = Timings::default();
         for chunk in (0..count).collect::<Vec<_>>().chunks(self.jobs.count()) {
-            let runs = self.jobs.each(chunk.to_vec(), run);
+            let runs = self.jobs.map(chunk.to_vec(), run);
             runs.into_iter().flatten().for_each(|run| results.add(run));
             self.bar.inc(chunk.len() as u64);
         }

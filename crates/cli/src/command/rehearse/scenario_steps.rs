@@ -139,7 +139,7 @@ fn group(nodes: &Nodes) -> Result<Group, String> {
     }
 }
 
-/// One step for each node would hide what happens when they fail together.
+/// Requires exactly one node. Splitting a group into steps would hide what happens when its nodes fail together.
 fn single(nodes: &Nodes) -> Result<NodeId, String> {
     match nodes.0.as_slice() {
         [node] => id(node),

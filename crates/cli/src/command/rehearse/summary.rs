@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use engine::describe::visible;
+use engine::describe::{self, visible};
 use records::NodeId;
 
 use rehearse::diagnose::gathered;
@@ -46,9 +46,9 @@ pub(super) struct Summary {
 pub(super) struct PhaseSummary {
     /// A step that the path omits, and that runs before this phase.
     pub(super) implied: Option<String>,
-    /// What happens in it.
+    /// The description of its step.
     pub(super) title: String,
-    /// Who is active at its end, and how often.
+    /// Which controller is active at its end, and in how many runs.
     pub(super) active: String,
     pub(super) lines: Vec<SummaryLine>,
     /// The worst problem of the verdict that fails this phase.
@@ -157,9 +157,9 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
     let mut problems: Vec<&Problem> = verdict
         .problems
         .iter()
-        .filter(|one| one.kind.is_on_top())
+        .filter(|problem| problem.kind.is_on_top())
         .collect();
-    problems.sort_by_key(|one| !is_fault(&one.kind));
+    problems.sort_by_key(|problem| !is_fault(&problem.kind));
     let (mut lines, mut damaged) = (Vec::new(), 0);
     for problem in problems {
         damaged += usize::from(matches!(problem.kind, ProblemKind::Damage(_)));
@@ -180,8 +180,9 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
                 lines.push(line(Tone::Bad, format!("why: {}", visible(why))));
             }
             ProblemKind::Damage(_) if damaged > MAX_DAMAGED_FILES => {}
-            kind if is_fault(kind) => lines
-                .extend(lines_of(problem).map(|one| line(one.tone, format!("why: {}", one.text)))),
+            kind if is_fault(kind) => lines.extend(
+                lines_of(problem).map(|detail| line(detail.tone, format!("why: {}", detail.text))),
+            ),
             _ => lines.extend(lines_of(problem)),
         }
     }
@@ -203,7 +204,7 @@ pub(in crate::command) fn notes(verdict: &Verdict) -> Vec<SummaryLine> {
 
 pub(in crate::command) fn not_checked(verdict: &Verdict) -> Vec<String> {
     let all = verdict.not_checked.iter();
-    all.map(|one| visible(&one.to_string()).into_owned())
+    all.map(|gap| visible(&gap.to_string()).into_owned())
         .collect()
 }
 
@@ -220,7 +221,7 @@ fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<Sum
         .flat_map(|phase| phase.nodes.values());
     let mut activations = nodes.flat_map(|node| &node.activations).peekable();
     activations.peek()?;
-    if activations.any(|one| !one.records.is_empty()) {
+    if activations.any(|activation| !activation.records.is_empty()) {
         return None;
     }
     let has_file = |subject: &&Subject| subject.found.iter().any(StandingFile::is_legacy_file);
@@ -231,7 +232,7 @@ fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<Sum
         .collect();
     let text = format!(
         "bootstrap.checkpoint of {} is unused, since the metadata log has content",
-        descriptions::nodes(&nodes)
+        describe::nodes(&nodes)
     );
     (!nodes.is_empty()).then(|| line(Tone::Faint, text))
 }
@@ -262,14 +263,14 @@ impl PhaseSummary {
             verdict
                 .problems
                 .iter()
-                .filter(|one| one.step.unwrap_or(0) == at)
+                .filter(|problem| problem.step.unwrap_or(0) == at)
         };
         lines.extend(
             problems()
-                .filter(|one| !one.kind.is_on_top())
+                .filter(|problem| !problem.kind.is_on_top())
                 .flat_map(lines_of),
         );
-        if at > 0 && problems().any(|one| one.kind.is_loss()) {
+        if at > 0 && problems().any(|problem| problem.kind.is_loss()) {
             lines.push(line(Tone::Bad, "this step loses data: see above"));
         }
         // The runs keep the directories that a new container would not have.
@@ -284,7 +285,7 @@ impl PhaseSummary {
         }) {
             lines.extend(rollbacks(&runs.first.phases[at]));
         }
-        let failure = problems().find(|one| one.kind.status() >= Status::Unhealthy);
+        let failure = problems().find(|problem| problem.kind.status() >= Status::Unhealthy);
         let implied = results.endings.iter().find_map(|group| {
             let audit = &group.example.phases[at].audit;
             let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
@@ -300,7 +301,7 @@ impl PhaseSummary {
             title: descriptions::phase(plan, step),
             active: describe_active(&results.active[at], results),
             lines,
-            failure: failure.map(|one| visible(&one.headline(results)).into_owned()),
+            failure: failure.map(|problem| visible(&problem.headline(results)).into_owned()),
         }
     }
 }
@@ -441,24 +442,31 @@ fn describe_outcome(run: &Rehearsal) -> &'static str {
 /// The advice that follows from the runs.
 fn advice(verdict: &Verdict) -> Vec<String> {
     let mut advice = Vec::new();
-    let is_data_loss = |one: &&Problem| {
-        one.kind.is_loss()
-            || matches!(one.kind, ProblemKind::Damage(_)) && one.kind.status() == Status::Failed
+    let is_data_loss = |problem: &&Problem| {
+        problem.kind.is_loss()
+            || matches!(problem.kind, ProblemKind::Damage(_))
+                && problem.kind.status() == Status::Failed
     };
-    let is_unhealthy =
-        |one: &Problem| one.step.unwrap_or(0) == 0 && one.kind.status() == Status::Unhealthy;
-    match verdict.problems.iter().filter(is_data_loss).map(|one| one.step.unwrap_or(0)).min() {
-        Some(0) => advice.push("copy every node's directories before any start; `kraftsim diagnose` looks for a recovery procedure".to_owned()),
-        Some(at) => advice.push(format!("do not take step {} unless you can do without what it loses; copy every node's directories before it", at + 1)),
-        None if verdict.problems.iter().any(is_unhealthy) => advice.push("`kraftsim diagnose` looks for a recovery procedure".to_owned()),
+    let is_unhealthy = |problem: &Problem| {
+        problem.step.unwrap_or(0) == 0 && problem.kind.status() == Status::Unhealthy
+    };
+    let diagnose = "`kraftsim diagnose` looks for a recovery procedure";
+    let backup = "copy every node's directories";
+    let losses = verdict.problems.iter().filter(is_data_loss);
+    match losses.map(|problem| problem.step.unwrap_or(0) + 1).min() {
+        Some(1) => advice.push(format!("{backup} before any start; {diagnose}")),
+        Some(step) => advice.push(format!(
+            "do not take step {step} unless you can do without what it loses; {backup} before it"
+        )),
+        None if verdict.problems.iter().any(is_unhealthy) => advice.push(diagnose.to_owned()),
         None => {}
     }
     advice.extend(verdict.remedies());
     let barred = verdict
         .problems
         .iter()
-        .find(|one| matches!(one.kind, ProblemKind::NoRollback(_)));
-    if let Some(at) = barred.and_then(|one| one.step) {
+        .find(|problem| matches!(problem.kind, ProblemKind::NoRollback(_)));
+    if let Some(at) = barred.and_then(|problem| problem.step) {
         advice.push(format!(
             "copy every node's directories before step {}: there is no other rollback from it",
             at + 1

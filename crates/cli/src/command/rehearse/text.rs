@@ -12,7 +12,10 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     for detail in &summary.details {
         painted(console, "  ", detail)?;
     }
-    not_checked(console, &summary.not_checked)?;
+    for gap in &summary.not_checked {
+        let mark = console.paint(Tone::Warning, "not checked");
+        writeln!(console.out, "  {mark}: {gap}")?;
+    }
     for (at, phase) in summary.phases.iter().enumerate() {
         let title = console.paint(Tone::Strong, &phase.title);
         let active = if phase.failure.is_some() {
@@ -38,22 +41,15 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
             painted(console, "   ", line)?;
         }
     }
-    if !summary.outcomes.is_empty() {
-        for outcome in &summary.outcomes {
-            writeln!(console.out, "{outcome}")?;
-        }
+
+    for outcome in &summary.outcomes {
+        writeln!(console.out, "{outcome}")?;
     }
     for advice in &summary.advice {
         let mark = console.paint(Tone::Strong, "what to do");
         writeln!(console.out, "{mark}: {advice}")?;
     }
     Ok(())
-}
-
-pub(in crate::command) fn not_checked(console: &mut Console, all: &[String]) -> io::Result<()> {
-    let mark = console.paint(Tone::Warning, "not checked");
-    all.iter()
-        .try_for_each(|what| writeln!(console.out, "  {mark}: {what}"))
 }
 
 pub(in crate::command) fn painted(

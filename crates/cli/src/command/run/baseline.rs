@@ -32,11 +32,11 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
     let commands = outcome
         .failures
         .iter()
-        .map(|one| Failed::Command(one.span.start));
+        .map(|problem| Failed::Command(problem.span.start));
     let outputs = outcome
         .mismatches
         .iter()
-        .map(|one| Failed::Output(one.span.start, one.printed.clone()));
+        .map(|mismatch| Failed::Output(mismatch.span.start, mismatch.printed.clone()));
     let exits = (0..outcome.bootstrap.exited.len()).map(Failed::Exits);
     violations
         .chain(commands)
@@ -73,7 +73,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     // Another schedule prints other lines, and one in which a command is impossible shows nothing.
     let under = |scenario: &Scenario, options: &Options, schedule| {
         let mut found = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
-        found.retain(|one| !matches!(one, Failed::Output(..)));
+        found.retain(|failure| !matches!(failure, Failed::Output(..)));
         found
     };
     let first = rerun(report, &theirs, &their_options).map(|mut outcome| {
@@ -101,7 +101,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
     );
     compared
         .shared
-        .retain(|one| !matches!(one, Failed::Exits(_)));
+        .retain(|failure| !matches!(failure, Failed::Exits(_)));
     let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&own);
     Ok(match compared {
         _ if fails(&compared.introduced) => Some(Change::Introduced),

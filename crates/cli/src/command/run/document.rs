@@ -133,23 +133,26 @@ fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
         expected: judgement.status(judged) == Status::Expected,
         known_bugs: judged.causes.clone(),
     };
-    let activations = outcome.activations.iter().map(|one| ActivationDocument {
-        node: one.node.0,
-        release: one.release.name(),
-        epoch: one.epoch,
-        bootstrap_source: one.source.name(),
-        bootstrap_records: one.bootstrap_records,
-        activation: &one.text,
-    });
+    let activations = outcome
+        .activations
+        .iter()
+        .map(|activation| ActivationDocument {
+            node: activation.node.0,
+            release: activation.release.name(),
+            epoch: activation.epoch,
+            bootstrap_source: activation.source.name(),
+            bootstrap_records: activation.bootstrap_records,
+            activation: &activation.text,
+        });
     let ineffective = outcome
         .ineffective
         .iter()
-        .map(|one| locate(&one.problem, text, Some(one.is_refusal())));
-    let mismatches = outcome.mismatches.iter().map(|one| Mismatch {
-        line: Place::of(text, one.span.start).line,
-        command: text[one.span.clone()].to_owned(),
-        expected: &one.expected,
-        printed: &one.printed,
+        .map(|command| locate(&command.problem, text, Some(command.is_refusal())));
+    let mismatches = outcome.mismatches.iter().map(|mismatch| Mismatch {
+        line: Place::of(text, mismatch.span.start).line,
+        command: text[mismatch.span.clone()].to_owned(),
+        expected: &mismatch.expected,
+        printed: &mismatch.printed,
     });
     let has_jars = !report.all_jars().is_empty();
     ScenarioResult {

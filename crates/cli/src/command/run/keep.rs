@@ -56,7 +56,7 @@ pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// Who may read what the nodes of this run leave. Secrets come only from loaded files and from `set`.
+/// The permissions for the kept directories of this run. Secrets come only from loaded files and from `set`.
 pub(crate) fn access(report: &RunReport) -> Access {
     if report.loaded.is_empty() {
         access_for(&report.source.text)
@@ -123,7 +123,7 @@ fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
 fn scenario(report: &RunReport, dir: &str) -> Result<(), KeepError> {
     let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))?;
     for left in &report.outcome.left {
-        node_left(left, &folder, &format!("node-{}", left.node))?;
+        write_node(left, &folder, &format!("node-{}", left.node))?;
     }
     for (name, text) in super::kafka_logs::KafkaLogs::of(report)?.files() {
         folder.file(&name, text.as_bytes())?;
@@ -132,7 +132,7 @@ fn scenario(report: &RunReport, dir: &str) -> Result<(), KeepError> {
 }
 
 /// Writes the directories of a node with new names, and a `server.properties` next to them.
-pub(crate) fn node_left(left: &Left, folder: &NewFolder, node: &str) -> Result<(), WriteError> {
+pub(crate) fn write_node(left: &Left, folder: &NewFolder, node: &str) -> Result<(), WriteError> {
     let names = names(&left.directories);
     let mut disk = left.disk.clone();
     for (directory, name) in &names {
@@ -189,13 +189,13 @@ mod tests {
     use super::names;
 
     #[test]
-    fn every_directory_has_a_name_below_and_of_its_own() {
+    fn directory_names_are_unique_and_stay_inside_the_folder() {
         let of = |directories: &[&str]| {
             let directories: Vec<String> = directories.iter().map(ToString::to_string).collect();
             let names = names(&directories);
             directories
                 .iter()
-                .map(|one| names[one].clone())
+                .map(|directory| names[directory].clone())
                 .collect::<Vec<_>>()
         };
         assert_eq!(of(&["/data", "/a/b"]), ["data", "a-b"]);

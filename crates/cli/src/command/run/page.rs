@@ -187,7 +187,10 @@ fn summary(
     crate::command::checks::print_gaps(console, &checks)?;
     print_line(console, tone, &line)?;
     if has_jars {
-        let real = reports.iter().filter(|one| one.has_real_node()).count();
+        let real = reports
+            .iter()
+            .filter(|report| report.has_real_node())
+            .count();
         let limits = crate::jars_args::not_applied().join(" ");
         writeln!(
             console.out,
@@ -364,7 +367,7 @@ fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()
         if !causes.is_empty() {
             writeln!(console.out, "  {}", describe_causes(causes))?;
         }
-        writeln!(console.out, "  {}", visible(&report.under(seed)))?;
+        writeln!(console.out, "  {}", visible(&report.repeat_command(seed)))?;
     }
     writeln!(console.out, "  `step` and `shrink` take --seed too")
 }
@@ -377,7 +380,7 @@ fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<()
             .outcome
             .warnings
             .iter()
-            .all(|one| one.span.start != **start)
+            .all(|warning| warning.span.start != **start)
     });
     let new = new.map(|(_, (seed, warning, count))| {
         let what = format!(
@@ -455,19 +458,18 @@ fn differences(
     let same = expected
         .iter()
         .zip(printed)
-        .take_while(|(one, other)| one == other)
+        .take_while(|(line, other)| line == other)
         .count();
     let rest = (expected.len() - same).min(printed.len() - same);
     let tail = expected.iter().rev().zip(printed.iter().rev()).take(rest);
-    let tail = tail.take_while(|(one, other)| one == other).count();
+    let tail = tail.take_while(|(line, other)| line == other).count();
     for line in &expected[..same] {
         writeln!(console.out, "    {line}")?;
     }
-    for line in &expected[same..expected.len() - tail] {
-        print_line(console, Tone::Bad, &format!("  - {line}"))?;
-    }
-    for line in &printed[same..printed.len() - tail] {
-        print_line(console, Tone::Good, &format!("  + {line}"))?;
+    for (tone, sign, lines) in [(Tone::Bad, '-', expected), (Tone::Good, '+', printed)] {
+        for line in &lines[same..lines.len() - tail] {
+            print_line(console, tone, &format!("  {sign} {line}"))?;
+        }
     }
     for line in &expected[expected.len() - tail..] {
         writeln!(console.out, "    {line}")?;

@@ -71,7 +71,10 @@ pub(crate) enum RunStatus {
 
 impl RunStatus {
     pub(crate) fn count(self, reports: &[RunReport]) -> usize {
-        reports.iter().filter(|one| one.status() == self).count()
+        reports
+            .iter()
+            .filter(|report| report.status() == self)
+            .count()
     }
 }
 
@@ -120,7 +123,7 @@ impl RunReport {
     }
 
     /// The command that repeats the run with one seed of `--seeds`.
-    pub(crate) fn under(&self, seed: u64) -> String {
+    pub(crate) fn repeat_command(&self, seed: u64) -> String {
         let file = engine::describe::shell::path(&self.source.path);
         let inserted = self.inserted.as_ref().map(|commands| {
             let shown: Vec<String> = commands.split(';').map(scenario::without_secrets).collect();
@@ -142,7 +145,7 @@ impl RunReport {
         let rows = self.schedules.iter().flat_map(|others| {
             others
                 .outcomes
-                .rows(|seed| format!("{} --transcript", self.under(*seed)))
+                .rows(|seed| format!("{} --transcript", self.repeat_command(*seed)))
         });
         rows.collect()
     }
@@ -250,7 +253,7 @@ fn written(
 pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     let mut hash = RunsHash::default();
     for report in reports {
-        hash.take(report.outcome.hash);
+        hash.add(report.outcome.hash);
     }
     hash.value()
 }

@@ -75,20 +75,21 @@ pub(super) fn not_consulted(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<
     outcomes::not_consulted(reports.iter().flat_map(changes).collect(), |id| {
         let mut users = reports
             .iter()
-            .filter(|report| changes(report).iter().any(|one| one.id() == id));
+            .filter(|report| changes(report).iter().any(|change| change.id() == id));
         users.any(|report| {
             let hash = |scenario: &Scenario, options: &Options| {
                 rerun(report, scenario, options)
                     .ok()
-                    .map(|one| one.hash_with_files)
+                    .map(|outcome| outcome.hash_with_files)
             };
             let others = seeds
                 .iter()
                 .flat_map(|seeds| seeds.from..seeds.to)
                 .map(|seed| report.scenario.with_schedule(seed));
             let mut all = std::iter::once(report.scenario.clone()).chain(others);
-            all.any(|one| {
-                hash(&one, &report.options) != hash(&one, &outcomes::without(&report.options, id))
+            all.any(|scenario| {
+                hash(&scenario, &report.options)
+                    != hash(&scenario, &outcomes::without(&report.options, id))
             })
         })
     })
@@ -139,7 +140,7 @@ fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<Scena
     (what.map(|what| SeedFailure { what, causes }), Some(outcome))
 }
 
-/// Real nodes run another schedule than the model that has written the transcript.
+/// Ignores differences in the transcript that only timing explains, because real nodes are scheduled differently from the model.
 pub(super) fn excuse_timing(report: &mut RunReport) {
     if report.outcome.mismatches.is_empty() || !report.has_real_node() {
         return;

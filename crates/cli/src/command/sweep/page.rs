@@ -75,7 +75,7 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         writeln!(
             console.out,
             "         {}",
-            visible(&results.again(&group.trial))
+            visible(&results.repeat_command(&group.trial))
         )?;
     }
     Ok(())
@@ -131,7 +131,7 @@ pub(super) fn document(
         recovery: strings(&group.trial.recovery),
         known_bugs: &group.causes,
         exit_warning: group.has_exit_warning,
-        again: results.again(&group.trial),
+        again: results.repeat_command(&group.trial),
     });
     Document {
         file: &results.source.name,

@@ -82,7 +82,7 @@ impl<'a> Results<'a> {
         let progress = progress_bar(points.len() as u64, template);
         let mut groups = BTreeMap::new();
         for chunk in points.chunks(RUNS_PER_JOB * jobs.count()) {
-            let trials = jobs.each(chunk.to_vec(), |point| sweep.judge(point));
+            let trials = jobs.map(chunk.to_vec(), |point| sweep.judge(point));
             for (point, trial) in chunk.iter().zip(trials) {
                 let Some(trial) = trial else { continue };
                 let group = results.add(point, trial);
@@ -128,7 +128,7 @@ impl<'a> Results<'a> {
     }
 
     pub(super) fn outcome_rows(&self) -> Vec<outcomes::Row> {
-        self.outcomes.rows(|trial| self.again(trial))
+        self.outcomes.rows(|trial| self.repeat_command(trial))
     }
 
     pub(super) fn ran(&self) -> usize {
@@ -136,7 +136,7 @@ impl<'a> Results<'a> {
     }
 
     /// The command that repeats a run.
-    pub(super) fn again(&self, trial: &SweepTrial) -> String {
+    pub(super) fn repeat_command(&self, trial: &SweepTrial) -> String {
         let text = &self.source.text;
         let line = |position| Place::of(text, position).line;
         let end = trial

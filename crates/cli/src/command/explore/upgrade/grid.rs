@@ -22,7 +22,7 @@ pub(super) fn print(console: &mut Console, coverage: &Counts<Transition>) -> io:
 fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut reached: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let mut releases = BTreeSet::new();
-    for (transition, _) in coverage.each() {
+    for (transition, _) in coverage.iter() {
         releases.extend([&*transition.from, &*transition.to]);
         if STEPS[..RELEASE_CHANGING_STEPS].contains(&&*transition.step) {
             *reached
@@ -56,7 +56,7 @@ fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io:
 /// Prints the number of paths for each fault and step.
 fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut counts: BTreeMap<(Option<&str>, &str), u64> = BTreeMap::new();
-    for (transition, count) in coverage.each() {
+    for (transition, count) in coverage.iter() {
         let cell = (transition.fault.as_deref(), &*transition.step);
         *counts.entry(cell).or_default() += count.times;
     }
@@ -64,7 +64,7 @@ fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<
     let heading = format!("{:44}{names}", "fault during the step");
     print_line(console, Tone::Strong, &heading)?;
     let faults = troubles();
-    let rows = std::iter::once(None).chain(faults.iter().map(|one| Some(one.as_str())));
+    let rows = std::iter::once(None).chain(faults.iter().map(|fault| Some(fault.as_str())));
     for fault in rows {
         let cells = STEPS.iter().map(|step| {
             let count = counts.get(&(fault, *step));

@@ -170,7 +170,7 @@ impl Steps<'_> {
         Ok(())
     }
 
-    /// The start of a node without files formats it.
+    /// Adds a start, which formats a node that has no files.
     pub(super) fn format(&mut self, id: NodeId, release: Option<Release>) -> Result<(), Diagnosis> {
         let mut nodes = self.first_start.nodes.iter();
         let has_files = nodes

@@ -6,7 +6,7 @@ use engine::judge::{Accepted, Judgement};
 use invariants::{Violation, can_follow, signature};
 use releases::Release;
 
-use crate::result::{SeedResult, Sighting, ViolationRecord, owned};
+use crate::result::{BuildRun, SeedResult, ViolationRecord, owned};
 
 impl SeedResult {
     /// Replaces the causes, which only the model can prove, by signatures and likely causes.
@@ -30,16 +30,16 @@ impl SeedResult {
             }
         });
         self.violations = records.collect();
-        let mut sighting = Sighting {
+        let mut build_run = BuildRun {
             hash: self.hash,
             violations: self.violations.clone(),
         };
-        self.excused = sighting.accept(accepted);
-        self.keep_violations(sighting.violations);
+        self.excused = build_run.accept(accepted);
+        self.keep_violations(build_run.violations);
     }
 }
 
-impl Sighting {
+impl BuildRun {
     /// Removes the violations that the user accepts, and returns their signatures.
     pub(crate) fn accept(&mut self, accepted: &Accepted) -> Vec<String> {
         let is_accepted = |record: &mut ViolationRecord| match accepted {
@@ -51,7 +51,7 @@ impl Sighting {
             _ => false,
         };
         let removed: Vec<_> = self.violations.extract_if(.., is_accepted).collect();
-        // Several invariants can object to one event.
+        // One event can violate several invariants.
         self.violations.retain(|record| {
             removed
                 .iter()

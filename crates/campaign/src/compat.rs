@@ -1,0 +1,94 @@
+//! Texts that are frozen because stored files contain them, and older names.
+
+use search::explore::{FaultContract, Recipe};
+
+use crate::profile::SeedKind;
+use crate::seeds::Seeds;
+
+/// Phrases of the frozen descriptions, each with its replacement.
+const PHRASES: [(&str, &str); 6] = [
+    ("small checkpoints", "small snapshots"),
+    ("hasty stops", "early stops"),
+    ("wrong clocks", "clock skew"),
+    ("wrong names", "DNS errors"),
+    ("requests judged", "requests checked"),
+    ("safety is judged", "safety is checked"),
+];
+
+/// Returns [`SeedResult::drawn`](crate::SeedResult::drawn) in standard terms.
+///
+/// Generated scenarios and stored results contain the original text, so that cannot change. Use this function for all other output.
+pub fn standard_description(drawn: &str) -> String {
+    let replace = |text: String, (frozen, standard): &(&str, &str)| text.replace(frozen, standard);
+    PHRASES.iter().fold(drawn.to_owned(), replace)
+}
+
+impl SeedKind {
+    /// The key that identifies the profile in resume files. Its text is frozen by version 1 of that format.
+    pub fn stored_identity(&self) -> String {
+        let capitalized = |name: &str| name[..1].to_ascii_uppercase() + &name[1..];
+        let (name, recipe) = match self {
+            SeedKind::Faults(profile) => return format!("Faults({})", capitalized(profile.name())),
+            SeedKind::UpgradePath => return "UpgradePath".to_owned(),
+            SeedKind::All | SeedKind::Full => return capitalized(self.name()),
+            SeedKind::Recipe { name, recipe } => (name.escape_debug(), recipe),
+        };
+        let list = |items: Vec<String>| items.join(", ");
+        let voters = list(recipe.voters.iter().map(u64::to_string).collect());
+        let quorum = recipe.quorum.map_or("None".to_owned(), |kind| {
+            format!("Some({})", capitalized(kind.name()))
+        });
+        let contract = if recipe.contract == FaultContract::Kept {
+            "Kept"
+        } else {
+            "Left"
+        };
+        let faults = list(
+            recipe
+                .faults
+                .iter()
+                .map(|(name, weight)| format!("\"{name}\": {weight}"))
+                .collect(),
+        );
+        let Recipe {
+            most_observers,
+            small_checkpoints,
+            disk_mishaps,
+            faults_for_ms: (min, max),
+            longest_pause_ms,
+            at_activations,
+            changes,
+            clients,
+            ..
+        } = recipe;
+        format!(
+            "Recipe {{ name: \"{name}\", recipe: Recipe {{ voters: [{voters}], most_observers: {most_observers}, quorum: {quorum}, \
+             small_checkpoints: {small_checkpoints}, disk_mishaps: {disk_mishaps}, faults_for_ms: ({min}, {max}), \
+             longest_pause_ms: {longest_pause_ms}, at_activations: {at_activations}, changes: {changes}, clients: {clients}, \
+             contract: {contract}, faults: {{{faults}}} }} }}"
+        )
+    }
+}
+
+impl Seeds {
+    /// The older name of [`Self::is_unbounded`].
+    #[doc(hidden)]
+    pub fn are_without_end(self) -> bool {
+        self.is_unbounded()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::standard_description;
+
+    #[test]
+    fn frozen_descriptions_are_converted() {
+        assert_eq!(
+            standard_description(
+                "small checkpoints; faults: wrong clocks, wrong names, hasty stops; 3 requests judged"
+            ),
+            "small snapshots; faults: clock skew, DNS errors, early stops; 3 requests checked"
+        );
+    }
+}
