@@ -110,13 +110,16 @@ impl Builds {
         self.check()?;
         let is_unused =
             |release: &&Release| Jars::of(**release).is_some_and(|jars| !jars.were_used());
-        self.releases.iter().find(is_unused).map_or(Ok(()), |release| {
-            let what = format!("no controller and no tool has run the jars of \
-                 {release}, so there is no verdict on them");
-            Err(Diagnosis::new(what).advice(
-                "brokers are always modelled; --jars binds each release once, by the name that the scenario uses (4.4.0 by default)",
-            ))
-        })
+        let Some(release) = self.releases.iter().find(is_unused) else {
+            return Ok(());
+        };
+        let what = format!(
+            "no controller and no tool has run the jars of {release}, so there is no verdict on them"
+        );
+        Err(Diagnosis::new(what).advice(
+            "brokers are always modelled; --jars binds each release once, \
+             by the name that the scenario uses (4.4.0 by default)",
+        ))
     }
 
     /// Prints the notes about the jars on standard error.

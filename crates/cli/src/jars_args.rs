@@ -120,7 +120,7 @@ pub(crate) fn check(releases: impl IntoIterator<Item = Release>) -> Result<(), D
                     .found(error.to_string())
                     .advice(
                         "docs/real-nodes.md says what a build needs; \
-                     KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output",
+                         KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output",
                     )
             })
         })

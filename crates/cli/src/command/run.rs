@@ -258,7 +258,7 @@ fn run_each(
         ))
         .advice(
             "bind each release once, and by the name that the scenarios \
-                 use; without `release` and `on`, that is 4.4.0",
+             use; without `release` and `on`, that is 4.4.0",
         )
         .into()),
         None => Ok((reports, unreadable)),

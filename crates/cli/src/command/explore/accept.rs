@@ -45,7 +45,7 @@ pub(super) fn cause(given: &str) -> Result<&'static str, String> {
             );
             format!(
                 "expected `all`, `none`, or a known bug, finding or signature \
-             that explore has printed, such as {nearest}"
+                 that explore has printed, such as {nearest}"
             )
         })
 }

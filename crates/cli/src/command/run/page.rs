@@ -187,17 +187,22 @@ fn summary(
     crate::command::checks::print_gaps(console, &checks)?;
     print_line(console, tone, &line)?;
     if has_jars {
-        let real = reports
-            .iter()
-            .filter(|report| report.has_real_node())
-            .count();
-        let limits = crate::jars_args::not_applied().join(" ");
-        writeln!(
-            console.out,
-            "real nodes ran in {real} of {}. {limits}",
-            counted(reports.len() as u64, "scenario")
-        )?;
+        real_node_notes(console, reports)?;
     }
+    Ok(())
+}
+
+fn real_node_notes(console: &mut Console, reports: &[RunReport]) -> std::io::Result<()> {
+    let real = reports
+        .iter()
+        .filter(|report| report.has_real_node())
+        .count();
+    let limits = crate::jars_args::not_applied().join(" ");
+    writeln!(
+        console.out,
+        "real nodes ran in {real} of {}. {limits}",
+        counted(reports.len() as u64, "scenario")
+    )?;
     let excused: usize = reports.iter().map(|report| report.timing_lines.len()).sum();
     if excused > 0 {
         let commands = counted(excused as u64, "command");

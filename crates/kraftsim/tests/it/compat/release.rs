@@ -61,6 +61,7 @@ pub(crate) static RELEASES: [Release; 3] = [
                 &["DUR-3", "MISSING-EPOCHS"],
             ),
             EXPECTATION_OF_A_DEAD_PROCESS,
+            ONE_FOLDER,
         ],
         programs: frozen_code!("0.1.0"),
         superseded_programs: &SUPERSEDED_PROGRAMS_OF_0_1_0,
@@ -108,7 +109,8 @@ const EXPECTATION_OF_A_DEAD_PROCESS: (&str, &[&str]) = (
     &["expected no metadata-version on 3", "effea1821ff8d0eb"],
 );
 
-/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its consequences now share the first; the stored ones are still recognised.
+/// 0.1.1 and 0.1.2 wrote three folders for this one bug. Its consequences now share one, with a shorter name than in any
+/// of the releases. The stored ones are still recognised.
 pub(crate) const ONE_FOLDER: (&str, &[&str]) = (
     "explore --profile bootstrap --kafka 4.4.0 --with KAFKA-20839 --seeds 448..450 --effort 1 --failures new-failures --json",
     &["new-failures/BOOT-1-", r#""grouped_with": "BOOT-1""#],
