@@ -22,6 +22,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
+mod compat;
 pub mod environment;
 mod java_date;
 mod java_number;
@@ -38,5 +39,5 @@ pub use server::{
     ProcessRole, QuorumSettings, ServerConfig, TopicSettings, ZookeeperMigration,
 };
 
-#[deprecated = "use `MAX_ITEMS`"]
-pub const MOST_ITEMS: usize = MAX_ITEMS;
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::MOST_ITEMS;

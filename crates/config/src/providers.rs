@@ -300,8 +300,8 @@ impl Provider {
     }
 }
 
-#[deprecated = "use `MAX_PROVIDED_BYTES`"]
-pub const MOST_PROVIDED_BYTES: usize = MAX_PROVIDED_BYTES;
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::MOST_PROVIDED_BYTES;
 
 #[cfg(test)]
 mod tests {

@@ -45,7 +45,10 @@ pub enum DynamicVotersError {
     /// An id appears twice.
     #[error("node {id} appears twice among the voters: give each id once")]
     Twice { id: NodeId },
-    /// An item cannot be read.
+    /// The `field` of an item, its node id or its port, has an invalid value.
+    #[error("voter `{found}`: `{value}` is not a {field}; expected ID@HOST:PORT:DIRECTORY-ID")]
+    Number { found: String, field: &'static str, value: String },
+    /// An item is malformed in another way.
     #[error("voter `{found}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
     Item {
         found: String,
@@ -72,10 +75,7 @@ impl FromStr for DynamicVoters {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let mut voters = BTreeMap::new();
         for item in text.trim().split(',').filter(|item| !item.is_empty()) {
-            let voter = voter(item.trim()).map_err(|problem| DynamicVotersError::Item {
-                found: item.trim().to_owned(),
-                problem,
-            })?;
+            let voter = voter(item.trim())?;
             let id = voter.id;
             if voters.insert(id, voter).is_some() {
                 return Err(DynamicVotersError::Twice { id });
@@ -89,28 +89,30 @@ impl FromStr for DynamicVoters {
     }
 }
 
-fn voter(text: &str) -> Result<DynamicVoter, String> {
-    let (id, rest) = text.split_once('@').ok_or("it has no `@` after the id")?;
-    let id: i32 = whole_number(id).ok_or_else(|| format!("`{id}` is not a node id"))?;
+fn voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
+    let malformed = |problem: &str| DynamicVotersError::Item { found: text.to_owned(), problem: problem.to_owned() };
+    let invalid = |field, value: &str| DynamicVotersError::Number { found: text.to_owned(), field, value: value.to_owned() };
+    let (id, rest) = text.split_once('@').ok_or_else(|| malformed("it has no `@` after the id"))?;
+    let id: i32 = whole_number(id).ok_or_else(|| invalid("node id", id))?;
     if id < 0 {
-        return Err(format!("the node id {id} is negative"));
+        return Err(malformed(&format!("the node id {id} is negative")));
     }
     let (host, rest) = match rest.strip_prefix('[') {
         Some(rest) => rest
             .split_once(']')
-            .ok_or("its host begins with `[` but no `]` follows")?,
-        None => rest.split_at(rest.find(':').ok_or("it has no `:` after the host")?),
+            .ok_or_else(|| malformed("its host begins with `[` but no `]` follows"))?,
+        None => rest.split_at(rest.find(':').ok_or_else(|| malformed("it has no `:` after the host"))?),
     };
     let rest = rest
         .strip_prefix(':')
-        .ok_or("it has no `:` after the host")?;
-    let (port, directory_id) = rest.split_once(':').ok_or("it has no `:` after the port")?;
+        .ok_or_else(|| malformed("it has no `:` after the host"))?;
+    let (port, directory_id) = rest.split_once(':').ok_or_else(|| malformed("it has no `:` after the port"))?;
     let port = whole_number::<i32>(port)
         .and_then(|number| u16::try_from(number).ok())
-        .ok_or_else(|| format!("`{port}` is not a port"))?;
+        .ok_or_else(|| invalid("port", port))?;
     let directory_id = directory_id
         .parse()
-        .map_err(|error| format!("its directory id cannot be read: {error}"))?;
+        .map_err(|error| malformed(&format!("its directory id cannot be read: {error}")))?;
     Ok(DynamicVoter::new(NodeId(id), host, port, directory_id))
 }
 

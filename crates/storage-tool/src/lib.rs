@@ -39,6 +39,7 @@
 //! ```
 
 mod bootstrap_records;
+mod compat;
 mod draws;
 pub mod dynamic_voters;
 mod existing;

@@ -27,10 +27,7 @@ pub enum Refusal {
     )]
     StaticVoters { flag: &'static str },
     /// This is a controller of a dynamic quorum, but there is no information about its voters.
-    #[error(
-        "controller.quorum.voters is not set, so the quorum is dynamic and this controller must know its first \
-         voters: add --standalone, --initial-controllers or --no-initial-controllers"
-    )]
+    #[error("{}", no_quorum_flag("know"))]
     NoQuorumFlag,
     /// A broker cannot be the only voter.
     #[error(
@@ -112,16 +109,10 @@ pub enum Refusal {
         found: i16,
     },
     /// A dynamic quorum cannot have kraft.version 0.
-    #[error(
-        "kraft.version 0 was requested, but a dynamic quorum needs 1: leave --feature kraft.version out"
-    )]
+    #[error("kraft.version 0 was requested, but {DYNAMIC_NEEDS_1}")]
     KRaftVersionOfDynamicQuorum,
     /// A quorum with static voters cannot have kraft.version 1.
-    #[error(
-        "kraft.version {level} was requested, but static voters need 0: leave --feature kraft.version out, or make the \
-         quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
-         --no-initial-controllers"
-    )]
+    #[error("kraft.version {level} was requested, but {STATIC_NEEDS_0}")]
     KRaftVersionOfStaticQuorum { level: i16 },
     /// The metadata.version does not support SCRAM credentials.
     #[error(
@@ -207,49 +198,14 @@ pub enum FormatError {
     Disk(#[from] DiskError),
 }
 
-/// Phrases of the messages, each with its form in [`FormatError::frozen_text`].
-const FROZEN_PHRASES: [(&str, &str); 5] = [
-    (" was requested, but ", " was asked for, but "),
-    (
-        "must know its first voters",
-        "must be told of its first voters",
-    ),
-    (
-        "` is not a node id; expected ID@",
-        "` is no node id; expected ID@",
-    ),
-    (
-        "` is not a port; expected ID@",
-        "` is no port; expected ID@",
-    ),
-    (
-        " appears twice among the voters",
-        " stands twice among the voters",
-    ),
-];
+pub(crate) const DYNAMIC_NEEDS_1: &str = "a dynamic quorum needs 1: leave --feature kraft.version out";
+pub(crate) const STATIC_NEEDS_0: &str = "static voters need 0: leave --feature kraft.version out, or make the \
+    quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
+    --no-initial-controllers";
 
-impl FormatError {
-    /// The message as a scenario prints it. Transcripts contain it, so its wording cannot change.
-    pub fn frozen_text(&self) -> String {
-        let replace =
-            |text: String, (standard, frozen): &(&str, &str)| text.replace(standard, frozen);
-        FROZEN_PHRASES.iter().fold(self.to_string(), replace)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::{FormatError, Refusal};
-
-    #[test]
-    fn the_frozen_text_keeps_the_wording_of_transcripts() {
-        let refusal = FormatError::from(Refusal::KRaftVersionOfDynamicQuorum);
-        assert!(refusal.to_string().contains("0 was requested, but"));
-        assert!(refusal.frozen_text().contains("0 was asked for, but"));
-        assert!(
-            FormatError::from(Refusal::NoQuorumFlag)
-                .frozen_text()
-                .contains("must be told of its first voters")
-        );
-    }
+pub(crate) fn no_quorum_flag(verb: &str) -> String {
+    format!(
+        "controller.quorum.voters is not set, so the quorum is dynamic and this controller must {verb} its first \
+         voters: add --standalone, --initial-controllers or --no-initial-controllers"
+    )
 }

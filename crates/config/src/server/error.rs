@@ -63,6 +63,10 @@ pub enum ConfigError {
         /// A possible solution.
         remedy: String,
     },
+    /// A list of listeners or voters has an entry that other settings rule out.
+    #[error("{list} contains {entry}: {remedy}")]
+    #[non_exhaustive]
+    Entry { list: &'static str, entry: String, remedy: &'static str },
 }
 
 /// Maximum number of characters of a value in an error message.
@@ -76,29 +80,7 @@ pub(super) fn brief(value: &str) -> String {
     }
 }
 
-/// The beginnings of the messages whose verb is "holds" in [`ConfigError::frozen_text`].
-const REWORDED: [&str; 6] = [
-    "process.roles contains `",
-    "advertised.listeners contains ",
-    "controller.listener.names contains ",
-    "controller.quorum.voters contains ",
-    "process.roles=controller, but listeners contains ",
-    "process.roles=broker, but listeners contains ",
-];
-
 impl ConfigError {
-    /// The message as part of an exit reason. Run hashes and scenario transcripts contain it, so its wording cannot change.
-    pub fn frozen_text(&self) -> String {
-        let text = self.to_string();
-        if matches!(self, Self::Listener { .. } | Self::TooMuch { .. })
-            || REWORDED.iter().any(|start| text.starts_with(start))
-        {
-            text.replacen(" contains ", " holds ", 1)
-        } else {
-            text
-        }
-    }
-
     /// Changes the key in the error to the id key that the lines contain, if Kafka names the other one.
     pub(super) fn of_lines(mut self, lines: &std::collections::BTreeMap<String, String>) -> Self {
         if let ConfigError::Value { key, .. } = &mut self
@@ -125,23 +107,7 @@ pub(super) fn broken(problem: String, remedy: &str) -> ConfigError {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::ConfigError;
-
-    #[test]
-    fn the_frozen_text_differs_only_in_reworded_messages() {
-        let frozen = |problem: &str| {
-            let (problem, remedy) = (problem.to_owned(), "x".to_owned());
-            ConfigError::Inconsistent { problem, remedy }.frozen_text()
-        };
-        assert_eq!(
-            frozen("advertised.listeners contains A"),
-            "advertised.listeners holds A: x"
-        );
-        assert_eq!(
-            frozen("process.roles contains broker"),
-            "process.roles contains broker: x"
-        );
-    }
+pub(super) fn bad_entry(list: &'static str, entry: &str, remedy: &'static str) -> Result<(), ConfigError> {
+    let entry = entry.to_owned();
+    Err(ConfigError::Entry { list, entry, remedy })
 }

@@ -9,7 +9,7 @@ use releases::config::{
     WildcardControllerListener, ZooKeeperServer,
 };
 
-use super::error::inconsistent;
+use super::error::{bad_entry, inconsistent};
 use super::listeners::{self, Listener, inter_broker_listener, list_of_names, normalised};
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
@@ -214,9 +214,7 @@ fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
         .iter()
         .find(|listener| names.contains(&listener.name))
     {
-        Some(Listener { name, .. }) => inconsistent(
-            format!(
-                "advertised.listeners contains the controller listener {name}, which Kafka {release} refuses"
+        Some(Listener { name, .. }) => bad_entry("advertised.listeners", &format!("the controller listener {name}, which Kafka {release} refuses"
             ),
             "leave that listener out before Kafka 3.9",
         ),
@@ -302,8 +300,7 @@ fn any_controller(
         .effective_advertised_controller_listeners(unadvertised)
         .is_empty()
     {
-        return inconsistent(
-            "controller.listener.names contains no listener".to_owned(),
+        return bad_entry("controller.listener.names", "no listener",
             "name at least one of listeners",
         );
     }
@@ -313,8 +310,7 @@ fn any_controller(
             .iter()
             .any(|listener| listener.name == *name)
         {
-            return inconsistent(
-                format!("controller.listener.names contains {name}, which is not among listeners"),
+            return bad_entry("controller.listener.names", &format!("{name}, which is not among listeners"),
                 "name only listeners of this controller",
             );
         }
@@ -340,8 +336,7 @@ fn routable_voters(
         && listener.is_some_and(Listener::binds_everywhere);
     let mut voters = config.quorum_voters.iter();
     if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
-        return inconsistent(
-            "controller.quorum.voters contains 0.0.0.0".to_owned(),
+        return bad_entry("controller.quorum.voters", "0.0.0.0",
             "name an address that others reach",
         );
     }
@@ -356,9 +351,7 @@ fn controller_only(
 ) -> Result<(), ConfigError> {
     let listeners = config.effective_advertised_controller_listeners(unadvertised);
     if listeners.len() != config.listeners.len() {
-        return inconsistent(
-            "process.roles=controller, but listeners contains one that is not in controller.listener.names"
-                .to_owned(),
+        return bad_entry("process.roles=controller, but listeners", "one that is not in controller.listener.names",
             "a controller has no listeners but those",
         );
     }
@@ -398,9 +391,7 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
         });
     }
     if config.controller_listeners().next().is_some() {
-        return inconsistent(
-            "process.roles=broker, but listeners contains one of controller.listener.names"
-                .to_owned(),
+        return bad_entry("process.roles=broker, but listeners", "one of controller.listener.names",
             "a broker does not listen as a controller",
         );
     }
@@ -447,9 +438,7 @@ fn advertised_by_broker(
     }
     let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
     if let Some(listener) = advertised.iter().find(|listener| !is_bound(&listener.name)) {
-        return inconsistent(
-            format!(
-                "advertised.listeners contains {}, which is not among listeners",
+        return bad_entry("advertised.listeners", &format!("{}, which is not among listeners",
                 listener.name
             ),
             "advertise only what listens",
