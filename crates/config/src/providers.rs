@@ -184,7 +184,9 @@ fn providers(
             kind,
             unavailable,
             allowed_paths,
-            allowed_variables: pattern.map(|one| allowlist(name, one)).transpose()?,
+            allowed_variables: pattern
+                .map(|pattern| allowlist(name, pattern))
+                .transpose()?,
         };
         providers.insert(name.to_owned(), provider);
     }
@@ -362,7 +364,7 @@ mod tests {
 
     #[test]
     fn an_allowlist_must_match_the_whole_name() {
-        let of = |pattern: &str, reference: &str| {
+        let resolve_with_allowlist = |pattern: &str, reference: &str| {
             let class = "org.apache.kafka.common.config.provider.EnvVarConfigProvider";
             let lines = [
                 ("config.providers", "env"),
@@ -373,11 +375,20 @@ mod tests {
             let (lines, unknown) = resolve_available(lines, &mut Fixed).ok()?;
             Some((lines["x"].clone(), unknown.len()))
         };
-        assert_eq!(of("A|I.", "${env:ID}"), Some(("9".into(), 0)));
-        assert_eq!(of("I|D", "${env:ID}"), Some(("${env:ID}".into(), 0)));
-        assert_eq!(of("I.", "${env:IP}"), Some(("${env:IP}".into(), 1)));
+        assert_eq!(
+            resolve_with_allowlist("A|I.", "${env:ID}"),
+            Some(("9".into(), 0))
+        );
+        assert_eq!(
+            resolve_with_allowlist("I|D", "${env:ID}"),
+            Some(("${env:ID}".into(), 0))
+        );
+        assert_eq!(
+            resolve_with_allowlist("I.", "${env:IP}"),
+            Some(("${env:IP}".into(), 1))
+        );
         for pattern in ["*", "a)(b", "(?!A).*"] {
-            assert_eq!(of(pattern, ""), None, "{pattern}");
+            assert_eq!(resolve_with_allowlist(pattern, ""), None, "{pattern}");
         }
     }
 
@@ -393,7 +404,7 @@ mod tests {
                 None
             }
         }
-        let of = |times: usize| {
+        let resolve_repeated = |times: usize| {
             let class = "org.apache.kafka.common.config.provider.FileConfigProvider";
             let value = "${p:/f:k}".repeat(times);
             let lines = [
@@ -403,8 +414,11 @@ mod tests {
             ];
             resolve(lines, &mut Large)
         };
-        assert!(of(16).is_ok());
-        assert!(matches!(of(17), Err(ConfigError::TooMuch { .. })));
+        assert!(resolve_repeated(16).is_ok());
+        assert!(matches!(
+            resolve_repeated(17),
+            Err(ConfigError::TooMuch { .. })
+        ));
     }
 
     #[test]

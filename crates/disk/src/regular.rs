@@ -39,11 +39,11 @@ pub fn open(path: &Path) -> io::Result<Regular> {
 }
 
 /// The content of a regular file of at most `most` bytes. Bytes that are appended during the reading are left out.
-pub fn read(path: &Path, most: u64) -> io::Result<Bytes> {
+pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
     let Regular { file, metadata } = open(path)?;
     let size = metadata.len();
-    if size > most {
-        return Err(too_large(size, most));
+    if size > max_bytes {
+        return Err(too_large(size, max_bytes));
     }
     let mut bytes = Vec::new();
     if size == 0 && (&file).read(&mut [0])? > 0 && file.metadata()?.len() == 0 {
@@ -56,10 +56,10 @@ pub fn read(path: &Path, most: u64) -> io::Result<Bytes> {
 }
 
 /// The error for a file that exceeds the maximum size.
-pub fn too_large(size: u64, most: u64) -> io::Error {
+pub fn too_large(size: u64, max_bytes: u64) -> io::Error {
     io::Error::new(
         io::ErrorKind::FileTooLarge,
-        format!("it has {size} bytes, and at most {most} are read"),
+        format!("it has {size} bytes, and at most {max_bytes} are read"),
     )
 }
 

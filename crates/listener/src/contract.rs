@@ -123,7 +123,7 @@ impl Contract {
             return;
         };
         match self.inactive_since {
-            Some((of, since)) if of == epoch => {
+            Some((inactive_epoch, since)) if inactive_epoch == epoch => {
                 if now.since(since) > Self::ACTIVATION_BOUND {
                     self.broken(BrokenContract::LeaderWithoutController { epoch });
                 }

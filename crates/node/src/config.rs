@@ -127,8 +127,8 @@ impl NodeConfig {
         {
             return Reach::Exact;
         }
-        let is_there = |listener: &&Listener| listener.port == i32::from(address.port);
-        let mut listeners = self.server.controller_listeners().filter(is_there);
+        let has_port = |listener: &&Listener| listener.port == i32::from(address.port);
+        let mut listeners = self.server.controller_listeners().filter(has_port);
         let Some(first) = listeners.next() else {
             return Reach::No;
         };

@@ -46,23 +46,25 @@ impl HandledRequest {
         let key =
             |id: i32, directory: Uuid| (id >= 0).then(|| ReplicaKey::new(NodeId(id), directory));
         let (cluster_id, epoch) = match request {
-            Request::Vote(it) => {
-                handled.receiver = key(it.voter_id, it.voter_directory_id);
-                handled.candidate_log =
-                    Some(OffsetAndEpoch::new(it.last_offset, it.last_offset_epoch));
-                handled.candidate = (!it.pre_vote).then_some(NodeId(it.replica_id));
-                (&it.cluster_id, Some(it.replica_epoch))
+            Request::Vote(body) => {
+                handled.receiver = key(body.voter_id, body.voter_directory_id);
+                handled.candidate_log = Some(OffsetAndEpoch::new(
+                    body.last_offset,
+                    body.last_offset_epoch,
+                ));
+                handled.candidate = (!body.pre_vote).then_some(NodeId(body.replica_id));
+                (&body.cluster_id, Some(body.replica_epoch))
             }
-            Request::BeginQuorumEpoch(it) => {
-                handled.receiver = key(it.voter_id, it.voter_directory_id);
-                (&it.cluster_id, Some(it.leader_epoch))
+            Request::BeginQuorumEpoch(body) => {
+                handled.receiver = key(body.voter_id, body.voter_directory_id);
+                (&body.cluster_id, Some(body.leader_epoch))
             }
-            Request::EndQuorumEpoch(it) => (&it.cluster_id, Some(it.leader_epoch)),
-            Request::Fetch(it) => (&it.cluster_id, Some(it.current_leader_epoch)),
-            Request::FetchSnapshot(it) => (&it.cluster_id, Some(it.current_leader_epoch)),
-            Request::UpdateRaftVoter(it) => (&it.cluster_id, Some(it.current_leader_epoch)),
-            Request::AddRaftVoter(it) => (&it.cluster_id, None),
-            Request::RemoveRaftVoter(it) => (&it.cluster_id, None),
+            Request::EndQuorumEpoch(body) => (&body.cluster_id, Some(body.leader_epoch)),
+            Request::Fetch(body) => (&body.cluster_id, Some(body.current_leader_epoch)),
+            Request::FetchSnapshot(body) => (&body.cluster_id, Some(body.current_leader_epoch)),
+            Request::UpdateRaftVoter(body) => (&body.cluster_id, Some(body.current_leader_epoch)),
+            Request::AddRaftVoter(body) => (&body.cluster_id, None),
+            Request::RemoveRaftVoter(body) => (&body.cluster_id, None),
             Request::ApiVersions | Request::DescribeQuorum => return None,
         };
         handled.is_of_other_cluster = cluster_id.as_deref().is_some_and(|id| id != own_cluster);
@@ -72,15 +74,23 @@ impl HandledRequest {
 
     pub(crate) fn responded(&mut self, response: &Response) {
         let of_partition = match response {
-            Response::Vote(it) => {
-                self.is_granted = it.partition.is_some_and(|it| it.vote_granted);
-                it.partition.map(|it| it.error_code)
+            Response::Vote(body) => {
+                self.is_granted = body
+                    .partition
+                    .is_some_and(|partition| partition.vote_granted);
+                body.partition.map(|partition| partition.error_code)
             }
-            Response::BeginQuorumEpoch(it) | Response::EndQuorumEpoch(it) => {
-                it.partition.map(|it| it.error_code)
+            Response::BeginQuorumEpoch(body) | Response::EndQuorumEpoch(body) => {
+                body.partition.map(|partition| partition.error_code)
             }
-            Response::Fetch(it) => it.partition.as_ref().map(|it| it.error_code),
-            Response::FetchSnapshot(it) => it.partition.as_ref().map(|it| it.error_code),
+            Response::Fetch(body) => body
+                .partition
+                .as_ref()
+                .map(|partition| partition.error_code),
+            Response::FetchSnapshot(body) => body
+                .partition
+                .as_ref()
+                .map(|partition| partition.error_code),
             _ => None,
         };
         self.error = Some(of_partition.unwrap_or(response.top_level_error()));

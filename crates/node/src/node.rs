@@ -326,8 +326,9 @@ impl Node {
     fn run_registration(&mut self, now: Time, disk: &mut impl Disk) -> Result<(), Ended> {
         let leader = self.replica.leader_and_epoch().leader;
         let leader = leader.filter(|id| self.replica.voters().voter(*id).is_some());
-        if let Some((to, number, registration)) =
-            self.registrar_mut().and_then(|one| one.poll(now, leader))
+        if let Some((to, number, registration)) = self
+            .registrar_mut()
+            .and_then(|registrar| registrar.poll(now, leader))
         {
             let payload = Payload::Registration {
                 number,
@@ -411,7 +412,9 @@ impl Node {
                     ));
                 }
                 Outbound::Reply { token, response } => {
-                    if let Some((_, request)) = self.handled.0.as_mut().filter(|it| it.0 == token) {
+                    if let Some((_, request)) =
+                        self.handled.0.as_mut().filter(|handled| handled.0 == token)
+                    {
                         request.responded(&response);
                     }
                     if let Some(asker) = self.askers.remove(&token) {

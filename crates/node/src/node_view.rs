@@ -265,8 +265,9 @@ impl<'a> NodeView<'a> {
                     self.image().features().metadata_version(),
                     self.rules().features,
                 );
-                let is_too_old = version
-                    .is_some_and(|it| !features.supports(it, Capability::ControllerRegistration));
+                let is_too_old = version.is_some_and(|version| {
+                    !features.supports(version, Capability::ControllerRegistration)
+                });
                 if node.observed.state.is_registered || is_too_old || self.voters().is_empty() {
                     RegistrationState::Settled
                 } else {

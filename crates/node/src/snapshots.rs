@@ -144,8 +144,8 @@ impl Snapshots {
             records.remove(last);
         }
         let now_ms = replica.config().clock.millis(now);
-        for some in records.chunks(RECORDS_PER_APPEND) {
-            writer.append(disk, some, now_ms)?;
+        for chunk in records.chunks(RECORDS_PER_APPEND) {
+            writer.append(disk, chunk, now_ms)?;
         }
         replica.freeze_snapshot(now, disk, writer)?;
         self.written += 1;

@@ -27,7 +27,7 @@ impl Node {
         self.listeners
             .metadata
             .as_ref()
-            .is_some_and(|one| one.deletion == crate::legacy_file::Deletion::Done)
+            .is_some_and(|metadata| metadata.deletion == crate::legacy_file::Deletion::Done)
     }
 
     pub fn config(&self) -> &NodeConfig {

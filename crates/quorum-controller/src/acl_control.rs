@@ -125,13 +125,13 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
 fn is_cidr_block(address: &str, prefix: &str) -> bool {
     if address.contains(':') {
         let address = address.parse::<Ipv6Addr>();
-        return address.is_ok_and(|it| it.to_ipv4_mapped().is_none())
+        return address.is_ok_and(|address| address.to_ipv4_mapped().is_none())
             && prefix.parse::<u8>().is_ok_and(|bits| bits <= 128);
     }
     let is_number = |text: &str, digits: usize, max: u8| {
         text.len() <= digits
             && !text.starts_with('+')
-            && text.parse::<u8>().is_ok_and(|it| it <= max)
+            && text.parse::<u8>().is_ok_and(|number| number <= max)
     };
     address.split('.').count() == 4
         && address.split('.').all(|part| is_number(part, 3, u8::MAX))
@@ -191,17 +191,21 @@ pub(crate) fn delete_acls(
 fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
     let ids = view.state.acl_ids.in_order().into_iter();
     let acls = ids.filter_map(|(id, ())| view.image().acls().get(*id));
-    acls.map(|it| {
+    acls.map(|record| {
         let acl = Acl::new(
-            (it.resource_type, it.resource_name.clone(), it.pattern_type),
             (
-                it.principal.clone(),
-                it.host.clone(),
-                it.operation,
-                it.permission_type,
+                record.resource_type,
+                record.resource_name.clone(),
+                record.pattern_type,
+            ),
+            (
+                record.principal.clone(),
+                record.host.clone(),
+                record.operation,
+                record.permission_type,
             ),
         );
-        (it.id, as_read(view, acl))
+        (record.id, as_read(view, acl))
     })
     .collect()
 }
@@ -209,7 +213,8 @@ fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
 /// `matches` in `4.4:clients/…/common/resource/ResourcePatternFilter.java` and `acl/AccessControlEntryFilter.java`.
 fn matches(filter: &AclFilter, acl: &AclBinding) -> bool {
     let code = |wanted: i8, found: i8| wanted == ANY || wanted == found;
-    let text = |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|it| it == found);
+    let text =
+        |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|wanted| wanted == found);
     let name = acl.resource_name.as_str();
     let has_pattern = match (filter.pattern_type, &filter.resource_name) {
         (MATCH, None) => true,

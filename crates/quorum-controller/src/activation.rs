@@ -153,7 +153,8 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
         .features
         .supports(version, Capability::MetadataTransactions);
     let mutants = input.mutants;
-    let goes_on = input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
+    let continues_transaction =
+        input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
     let marked = transactions && !mutant!(mutants, BootstrapWithoutTransaction);
     let count = bootstrap.records().len();
     let content = format!(
@@ -174,7 +175,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
                 version: name,
             });
         }
-        if !goes_on {
+        if !continues_transaction {
             records.push(abort_record());
         }
         message.push(format!(
@@ -183,7 +184,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     } else {
         message.push(format!("the log is empty: {content}"));
     }
-    if marked && !goes_on {
+    if marked && !continues_transaction {
         records.push(begin_record());
     }
     let begins_at = records.len();

@@ -34,17 +34,17 @@ fn refusal<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
 
 pub(crate) fn alter_partition(
     view: View<'_>,
-    told: &AlterPartition,
+    request: &AlterPartition,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    current_registration(view, NodeId(told.broker), told.broker_epoch)?;
+    current_registration(view, NodeId(request.broker), request.broker_epoch)?;
     let mut records = Vec::new();
     let mut results = Vec::new();
-    for topic in &told.topics {
+    for topic in &request.topics {
         let mut outcomes = Vec::new();
         for partition in &topic.partitions {
             outcomes.push(PartitionOutcome {
                 partition: partition.partition,
-                outcome: alter_one(view, told, topic, partition, &mut records)?,
+                outcome: alter_one(view, request, topic, partition, &mut records)?,
             });
         }
         results.push((topic.id, outcomes));
@@ -57,13 +57,13 @@ pub(crate) fn alter_partition(
 
 fn alter_one(
     view: View<'_>,
-    told: &AlterPartition,
+    request: &AlterPartition,
     topic: &AlteredTopic,
     wanted: &InSync,
     records: &mut Vec<VersionedRecord>,
 ) -> Told<PartitionStanding> {
     let topics = view.image().topics();
-    let (found, unknown) = match told.form {
+    let (found, unknown) = match request.form {
         AlterPartitionForm::ByName => (
             topics.named(&topic.name),
             ErrorCode::UnknownTopicOrPartition,
@@ -77,7 +77,7 @@ fn alter_one(
         let text = "the topic has no such partition";
         return Ok(refusal(ErrorCode::UnknownTopicOrPartition, text));
     };
-    if let Err(error) = check_in_sync(view, told, partition, wanted) {
+    if let Err(error) = check_in_sync(view, request, partition, wanted) {
         return Ok(Err(error));
     }
     let at = TopicPartition {
@@ -96,8 +96,8 @@ fn alter_one(
     if let Some(record) = record {
         if let MetadataRecord::PartitionChange(change) = &record.record {
             after = merge(partition, change);
-            if change.leader != told.broker && change.leader != NO_LEADER_CHANGE {
-                let error = match told.form {
+            if change.leader != request.broker && change.leader != NO_LEADER_CHANGE {
+                let error = match request.form {
                     AlterPartitionForm::ByName => ErrorCode::FencedLeaderEpoch,
                     AlterPartitionForm::ById => ErrorCode::NewLeaderElected,
                 };
@@ -121,7 +121,7 @@ fn alter_one(
 
 fn check_in_sync(
     view: View<'_>,
-    told: &AlterPartition,
+    request: &AlterPartition,
     partition: &PartitionRecord,
     wanted: &InSync,
 ) -> Result<(), ApiError> {
@@ -143,7 +143,7 @@ fn check_in_sync(
     if wanted.leader_epoch < partition.leader_epoch {
         return refuse(ErrorCode::FencedLeaderEpoch, "the leader epoch is over");
     }
-    if told.broker != partition.leader {
+    if request.broker != partition.leader {
         return refuse(ErrorCode::InvalidRequest, "another broker leads");
     }
     if wanted.partition_epoch < partition.partition_epoch {
@@ -158,8 +158,12 @@ fn check_in_sync(
         let text = "a leader that recovers is alone, and has begun with it before";
         return refuse(ErrorCode::InvalidRequest, text);
     }
-    if wanted.isr.iter().any(|of| !can_be_in_sync(view, *of)) {
-        let error = match told.form {
+    if wanted
+        .isr
+        .iter()
+        .any(|member| !can_be_in_sync(view, *member))
+    {
+        let error = match request.form {
             AlterPartitionForm::ByName => ErrorCode::OperationNotAttempted,
             AlterPartitionForm::ById => ErrorCode::IneligibleReplica,
         };
@@ -179,7 +183,7 @@ fn can_be_in_sync(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
 
 pub(crate) fn assign_replicas(
     view: View<'_>,
-    told: &AssignReplicas,
+    request: &AssignReplicas,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     if !view.can(Capability::DirectoryAssignment) {
         let version = version_name(view.rules.features, view.known_version()?);
@@ -188,13 +192,13 @@ pub(crate) fn assign_replicas(
             what: "assign replicas to directories",
         }));
     }
-    let broker = NodeId(told.broker);
-    current_registration(view, broker, told.broker_epoch)?;
+    let broker = NodeId(request.broker);
+    current_registration(view, broker, request.broker_epoch)?;
     let mut records = Vec::new();
     let mut offline = Vec::new();
     let mut results = Vec::new();
-    for (directory, topics) in &told.directories {
-        let is_online = view.has_online_directory(told.broker, *directory);
+    for (directory, topics) in &request.directories {
+        let is_online = view.has_online_directory(request.broker, *directory);
         let mut of_topics = Vec::new();
         for (topic, partitions) in topics {
             let mut outcomes = Vec::new();
@@ -203,7 +207,7 @@ pub(crate) fn assign_replicas(
                     topic: *topic,
                     partition: *partition,
                 };
-                let outcome = assign_one(view, told.broker, at, *directory, &mut records)?;
+                let outcome = assign_one(view, request.broker, at, *directory, &mut records)?;
                 if outcome.is_ok() && !is_online && !offline.contains(&at) {
                     offline.push(at);
                 }

@@ -103,8 +103,8 @@ fn check_no_other_process(
         id: NodeId(known.broker_id),
         epoch: known.broker_epoch,
     };
-    let is_there = heartbeats.has_valid_session(now, session);
-    if is_there && known.incarnation_id != incarnation {
+    let has_session = heartbeats.has_valid_session(now, session);
+    if has_session && known.incarnation_id != incarnation {
         let text = format!(
             "another process is registered as broker {}",
             known.broker_id
@@ -163,7 +163,10 @@ fn check_features(
         .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
         .map(|name| (name, view.image().features().level(name)));
     for (name, level) in levels.chain(own).chain(unfinalized) {
-        let supported = registration.features.iter().find(|(of, _)| of == name);
+        let supported = registration
+            .features
+            .iter()
+            .find(|(feature, _)| feature == name);
         let is_checked = match rule {
             RegistrationRule::FinalizedFeatures => true,
             _ if name == METADATA_VERSION => true,
@@ -217,13 +220,13 @@ pub(crate) fn process_heartbeat(
     view: View<'_>,
     heartbeats: &mut Heartbeats,
     now: Time,
-    beat: &BrokerHeartbeat,
+    heartbeat: &BrokerHeartbeat,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let id = beat.broker_id;
-    let known = current_registration(view, id, beat.broker_epoch)?.clone();
+    let id = heartbeat.broker_id;
+    let known = current_registration(view, id, heartbeat.broker_epoch)?.clone();
     let registered_at = view.state.registration_offsets.get(&id);
-    let is_caught_up = registered_at.is_some_and(|at| beat.metadata_offset >= *at);
-    let (wants_fence, wants_shutdown) = match beat.wish {
+    let is_caught_up = registered_at.is_some_and(|at| heartbeat.metadata_offset >= *at);
+    let (wants_fence, wants_shutdown) = match heartbeat.wish {
         BrokerWish::Serve => (false, false),
         BrokerWish::Fence => (true, false),
         BrokerWish::ShutDown => (false, true),
@@ -252,12 +255,12 @@ pub(crate) fn process_heartbeat(
             }
         }
     }
-    heartbeats.touch(now, id, next.is_fenced(), beat.metadata_offset);
+    heartbeats.touch(now, id, next.is_fenced(), heartbeat.metadata_offset);
     if view.can(Capability::DirectoryAssignment) {
-        lose_directories(view, &known, &beat.offline_log_dirs, &mut records)?;
+        lose_directories(view, &known, &heartbeat.offline_log_dirs, &mut records)?;
     }
     if view.can(Capability::CordonedLogDirs) {
-        records.extend(cordon(&known, beat.cordoned_log_dirs.as_deref()));
+        records.extend(cordon(&known, heartbeat.cordoned_log_dirs.as_deref()));
     }
     let reply = HeartbeatReply {
         is_caught_up,

@@ -124,20 +124,20 @@ impl BrokerPartitions {
         loop {
             match (old.peek().copied(), new.peek().copied()) {
                 (None, None) => return Ok(()),
-                (Some(gone), come) if come.is_none_or(|come| gone < come) => {
+                (Some(gone), added) if added.is_none_or(|added| gone < added) => {
                     self.remove(gone, at, number(before, gone))?;
                     old.next();
                 }
-                (Some(stays), Some(come)) if stays == come => {
-                    let (was, is) = (number(before, stays), number(after, stays));
-                    if was != is {
-                        self.change(stays, at, was, is)?;
+                (Some(kept), Some(added)) if kept == added => {
+                    let (old_number, new_number) = (number(before, kept), number(after, kept));
+                    if old_number != new_number {
+                        self.change(kept, at, old_number, new_number)?;
                     }
                     old.next();
                     new.next();
                 }
-                (_, Some(come)) => {
-                    self.add(come, at, number(after, come));
+                (_, Some(added)) => {
+                    self.add(added, at, number(after, added));
                     new.next();
                 }
                 (Some(_), None) => unreachable!("what goes while nothing comes is removed above"),
@@ -169,15 +169,19 @@ impl BrokerPartitions {
         &mut self,
         broker: i32,
         at: TopicPartition,
-        was: i32,
-        is: i32,
+        old_number: i32,
+        new_number: i32,
     ) -> Result<(), NotHeld> {
         let missing = NotHeld { broker, at };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let held = topics.get(&at.topic).ok_or(missing)?;
-        let changed = held
-            .iter()
-            .map(|held| if *held == was { is } else { *held });
+        let changed = held.iter().map(|held| {
+            if *held == old_number {
+                new_number
+            } else {
+                *held
+            }
+        });
         let held: Partitions = changed.collect();
         topics.insert(at.topic, held);
         Ok(())
@@ -188,7 +192,11 @@ impl BrokerPartitions {
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let held = topics.get(&at.topic).ok_or(missing)?;
         let length = held.len();
-        let mut left: Vec<i32> = held.iter().copied().filter(|of| *of != number).collect();
+        let mut left: Vec<i32> = held
+            .iter()
+            .copied()
+            .filter(|entry| *entry != number)
+            .collect();
         if left.len() == length {
             return Err(missing);
         }

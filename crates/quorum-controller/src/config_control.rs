@@ -54,7 +54,7 @@ pub(crate) fn alter_configs(
     view: View<'_>,
     request: &AlterConfigs,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (resources, mut results) = without_duplicates(&request.resources, |it| &it.0);
+    let (resources, mut results) = without_duplicates(&request.resources, |resource| &resource.0);
     let mut records = Vec::new();
     for (resource, changes) in resources {
         let outcome = new_values(view, resource, changes)?
@@ -76,7 +76,7 @@ fn new_values<'a>(
 ) -> Result<Result<NewValues<'a>, ApiError>, WriteFailure> {
     let changes = JavaMap::of(
         HashTable::new(),
-        changes.iter().map(|it| (it.name.as_str(), it)),
+        changes.iter().map(|change| (change.name.as_str(), change)),
     );
     let mut values = Vec::new();
     for (key, change) in changes.into_ordered() {
@@ -128,14 +128,17 @@ fn list_default(view: View<'_>, kind: ResourceKind, key: &str) -> Option<&'stati
 
 /// Appends or subtracts items. As in Kafka, blanks are part of an item.
 fn changed_list(current: &str, operation: ConfigOperation, operand: &str) -> String {
-    let mut items: Vec<&str> = current.split(',').filter(|it| !it.is_empty()).collect();
+    let mut items: Vec<&str> = current.split(',').filter(|item| !item.is_empty()).collect();
     // Java's `split` drops empty items at the end, unless the whole text is empty.
     let trimmed = operand.trim_end_matches(',');
     let given = trimmed
         .split(',')
         .filter(|_| operand.is_empty() || !trimmed.is_empty());
     for item in given {
-        match (operation, items.iter().position(|it| *it == item)) {
+        match (
+            operation,
+            items.iter().position(|existing| *existing == item),
+        ) {
             (ConfigOperation::Append, None) => items.push(item),
             (ConfigOperation::Subtract, Some(at)) => drop(items.remove(at)),
             _ => {}

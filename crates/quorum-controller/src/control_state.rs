@@ -272,12 +272,12 @@ impl ControlState {
                 let plain = unified_name(&name);
                 if let Some(names) = plain
                     .as_ref()
-                    .and_then(|of| self.ambiguous_names.get_mut(of))
+                    .and_then(|key| self.ambiguous_names.get_mut(key))
                 {
                     names.remove(&name);
                 }
-                if let Some(plain) = plain.filter(|of| {
-                    let names = self.ambiguous_names.get(of);
+                if let Some(plain) = plain.filter(|key| {
+                    let names = self.ambiguous_names.get(key);
                     names.is_some_and(OrdSet::is_empty)
                 }) {
                     self.ambiguous_names.remove(&plain);

@@ -82,7 +82,8 @@ fn elect_leader(
 ) -> Result<Result<VersionedRecord, ApiError>, WriteFailure> {
     let refuse = |error, text: String| Ok(Err(ApiError::new(error, text)));
     let found = view.image().topics().named(topic);
-    let Some((id, known)) = found.and_then(|of| Some((of.id(), of.partition(partition)?))) else {
+    let Some((id, known)) = found.and_then(|topic| Some((topic.id(), topic.partition(partition)?)))
+    else {
         let text = format!("there is no partition {partition} of a topic {topic}");
         return refuse(ErrorCode::UnknownTopicOrPartition, text);
     };

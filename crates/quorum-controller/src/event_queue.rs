@@ -96,7 +96,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
     pub fn next_at(&self) -> Option<Time> {
         let line = self.line.front().map(|(at, _)| *at);
         let deferred = self.deferred.first_key_value();
-        let deferred = deferred.map(|((deadline, put_off), _)| match put_off {
+        let deferred = deferred.map(|((deadline, extra_nanos), _)| match extra_nanos {
             0 => *deadline,
             _ => *deadline + Time::from_micros(1),
         });

@@ -66,10 +66,14 @@ pub(crate) fn update_features(
         .collect();
     proposed.insert(METADATA_VERSION.to_owned(), version.0);
     let updates = in_map_order(&update.updates);
-    proposed.extend(updates.iter().map(|of| (of.feature.clone(), of.level)));
+    proposed.extend(
+        updates
+            .iter()
+            .map(|update| (update.feature.clone(), update.level)),
+    );
     let has_side_effect = update.execution == Execution::Apply
         && updates.len() > 1
-        && updates.iter().any(|of| of.feature == KRAFT_VERSION)
+        && updates.iter().any(|update| update.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
     if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
         let check = UpdateFeatures {
@@ -132,7 +136,7 @@ fn enables_eligible_leaders(view: View<'_>, updates: &[&FeatureUpdate]) -> bool 
         EligibleLeaders::Never => false,
         EligibleLeaders::ByFeature => updates
             .iter()
-            .any(|of| of.feature == ELIGIBLE_LEADER_REPLICAS_VERSION && of.level > 0),
+            .any(|update| update.feature == ELIGIBLE_LEADER_REPLICAS_VERSION && update.level > 0),
     }
 }
 
@@ -190,19 +194,19 @@ fn check_everybody_supports(
     change: &FeatureUpdate,
     version: MetadataVersion,
 ) -> Result<(), RequestError> {
-    let check = |who: String, range: VersionRange| {
+    let check = |node: String, range: VersionRange| {
         if range.contains(change.level) {
             return Ok(());
         }
         if range.max == 0 {
             return Err(refuse(
                 change,
-                format!("{who} does not support this feature"),
+                format!("{node} does not support this feature"),
             ));
         }
         Err(refuse(
             change,
-            format!("{who} supports levels {} to {} only", range.min, range.max),
+            format!("{node} supports levels {} to {} only", range.min, range.max),
         ))
     };
     let own = view.config.node_id;
@@ -339,7 +343,10 @@ fn check_dependencies(
 fn in_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
     let mut kept: Vec<&FeatureUpdate> = Vec::with_capacity(updates.len());
     for update in updates {
-        match kept.iter_mut().find(|of| of.feature == update.feature) {
+        match kept
+            .iter_mut()
+            .find(|earlier| earlier.feature == update.feature)
+        {
             Some(earlier) => *earlier = update,
             None => kept.push(update),
         }

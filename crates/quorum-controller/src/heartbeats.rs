@@ -277,34 +277,34 @@ mod tests {
 
     #[test]
     fn a_broker_goes_when_all_others_have_read_of_it() {
-        let mut beats = of(Release::V4_4_0);
+        let mut heartbeats = of(Release::V4_4_0);
         for id in [11, 12] {
-            beats.register(ms(0), NodeId(id), false);
-            beats.touch(ms(0), NodeId(id), false, 7);
+            heartbeats.register(ms(0), NodeId(id), false);
+            heartbeats.touch(ms(0), NodeId(id), false, 7);
         }
         let wants_shutdown = Report {
             wants_fence: false,
             wants_shutdown: true,
             is_caught_up: true,
         };
-        let next = |beats: &Heartbeats, leads| {
-            let (_, next) = beats.next_state(A.id, wants_shutdown, leads).unwrap();
+        let next = |heartbeats: &Heartbeats, leads| {
+            let (_, next) = heartbeats.next_state(A.id, wants_shutdown, leads).unwrap();
             next
         };
-        assert_eq!(next(&beats, true), BrokerState::ControlledShutdown);
-        assert_eq!(next(&beats, false), BrokerState::ShutdownNow);
-        beats.begin_controlled_shutdown(A.id, 9);
-        assert_eq!(next(&beats, false), BrokerState::ControlledShutdown);
-        beats.touch(ms(1), NodeId(12), false, 9);
-        assert_eq!(next(&beats, false), BrokerState::ShutdownNow);
+        assert_eq!(next(&heartbeats, true), BrokerState::ControlledShutdown);
+        assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
+        heartbeats.begin_controlled_shutdown(A.id, 9);
+        assert_eq!(next(&heartbeats, false), BrokerState::ControlledShutdown);
+        heartbeats.touch(ms(1), NodeId(12), false, 9);
+        assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
     }
 
     #[test]
     fn whose_sessions_begin_with_an_activation() {
         let ended = |release| {
-            let mut beats = of(release);
-            beats.begin(ms(0), A, true);
-            beats.take_ended(ms(10_000)).is_some()
+            let mut heartbeats = of(release);
+            heartbeats.begin(ms(0), A, true);
+            heartbeats.take_ended(ms(10_000)).is_some()
         };
         assert!(!ended(Release::V3_9_2));
         assert!(ended(Release::V4_0_2));

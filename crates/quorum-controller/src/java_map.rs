@@ -31,7 +31,10 @@ impl<'a, V> JavaMap<'a, V> {
     }
 
     pub(crate) fn insert(&mut self, key: &'a str, value: V) {
-        let since = self.entries.get(key).map_or(self.insertions, |it| it.0);
+        let since = self
+            .entries
+            .get(key)
+            .map_or(self.insertions, |entry| entry.0);
         self.insertions += 1;
         self.entries.insert(key, (since, value));
         self.table = self.table.holding(self.entries.len());

@@ -43,8 +43,12 @@ impl Ability {
 }
 
 impl From<bool> for Ability {
-    fn from(is_there: bool) -> Self {
-        if is_there { Ability::Yes } else { Ability::No }
+    fn from(is_supported: bool) -> Self {
+        if is_supported {
+            Ability::Yes
+        } else {
+            Ability::No
+        }
     }
 }
 
@@ -137,7 +141,7 @@ impl<'a> PartitionChange<'a> {
 
     /// Sets the log directory of a replica.
     pub(crate) fn set_directory(&mut self, broker: i32, directory: Uuid) {
-        self.directories.retain(|(of, _)| *of != broker);
+        self.directories.retain(|(id, _)| *id != broker);
         self.directories.push((broker, directory));
     }
 
@@ -345,7 +349,7 @@ impl<'a> PartitionChange<'a> {
         if !self.replicas.is_empty() {
             if self.setting.directories.is_there() {
                 let directory_of = |replica: &i32| {
-                    let known = self.directories.iter().find(|(of, _)| of == replica);
+                    let known = self.directories.iter().find(|(id, _)| id == replica);
                     known.map_or_else(
                         || (self.setting.default_directory)(*replica),
                         |(_, directory)| *directory,

@@ -24,17 +24,22 @@ pub(crate) fn create_partitions(
     chance: &mut ControllerRng,
     request: &CreatePartitions,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (topics, mut results) = without_duplicates(&request.topics, |it| &it.topic);
+    let (topics, mut results) = without_duplicates(&request.topics, |new| &new.topic);
     if AdminRules::of(view.rules.release).limits_new_partitions {
-        check_partition_count(topics.iter().filter_map(|it| {
-            let current = view.image().topics().named(&it.topic)?.partitions().count();
-            Some((i64::from(it.count) - current as i64).max(0))
+        check_partition_count(topics.iter().filter_map(|new| {
+            let current = view
+                .image()
+                .topics()
+                .named(&new.topic)?
+                .partitions()
+                .count();
+            Some((i64::from(new.count) - current as i64).max(0))
         }))?;
     }
     // The server passes the topics in the order of a hash set (`4.4:core/…/server/ControllerApis.scala`).
     let topics = JavaMap::of(
         HashTable::new(),
-        topics.into_iter().map(|it| (it.topic.as_str(), it)),
+        topics.into_iter().map(|new| (new.topic.as_str(), new)),
     );
     let mut records = Vec::new();
     for (name, asked) in topics.into_ordered() {
@@ -121,7 +126,9 @@ fn replication_factor(view: View<'_>, topic: &TopicImage) -> Option<usize> {
     }
     let mut table = TimelineTable::new(|index: &i32| *index);
     // A change replaces its entry, which can grow the table.
-    let changed = topic.partitions().find(|it| it.partition_epoch > 0);
+    let changed = topic
+        .partitions()
+        .find(|partition| partition.partition_epoch > 0);
     for partition in topic.partitions().chain(changed) {
         table.insert(partition.partition_id, partition.replicas.len());
     }

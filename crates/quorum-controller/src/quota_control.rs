@@ -71,7 +71,7 @@ fn quota_records(
     let parts = JavaMap::of(HashTable::with_capacity(3), parts).into_ordered();
     let quotas = view.image().client_quotas().iter();
     let current: BTreeMap<&str, Float64> = quotas
-        .filter(|(of, ..)| of.iter().eq(entity))
+        .filter(|(key, ..)| key.iter().eq(entity))
         .map(|(_, key, value)| (key, value))
         .collect();
     let mut records = Vec::new();

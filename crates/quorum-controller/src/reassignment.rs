@@ -65,8 +65,8 @@ pub(crate) struct Way {
 
 impl Way {
     pub(crate) fn between(current: &[i32], target: &[i32]) -> Self {
-        let difference = |one: &[i32], other: &[i32]| -> Vec<i32> {
-            let difference: BTreeSet<i32> = without(one, other).into_iter().collect();
+        let difference = |left: &[i32], right: &[i32]| -> Vec<i32> {
+            let difference: BTreeSet<i32> = without(left, right).into_iter().collect();
             difference.into_iter().collect()
         };
         let removing = difference(current, target);
@@ -125,24 +125,27 @@ mod tests {
         let isr = [0, 1, 2, 3, 4, 5];
         assert_eq!(end(&isr, ReassignmentEnd::AddedInSync), done);
         assert_eq!(end(&isr, ReassignmentEnd::AllInSync), done);
-        let as_many = Reassignment {
+        let same_factor = Reassignment {
             replicas: &[2, 3, 1],
             removing: &[1],
             adding: &[3],
         };
         let isr = [1, 3];
         assert_eq!(
-            as_many.completed(&isr, ReassignmentEnd::AddedInSync),
+            same_factor.completed(&isr, ReassignmentEnd::AddedInSync),
             Some((vec![2, 3], vec![3]))
         );
-        assert_eq!(as_many.completed(&isr, ReassignmentEnd::AllInSync), None);
+        assert_eq!(
+            same_factor.completed(&isr, ReassignmentEnd::AllInSync),
+            None
+        );
     }
 
     #[test]
     fn there_and_back() {
-        let way = Way::between(&[1, 2, 3], &[4, 3]);
+        let steps = Way::between(&[1, 2, 3], &[4, 3]);
         assert_eq!(
-            (way.replicas, way.removing, way.adding),
+            (steps.replicas, steps.removing, steps.adding),
             (vec![4, 3, 1, 2], vec![1, 2], vec![4])
         );
         let partition = PartitionRecord {

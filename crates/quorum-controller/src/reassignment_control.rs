@@ -61,7 +61,7 @@ fn reassign_one(
     factor: FactorChange,
 ) -> Reassigned {
     let found = view.image().topics().named(topic);
-    let found = found.and_then(|of| Some((of.id(), of.partition(number)?)));
+    let found = found.and_then(|topic| Some((topic.id(), topic.partition(number)?)));
     let Some((id, partition)) = found else {
         let text = format!("there is no partition {number} of a topic {topic}");
         let error = ApiError::new(ErrorCode::UnknownTopicOrPartition, text);
@@ -123,15 +123,15 @@ fn begin_reassignment(
     partition: &PartitionRecord,
     replicas: &[i32],
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
-    let way = Way::between(&partition.replicas, replicas);
+    let steps = Way::between(&partition.replicas, replicas);
     let may_lead = |broker| view.is_in_service(broker);
     change_partition(view, at, &may_lead, |change| {
-        change.replicas = way.replicas;
-        if !way.removing.is_empty() {
-            change.removing = way.removing;
+        change.replicas = steps.replicas;
+        if !steps.removing.is_empty() {
+            change.removing = steps.removing;
         }
-        if !way.adding.is_empty() {
-            change.adding = way.adding;
+        if !steps.adding.is_empty() {
+            change.adding = steps.adding;
         }
     })
 }

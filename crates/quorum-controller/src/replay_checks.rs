@@ -25,7 +25,10 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
     match record {
         MetadataRecord::FeatureLevel(record) => check_supported(view, record),
         MetadataRecord::RegisterBroker(record) => {
-            let protocols = record.end_points.iter().map(|of| of.security_protocol);
+            let protocols = record
+                .end_points
+                .iter()
+                .map(|endpoint| endpoint.security_protocol);
             check_protocols("RegisterBrokerRecord", protocols)?;
             let id = NodeId(record.broker_id);
             move_directories(view, id, &record.log_dirs)
@@ -74,7 +77,7 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
         }
         MetadataRecord::RemoveAccessControlEntry(record) => {
             let content = view.image().acls().get(record.id);
-            match content.filter(|of| !view.state.acls.contains(&acl_content(of))) {
+            match content.filter(|acl| !view.state.acls.contains(&acl_content(acl))) {
                 Some(_) => Err(ReplayError::AclRemovedBefore { id: record.id }),
                 None => Ok(()),
             }
@@ -127,15 +130,17 @@ fn keep_directories(view: View<'_>, id: i32) -> Result<(), ReplayError> {
 /// Checks a change of a broker's log directories (`ClusterControlManager.updateDirectories`, 3.9 to 4.4).
 fn move_directories(view: View<'_>, broker: NodeId, next: &[Uuid]) -> Result<(), ReplayError> {
     let cluster = view.image().cluster();
-    let mut given_back = BTreeSet::new();
+    let mut released = BTreeSet::new();
     let current = cluster.broker(broker).map(|known| &known.log_dirs);
     for directory in current.into_iter().flatten() {
-        if !given_back.insert(*directory) {
+        if !released.insert(*directory) {
             let directory = *directory;
             return Err(ReplayError::DirectoryTwice { broker, directory });
         }
     }
-    let others = cluster.brokers().filter(|of| of.broker_id != broker.0);
+    let others = cluster
+        .brokers()
+        .filter(|other| other.broker_id != broker.0);
     for other in others {
         let taken = next.iter().find(|id| other.log_dirs.contains(id));
         if let Some(directory) = taken {

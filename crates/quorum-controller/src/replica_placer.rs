@@ -115,7 +115,7 @@ impl Racks {
             rack.unfenced.initialize(draws);
         }
         let mut turns: Vec<usize> = (0..racks.len()).collect();
-        turns.sort_by(|one, other| racks[*one].name.cmp(&racks[*other].name));
+        turns.sort_by(|left, right| racks[*left].name.cmp(&racks[*right].name));
         let offset = if turns.is_empty() {
             0
         } else {

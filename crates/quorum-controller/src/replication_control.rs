@@ -39,7 +39,7 @@ pub(crate) fn change_partition(
     view: View<'_>,
     at: TopicPartition,
     may_lead: &dyn Fn(i32) -> bool,
-    say: impl FnOnce(&mut PartitionChange<'_>),
+    configure: impl FnOnce(&mut PartitionChange<'_>),
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
     let missing = || WriteFailure::Unexpected(format!("there is no partition {at:?}"));
     let topic = view
@@ -72,7 +72,7 @@ pub(crate) fn change_partition(
         default_directory: &default_directory,
     };
     let mut change = PartitionChange::new(at, partition, setting);
-    say(&mut change);
+    configure(&mut change);
     Ok(change.build())
 }
 
@@ -97,9 +97,9 @@ pub(crate) fn move_broker(
                 change.election = Election::Unclean;
             }
             match broker_move {
-                BrokerMove::Leaves(NodeId(id)) => change.isr.retain(|of| *of != id),
+                BrokerMove::Leaves(NodeId(id)) => change.isr.retain(|replica| *replica != id),
                 BrokerMove::LostItsReplicas(NodeId(id)) => {
-                    change.isr.retain(|of| *of != id);
+                    change.isr.retain(|replica| *replica != id);
                     change.unclean_shutdown = Some(id);
                 }
                 BrokerMove::Comes(_) => {}

@@ -40,7 +40,7 @@ impl UnfencedList {
     }
 
     pub(crate) fn remove(&mut self, id: NodeId) {
-        self.list.retain(|(of, _)| *of != id);
+        self.list.retain(|(key, _)| *key != id);
     }
 
     pub(crate) fn push(&mut self, now: Time, id: NodeId) {
@@ -48,7 +48,7 @@ impl UnfencedList {
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, id: NodeId) -> bool {
-        let found = self.list.iter().find(|(of, _)| *of == id);
+        let found = self.list.iter().find(|(key, _)| *key == id);
         found.is_some_and(|(_, touched)| *touched + self.timeout >= now)
     }
 
@@ -83,7 +83,7 @@ impl HeartbeatTimes {
     }
 
     pub(crate) fn note(&mut self, now: Time, broker: BrokerIdAndEpoch) {
-        match self.times.find_mut(|(of, _)| *of == broker) {
+        match self.times.find_mut(|(key, _)| *key == broker) {
             Some((_, time)) => *time = now,
             None => self.times.insert((self.hash)(broker), (broker, now)),
         }
@@ -94,7 +94,7 @@ impl HeartbeatTimes {
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, broker: BrokerIdAndEpoch) -> bool {
-        let found = self.times.iter().find(|(of, _)| *of == broker);
+        let found = self.times.iter().find(|(key, _)| *key == broker);
         found.is_some_and(|(_, since)| !self.has_ended(*since, now))
     }
 

@@ -119,18 +119,18 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();
         }
-        let stayed = |place: &(u64, K), since: u64, of: &Self| {
-            let there = of.entries.get(place);
-            there.is_some_and(|entry| entry.since == since)
+        let is_retained = |place: &(u64, K), since: u64, table: &Self| {
+            let found = table.entries.get(place);
+            found.is_some_and(|entry| entry.since == since)
         };
         let here = self.entries.iter();
-        let stays = here.filter(|(place, entry)| stayed(place, entry.since, earlier));
+        let retained = here.filter(|(place, entry)| is_retained(place, entry.since, earlier));
         let mut table = self.clone();
-        table.entries = stays
+        table.entries = retained
             .map(|(place, entry)| (place.clone(), entry.clone()))
             .collect();
         let mut gone: Vec<_> = earlier.entries.iter().collect();
-        gone.retain(|(place, entry)| !stayed(place, entry.since, self));
+        gone.retain(|(place, entry)| !is_retained(place, entry.since, self));
         gone.sort_by_key(|(_, entry)| self.went.get(&entry.since));
         for ((_, key), entry) in gone {
             table.insert_since(key.clone(), entry.value.clone(), entry.since);
@@ -192,7 +192,10 @@ mod tests {
                 }
             }
             let slot = self.slot(key);
-            match self.slots[slot].iter_mut().find(|(of, _)| *of == key) {
+            match self.slots[slot]
+                .iter_mut()
+                .find(|(existing, _)| *existing == key)
+            {
                 Some(entry) => entry.1 = value,
                 None => self.slots[slot].push((key, value)),
             }
@@ -200,7 +203,7 @@ mod tests {
 
         fn remove(&mut self, key: i32) {
             let slot = self.slot(key);
-            self.slots[slot].retain(|(of, _)| *of != key);
+            self.slots[slot].retain(|(existing, _)| *existing != key);
         }
     }
 
@@ -245,14 +248,14 @@ mod tests {
     /// `SnapshottableHashTable.executeRevert` for the simple model; `gone` contains the removed entries in the order
     /// of their removal.
     fn naive_revert(naive: &mut Naive, earlier: &[(i32, u8)], gone: &[(i32, u8)]) {
-        let stayed: Vec<(i32, u8)> = naive.slots.iter().flatten().copied().collect();
-        for (key, value) in &stayed {
+        let retained: Vec<(i32, u8)> = naive.slots.iter().flatten().copied().collect();
+        for (key, value) in &retained {
             if !earlier.contains(&(*key, *value)) {
                 naive.remove(*key);
             }
         }
         for (key, value) in gone {
-            if !stayed.contains(&(*key, *value)) {
+            if !retained.contains(&(*key, *value)) {
                 naive.insert(*key, *value);
             }
         }
@@ -276,11 +279,11 @@ mod tests {
             }
             let snapshot = table.clone();
             let mut gone = Vec::new();
-            for ((key, stays), value) in after.into_iter().zip(1..) {
+            for ((key, is_kept), value) in after.into_iter().zip(1..) {
                 if earlier.contains(&(key, 0)) && !gone.contains(&(key, 0)) {
                     gone.push((key, 0));
                 }
-                if stays {
+                if is_kept {
                     table.insert(key, value);
                     naive.insert(key, value);
                 } else {

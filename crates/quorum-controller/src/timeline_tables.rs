@@ -73,12 +73,15 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
 
     /// The tables of the earlier state, with all later changes undone.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
-        let revert = |(key, then): (&K, &Member<I, V>)| {
-            let member = self.tables.get(key).filter(|now| now.since == then.since);
-            let went = self.went.get(&then.since).map(|gone| &gone.table);
+        let revert = |(key, previous): (&K, &Member<I, V>)| {
+            let member = self
+                .tables
+                .get(key)
+                .filter(|now| now.since == previous.since);
+            let went = self.went.get(&previous.since).map(|gone| &gone.table);
             let now = member.map(|now| &now.table).or(went);
-            let table = now.unwrap_or(&then.table).reverted_to(&then.table);
-            let since = then.since;
+            let table = now.unwrap_or(&previous.table).reverted_to(&previous.table);
+            let since = previous.since;
             (key.clone(), Member { since, table })
         };
         TimelineTables {
@@ -96,14 +99,17 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
                 .filter(|(_, gone)| gone.when >= earliest.next_age);
             self.went = went.map(|(since, gone)| (*since, gone.clone())).collect();
         }
-        let changed = self.tables.iter().filter(|(_, of)| of.table.has_gone());
+        let changed = self
+            .tables
+            .iter()
+            .filter(|(_, member)| member.table.has_gone());
         let changed: Vec<K> = changed.map(|(key, _)| key.clone()).collect();
         for key in changed {
-            let then = earliest.tables.get(&key);
-            if let (Some(member), Some(then)) = (self.tables.get_mut(&key), then)
-                && member.since == then.since
+            let previous = earliest.tables.get(&key);
+            if let (Some(member), Some(previous)) = (self.tables.get_mut(&key), previous)
+                && member.since == previous.since
             {
-                member.table.forget(&then.table);
+                member.table.forget(&previous.table);
             }
         }
     }
@@ -132,15 +138,15 @@ mod tests {
         tables.get_or_insert('b', new).insert(1, 'y');
         let reverted = tables.reverted_to(&earlier);
         assert!(reverted.get(&'b').is_none());
-        let order = |of: &TimelineTables<char, i32, char>| -> Vec<i32> {
-            let table = of.get(&'a').unwrap();
+        let order = |tables: &TimelineTables<char, i32, char>| -> Vec<i32> {
+            let table = tables.get(&'a').unwrap();
             table.in_order().into_iter().map(|(key, _)| *key).collect()
         };
-        let (mut was, mut is) = (order(&earlier), order(&reverted));
-        assert_ne!(was, is, "each slot is the other way round");
-        was.sort_unstable();
-        is.sort_unstable();
-        assert_eq!(was, is);
+        let (mut old_order, mut new_order) = (order(&earlier), order(&reverted));
+        assert_ne!(old_order, new_order, "each slot is the other way round");
+        old_order.sort_unstable();
+        new_order.sort_unstable();
+        assert_eq!(old_order, new_order);
     }
 
     #[test]

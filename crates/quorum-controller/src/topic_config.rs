@@ -70,9 +70,9 @@ pub(crate) fn effective_config(
 /// The configuration of a topic according to the controller's file alone.
 pub(crate) fn file_config(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
     let lines = &view.config.static_config;
-    let given = config.synonyms.iter().find_map(|of| {
-        let value = lines.get(of.name)?.clone();
-        Some(converted(value, of.factor))
+    let given = config.synonyms.iter().find_map(|synonym| {
+        let value = lines.get(synonym.name)?.clone();
+        Some(converted(value, synonym.factor))
     });
     given.or_else(|| config.default.map(str::to_owned))
 }
@@ -123,14 +123,14 @@ pub fn can_be(kind: ConfigKind, value: &str) -> bool {
         ConfigKind::Boolean => {
             value.eq_ignore_ascii_case("true") || value.eq_ignore_ascii_case("false")
         }
-        ConfigKind::Number(min, max) => number.is_some_and(|of| min <= of && of <= max),
+        ConfigKind::Number(min, max) => number.is_some_and(|number| min <= number && number <= max),
         ConfigKind::NumberOr(min, max, other) => {
-            number.is_some_and(|of| (min <= of && of <= max) || of == other)
+            number.is_some_and(|number| (min <= number && number <= max) || number == other)
         }
         ConfigKind::Ratio => {
             let ratio = value.parse::<f64>();
             // Kafka refuses what is below or above the range, and NaN is neither.
-            value == "NaN" || ratio.is_ok_and(|of| (0.0..=1.0).contains(&of))
+            value == "NaN" || ratio.is_ok_and(|ratio| (0.0..=1.0).contains(&ratio))
         }
         ConfigKind::OneOf(words) => words.contains(&value),
         ConfigKind::ListOf(words) => value.is_empty() || items().all(|item| words.contains(&item)),
@@ -140,7 +140,9 @@ pub fn can_be(kind: ConfigKind, value: &str) -> bool {
                 let is_number =
                     |text: &str| !text.is_empty() && text.bytes().all(|b| b.is_ascii_digit());
                 item.is_empty()
-                    || pair.is_some_and(|(one, other)| is_number(one) && is_number(other))
+                    || pair.is_some_and(|(partition, broker)| {
+                        is_number(partition) && is_number(broker)
+                    })
             };
             // Empty items are ignored (4.4:storage/…/log/ThrottledReplicaListValidator.java).
             items().all(is_pair) || items().collect::<String>() == "*"

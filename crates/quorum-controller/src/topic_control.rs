@@ -39,9 +39,9 @@ pub(crate) fn create_topics(
     chance: &mut ControllerRng,
     request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let (topics, duplicates) = without_duplicates(&request.topics, |it| &it.topic.name);
+    let (topics, duplicates) = without_duplicates(&request.topics, |new| &new.topic.name);
     if AdminRules::of(view.rules.release).limits_new_topics {
-        check_partition_count(topics.iter().map(|it| partition_count(view, it)))?;
+        check_partition_count(topics.iter().map(|new| partition_count(view, new)))?;
     }
     let (mut records, mut created) = (Vec::new(), Vec::new());
     for topic in topics {
@@ -129,8 +129,8 @@ fn check_new_name(view: View<'_>, name: &str) -> Result<(), ApiError> {
         return Err(ApiError::new(ErrorCode::TopicAlreadyExists, text));
     }
     check_topic_name(name)?;
-    let alike = unified_name(name);
-    match alike.and_then(|plain| view.state.ambiguous_names.get(&plain)) {
+    let metric_name = unified_name(name);
+    match metric_name.and_then(|plain| view.state.ambiguous_names.get(&plain)) {
         Some(_) => Err(ApiError::new(
             ErrorCode::InvalidTopic,
             format!("metrics would not tell {name} from another topic"),
@@ -180,7 +180,9 @@ fn create_topic(
     let properties = TopicProperties {
         id: topic_id,
         partitions: partitions.len(),
-        replication_factor: partitions.first().map_or(0, |it| it.replicas.len()),
+        replication_factor: partitions
+            .first()
+            .map_or(0, |partition| partition.replicas.len()),
         configs: new_topic_configs(view, asked),
     };
     let record = TopicRecord {
@@ -250,7 +252,10 @@ fn manual_partitions(
             "with assignments, the number of partitions and the replication factor must be -1";
         return Err(ApiError::new(ErrorCode::InvalidRequest, text));
     }
-    let factor = asked.assignments.first().map_or(0, |(_, it)| it.len());
+    let factor = asked
+        .assignments
+        .first()
+        .map_or(0, |(_, replicas)| replicas.len());
     let mut partitions = BTreeMap::new();
     for (index, replicas) in &asked.assignments {
         partitions.insert(*index, assigned_partition(view, replicas, factor)?);

@@ -33,7 +33,7 @@ impl<T> Purgatory<T> {
         self.last_id += 1;
         let at = self
             .waiting
-            .partition_point(|one| one.threshold <= threshold);
+            .partition_point(|other| other.threshold <= threshold);
         self.waiting.insert(
             at,
             Waiting {

@@ -212,8 +212,8 @@ impl VoterSet {
     ///
     /// Source: `hasOverlappingMajority` in `4.4:raft/…/VoterSet.java`.
     pub(crate) fn overlaps(&self, other: &VoterSet) -> bool {
-        let missing = |from: &VoterSet, of: &VoterSet| {
-            let keys = of.iter().filter(|node| !from.is_voter(node.voter_key));
+        let missing = |from: &VoterSet, set: &VoterSet| {
+            let keys = set.iter().filter(|node| !from.is_voter(node.voter_key));
             keys.count()
         };
         missing(self, other) <= 1 && missing(other, self) <= 1

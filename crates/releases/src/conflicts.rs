@@ -72,10 +72,10 @@ fn changes(text: &str) -> Vec<RuleChange> {
 impl RuleChange {
     /// Whether one of the two behaviours cannot run without the other.
     pub fn is_coupled_with(self, other: RuleChange) -> bool {
-        let needs = |this, needed| {
+        let needs = |dependent, needed| {
             DEPENDENCIES
                 .iter()
-                .any(|row| row.dependents.contains(&this) && row.needed.contains(&needed))
+                .any(|row| row.dependents.contains(&dependent) && row.needed.contains(&needed))
         };
         needs(self, other) || needs(other, self)
     }
@@ -98,13 +98,16 @@ impl Rules {
                     .any(|other| other.is_of_same_rule(**change))
             };
             if let Some(change) = own.iter().find(is_involved)
-                && let Some(this) = dependents
+                && let Some(change) = dependents
                     .iter()
                     .find(|dependent| dependent.is_in_force(self))
                 && !needed.iter().any(|choice| choice.is_in_force(self))
             {
                 let mut choices: Vec<String> = needed.iter().map(ToString::to_string).collect();
-                choices.push(format!("another behaviour of {}.{}", this.room, this.name));
+                choices.push(format!(
+                    "another behaviour of {}.{}",
+                    change.room, change.name
+                ));
                 return Err(RuleError::Conflict {
                     change: *change,
                     base: self.release.base(),

@@ -228,7 +228,7 @@ pub(crate) fn rows(
     release: Release,
 ) -> impl Iterator<Item = Vec<&'static str>> {
     let release = release.published();
-    let holds = move |range: &str| {
+    let contains_release = move |range: &str| {
         let (since, until) = range.split_once("..").unwrap_or(("", ""));
         let named = |name: &str| name.parse::<Release>().expect("a table names releases");
         (since.is_empty() || named(since) <= release)
@@ -236,7 +236,7 @@ pub(crate) fn rows(
     };
     table.lines().skip(1).filter_map(move |line| {
         let (columns, range) = line.rsplit_once('\t').expect("a table has columns");
-        holds(range).then(|| columns.split('\t').collect())
+        contains_release(range).then(|| columns.split('\t').collect())
     })
 }
 
@@ -338,8 +338,11 @@ mod tests {
             let keys = definitions.iter().map(|row| row.key);
             definitions.relations(keys).len()
         });
-        let of = |release: Release| relations[release.index()];
-        assert_eq!((of(Release::V3_9_1), of(Release::V4_4_0)), (21, 50));
+        let count_of = |release: Release| relations[release.index()];
+        assert_eq!(
+            (count_of(Release::V3_9_1), count_of(Release::V4_4_0)),
+            (21, 50)
+        );
     }
 
     #[test]

@@ -105,7 +105,7 @@ impl RuleChange {
                 return Err(RuleError::AmbiguousRule { given, choices });
             }
         };
-        let names = || row.behaviours.iter().map(|one| one.name);
+        let names = || row.behaviours.iter().map(|behaviour| behaviour.name);
         let typed = normalized(behaviour);
         let found = names().find(|name| name.eq_ignore_ascii_case(&typed));
         let behaviour = found.ok_or_else(|| RuleError::UnknownBehaviour {
@@ -151,10 +151,11 @@ impl Release {
     ///
     /// If a rule gets two behaviours, or if the model cannot run the combination.
     pub fn with_rules(self, changes: &[RuleChange]) -> Result<Release, RuleError> {
-        for (at, one) in changes.iter().enumerate() {
-            let contradicts = |other: &&RuleChange| other.is_of_same_rule(*one) && *other != one;
+        for (at, change) in changes.iter().enumerate() {
+            let contradicts =
+                |other: &&RuleChange| other.is_of_same_rule(*change) && *other != change;
             if let Some(other) = changes[..at].iter().find(contradicts) {
-                return Err(RuleError::Twice(*other, *one));
+                return Err(RuleError::Twice(*other, *change));
             }
         }
         let release = changes.iter().copied().fold(self, Release::with_rule);
@@ -165,7 +166,9 @@ impl Release {
 /// Reads `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
 fn parse(text: &str) -> Option<Result<Release, RuleError>> {
     let (base, changes) = text.split_once('+')?;
-    let base = Release::ALL.into_iter().find(|one| one.name() == base)?;
+    let base = Release::ALL
+        .into_iter()
+        .find(|release| release.name() == base)?;
     let changes: Result<Vec<RuleChange>, _> = changes.split('+').map(str::parse).collect();
     Some(changes.and_then(|changes| base.with_rules(&changes)))
 }

@@ -109,8 +109,9 @@ impl Quirk {
 
     /// Whether a release itself has the bug.
     pub fn is_in(&self, release: Release) -> bool {
-        let replaces =
-            |one: &RuleChange| one.is_of(self.field) && !one.is_in_force(&release.base().rules());
+        let replaces = |change: &RuleChange| {
+            change.is_of(self.field) && !change.is_in_force(&release.base().rules())
+        };
         self.affects.contains(&release.base()) && !release.changes().iter().any(replaces)
     }
 }
@@ -152,7 +153,7 @@ impl Rules {
     /// Switches the change of a rule on, or off. The release keeps its name in the second case, so that runs can be compared.
     fn switched(&self, change: RuleChange, is_on: bool) -> Self {
         let mut rules = self.clone();
-        rules.suspended.retain(|one| *one != change);
+        rules.suspended.retain(|suspended| *suspended != change);
         if is_on {
             rules.release = rules.release.with_rule(change);
         } else if rules.release.changes().contains(&change) {

@@ -44,8 +44,8 @@ pub(crate) fn in_force<R: Copy + PartialOrd, T: Copy>(
     oldest: T,
     changes: &[(R, T)],
 ) -> T {
-    let made = changes.iter().rev().find(|(since, _)| *since <= release);
-    made.map_or(oldest, |(_, holds)| *holds)
+    let last_change = changes.iter().rev().find(|(since, _)| *since <= release);
+    last_change.map_or(oldest, |(_, value)| *value)
 }
 
 /// Declares an enum of behaviours. The doc comment of each variant is printed as its description.
@@ -120,7 +120,7 @@ macro_rules! rules {
                 use $crate::rule::Behaviours as _;
                 $( if (change.room, change.name) == ($room, stringify!($field)) {
                     let mut all = (0..<$kind>::ALL.len() as u64).map(|choice| self.$field.other(choice));
-                    self.$field = all.find(|one| one.behaviour().name == change.behaviour).unwrap_or(self.$field);
+                    self.$field = all.find(|value| value.behaviour().name == change.behaviour).unwrap_or(self.$field);
                 } )+
             }
 

@@ -87,8 +87,8 @@ impl Rules {
     /// Applies the changes of a custom release. An injected bug overrules them.
     pub(crate) fn apply_changes(&mut self) {
         let mut changes = self.release.changes().to_vec();
-        changes.retain(|one| {
-            !self.suspended.contains(one) && self.quirks().all(|bug| !one.is_of(bug.field))
+        changes.retain(|change| {
+            !self.suspended.contains(change) && self.quirks().all(|bug| !change.is_of(bug.field))
         });
         if changes.is_empty() {
             return;

@@ -222,7 +222,7 @@ mod tests {
         for line in Line::ALL {
             let names: Vec<_> = TopicConfig::of(line).map(|config| config.name).collect();
             assert!(
-                names.is_sorted_by(|one, other| one < other),
+                names.is_sorted_by(|left, right| left < right),
                 "{line:?}: {names:?}"
             );
         }
@@ -244,8 +244,8 @@ mod tests {
         };
         assert_eq!(default(V3_9), Some("9223372036854775807"));
         assert_eq!(default(V4_0), Some("3600000"));
-        let least = |line| TopicConfig::named(line, "segment.bytes").unwrap().kind;
-        assert_eq!(least(V4_0), Number(14, INT_MAX));
-        assert_eq!(least(V4_1), Number(1_048_576, INT_MAX));
+        let kind_in = |line| TopicConfig::named(line, "segment.bytes").unwrap().kind;
+        assert_eq!(kind_in(V4_0), Number(14, INT_MAX));
+        assert_eq!(kind_in(V4_1), Number(1_048_576, INT_MAX));
     }
 }

@@ -50,9 +50,9 @@ impl Rules {
             return;
         }
         let mut own = self.in_force();
-        own.retain(|one| variation.varied.contains(one));
-        for one in &own {
-            if let RuleInForce::Quirk(id) = one {
+        own.retain(|rule| variation.varied.contains(rule));
+        for rule in &own {
+            if let RuleInForce::Quirk(id) = rule {
                 *self = self.without(id).expect("an active bug is known");
             }
         }
@@ -91,15 +91,15 @@ mod tests {
     #[test]
     fn each_variation_changes_one_rule_and_can_give_it_every_other_behaviour() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
-            for one in release.rules().in_force() {
-                let rows = changed(release, &[one], u64::MAX);
-                assert_eq!(rows.len(), 1, "{release}: {one}");
-                if let RuleInForce::Rule([_, name, _]) = one {
+            for rule in release.rules().in_force() {
+                let rows = changed(release, &[rule], u64::MAX);
+                assert_eq!(rows.len(), 1, "{release}: {rule}");
+                if let RuleInForce::Rule([_, name, _]) = rule {
                     assert_eq!(rows[0].name, name);
                     let others = rows[0].behaviours.len() - 1;
-                    let behaviour = |choice| changed(release, &[one], choice)[0].behaviour.name;
+                    let behaviour = |choice| changed(release, &[rule], choice)[0].behaviour.name;
                     let chosen: BTreeSet<_> = (0..others as u64).map(behaviour).collect();
-                    assert_eq!(chosen.len(), others, "{one}");
+                    assert_eq!(chosen.len(), others, "{rule}");
                 }
             }
         }
@@ -109,7 +109,7 @@ mod tests {
     fn the_rules_of_another_release_change_nothing() {
         let own = Release::V3_9_2.rules().in_force();
         let mut foreign = Release::V4_4_0.rules().in_force();
-        foreign.retain(|one| !own.contains(one));
+        foreign.retain(|rule| !own.contains(rule));
         assert_eq!(changed(Release::V3_9_2, &foreign, 0), []);
         // Without its bug, 3.9 has the behaviour of 4.4. This must not be varied a second time.
         foreign.push(RuleInForce::Quirk("KAFKA-14145"));

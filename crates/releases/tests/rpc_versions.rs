@@ -38,8 +38,8 @@ fn every_release_speaks_what_its_jars_say() {
                 .into_iter()
                 .find(|release| release.rule_set() == rule_set)
                 .expect("every rule set has a release");
-            let spoken = release.rules().raft.api_versions.versions(api_key);
-            let range = match spoken.map(std::ops::RangeInclusive::into_inner) {
+            let supported = release.rules().raft.api_versions.versions(api_key);
+            let range = match supported.map(std::ops::RangeInclusive::into_inner) {
                 None => "-".to_owned(),
                 Some((first, last)) if first == last => first.to_string(),
                 Some((first, last)) => format!("{first}-{last}"),

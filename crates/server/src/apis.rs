@@ -109,13 +109,14 @@ pub(crate) fn api_versions(
     let supported = supported
         .iter()
         .map(|(name, range)| (*name, range.min..=range.max));
-    let mut told = node.told_features();
+    let mut finalized = node.told_features();
     if rules.controller.kraft_version_feature_record != KRaftVersionFeatureRecord::Stored {
-        told.levels
+        finalized
+            .levels
             .insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
     }
     let form = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
         .supporting(supported, prefix.version)
-        .finalized(told.epoch, told.levels);
+        .finalized(finalized.epoch, finalized.levels);
     Ok(prefix.response(&form, layout)?)
 }

@@ -126,36 +126,36 @@ pub(crate) fn refusal(
     request: &Message,
 ) -> Result<Option<(Errors, &'static str)>, Rejection> {
     match request {
-        Message::Controller(ControllerMessage::CreateAclsRequest(it)) => {
-            without_authorizer(it.creations.iter().flat_map(|it| {
+        Message::Controller(ControllerMessage::CreateAclsRequest(body)) => {
+            without_authorizer(body.creations.iter().flat_map(|acl| {
                 [
-                    it.resource_type,
-                    it.resource_pattern_type,
-                    it.operation,
-                    it.permission_type,
+                    acl.resource_type,
+                    acl.resource_pattern_type,
+                    acl.operation,
+                    acl.permission_type,
                 ]
             }))
         }
-        Message::Controller(ControllerMessage::DeleteAclsRequest(it)) => {
-            without_authorizer(it.filters.iter().flat_map(|it| {
+        Message::Controller(ControllerMessage::DeleteAclsRequest(body)) => {
+            without_authorizer(body.filters.iter().flat_map(|filter| {
                 [
-                    it.resource_type_filter,
-                    it.pattern_type_filter,
-                    it.operation,
-                    it.permission_type,
+                    filter.resource_type_filter,
+                    filter.pattern_type_filter,
+                    filter.operation,
+                    filter.permission_type,
                 ]
             }))
         }
-        Message::Controller(ControllerMessage::BrokerRegistrationRequest(it)) => {
-            Ok(bad_listener(node, &it.listeners))
+        Message::Controller(ControllerMessage::BrokerRegistrationRequest(body)) => {
+            Ok(bad_listener(node, &body.listeners))
         }
         // The model would delete such a topic by its name. Kafka refuses only that part of the request.
-        Message::Controller(ControllerMessage::DeleteTopicsRequest(it)) => Ok(it
+        Message::Controller(ControllerMessage::DeleteTopicsRequest(body)) => Ok(body
             .topics
             .iter()
-            .any(|it| it.name.is_some() && it.topic_id != Uuid::ZERO)
+            .any(|topic| topic.name.is_some() && topic.topic_id != Uuid::ZERO)
             .then_some((Errors::INVALID_REQUEST, "a topic has both a name and an id"))),
-        Message::ControllerRegistrationRequest(it) => Ok(bad_listener(node, &it.listeners)),
+        Message::ControllerRegistrationRequest(body) => Ok(bad_listener(node, &body.listeners)),
         _ => Ok(None),
     }
 }
@@ -179,10 +179,10 @@ fn without_authorizer(
 
 /// Such a listener must not reach the log: an unknown protocol is a fatal fault for each node that applies the record.
 fn bad_listener(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
-    let is_bad = |it: &RegisteredListener| {
-        it.host.trim().is_empty()
-            || it.port == 0
-            || !SECURITY_PROTOCOLS.contains(&it.security_protocol)
+    let is_bad = |listener: &RegisteredListener| {
+        listener.host.trim().is_empty()
+            || listener.port == 0
+            || !SECURITY_PROTOCOLS.contains(&listener.security_protocol)
     };
     let error = if node.is_active() {
         Errors::UNKNOWN_SERVER_ERROR

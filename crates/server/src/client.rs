@@ -238,7 +238,7 @@ impl OpenRequest {
         let (correlation_id, message) = transit::untyped(&self.payload)?;
         let api = message.kind().api;
         let own = apis::versions(node.rules(), api.code())?;
-        let theirs = theirs.iter().find(|one| one.api_key == api.code())?;
+        let theirs = theirs.iter().find(|entry| entry.api_key == api.code())?;
         let version = own
             .rev()
             .find(|version| (theirs.min_version..=theirs.max_version).contains(version))?;

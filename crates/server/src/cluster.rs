@@ -102,7 +102,7 @@ fn controllers(node: &Node) -> DescribeClusterResponse {
             let endpoint = controller
                 .end_points
                 .iter()
-                .find(|one| one.name == listener.as_str())?;
+                .find(|endpoint| endpoint.name == listener.as_str())?;
             Some(DescribedNode {
                 id: controller.controller_id,
                 host: endpoint.host.clone(),
@@ -114,7 +114,7 @@ fn controllers(node: &Node) -> DescribeClusterResponse {
     let leader = node
         .replica()
         .leader()
-        .filter(|leader| nodes.iter().any(|one| one.id == leader.0));
+        .filter(|leader| nodes.iter().any(|node| node.id == leader.0));
     DescribeClusterResponse {
         endpoint_type: CONTROLLERS,
         cluster_id: node.replica().config().cluster_id.to_string(),

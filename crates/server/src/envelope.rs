@@ -118,12 +118,12 @@ pub(crate) fn is_not_controller(response: &Payload) -> bool {
             matches!(outcome, Err(RequestError::NotController { .. }))
         }
         Payload::RaftResponse {
-            response: Response::DescribeQuorum(it),
+            response: Response::DescribeQuorum(body),
             ..
-        } => it
+        } => body
             .partition
             .as_ref()
-            .is_some_and(|it| it.error_code == Errors::NOT_LEADER_OR_FOLLOWER),
+            .is_some_and(|partition| partition.error_code == Errors::NOT_LEADER_OR_FOLLOWER),
         _ => false,
     }
 }

@@ -99,7 +99,10 @@ impl<'a> Copier<'a> {
             let tag = self.varint()?;
             let size = self.input.uvarint(&AT).ok()?;
             let before = std::mem::take(&mut self.out);
-            match fields.iter().find(|it| it.tag == Some(tag) && self.has(it)) {
+            match fields
+                .iter()
+                .find(|field| field.tag == Some(tag) && self.has(field))
+            {
                 Some(field) => self.field(field)?,
                 None => self.raw(size.into())?,
             }

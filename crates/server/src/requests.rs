@@ -160,8 +160,8 @@ fn decoded(
         form,
         peer: sender(&message),
     };
-    if let Some(ControllerMessage::BrokerRegistrationRequest(it)) = &pending.form
-        && it.cluster_id != *node.replica().config().cluster_id
+    if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.form
+        && body.cluster_id != *node.replica().config().cluster_id
     {
         return pending
             .error(Errors::INCONSISTENT_CLUSTER_ID, "")
@@ -188,15 +188,15 @@ fn decoded(
 
 fn sender(request: &Message) -> Option<NodeId> {
     let id = match request {
-        Message::Request(Request::Fetch(it)) => it.replica_id,
-        Message::Request(Request::FetchSnapshot(it)) => it.replica_id,
-        Message::Request(Request::Vote(it)) => it.replica_id,
-        Message::Request(Request::BeginQuorumEpoch(it)) => it.leader_id,
-        Message::Request(Request::EndQuorumEpoch(it)) => it.leader_id,
-        Message::Request(Request::UpdateRaftVoter(it)) => it.voter_id,
-        Message::ControllerRegistrationRequest(it) => it.controller_id,
-        Message::Controller(ControllerMessage::BrokerRegistrationRequest(it)) => it.broker_id,
-        Message::Controller(ControllerMessage::BrokerHeartbeatRequest(it)) => it.broker_id,
+        Message::Request(Request::Fetch(body)) => body.replica_id,
+        Message::Request(Request::FetchSnapshot(body)) => body.replica_id,
+        Message::Request(Request::Vote(body)) => body.replica_id,
+        Message::Request(Request::BeginQuorumEpoch(body)) => body.leader_id,
+        Message::Request(Request::EndQuorumEpoch(body)) => body.leader_id,
+        Message::Request(Request::UpdateRaftVoter(body)) => body.voter_id,
+        Message::ControllerRegistrationRequest(body) => body.controller_id,
+        Message::Controller(ControllerMessage::BrokerRegistrationRequest(body)) => body.broker_id,
+        Message::Controller(ControllerMessage::BrokerHeartbeatRequest(body)) => body.broker_id,
         _ => -1,
     };
     (id >= 0).then_some(NodeId(id))

@@ -12,10 +12,10 @@ fn is_localhost(host: &str) -> bool {
     host == "127.0.0.1" || host.eq_ignore_ascii_case("localhost")
 }
 
-fn is_same(one: &HostAndPort, other: &HostAndPort) -> bool {
-    one.port == other.port
-        && (one.host.eq_ignore_ascii_case(&other.host)
-            || is_localhost(&one.host) && is_localhost(&other.host))
+fn is_same(left: &HostAndPort, right: &HostAndPort) -> bool {
+    left.port == right.port
+        && (left.host.eq_ignore_ascii_case(&right.host)
+            || is_localhost(&left.host) && is_localhost(&right.host))
 }
 
 /// The address that a node advertises or binds, if its listeners name a host.

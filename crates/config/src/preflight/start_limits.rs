@@ -51,11 +51,11 @@ const ROOMY: [(&str, f64); 8] = [
 impl Accepted {
     /// What is expected instead, if the value is not accepted.
     fn refusal(self, value: &str) -> Option<&'static str> {
-        let is = |holds: fn(i64) -> bool| whole_number(value).is_none_or(holds);
+        let satisfies = |predicate: fn(i64) -> bool| whole_number(value).is_none_or(predicate);
         let (is_accepted, expected) = match self {
-            Accepted::NotNegative => (is(|number| number >= 0), "at least 0"),
-            Accepted::Positive => (is(|number| number > 0), "at least 1"),
-            Accepted::BufferSize => (is(|size| size > 0 || size == -1), "positive, or -1"),
+            Accepted::NotNegative => (satisfies(|number| number >= 0), "at least 0"),
+            Accepted::Positive => (satisfies(|number| number > 0), "at least 1"),
+            Accepted::BufferSize => (satisfies(|size| size > 0 || size == -1), "positive, or -1"),
             Accepted::RecordingLevel => (
                 ["INFO", "DEBUG", "TRACE"].contains(&&*value.to_uppercase()),
                 "INFO, DEBUG or TRACE",

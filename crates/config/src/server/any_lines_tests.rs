@@ -34,18 +34,18 @@ proptest! {
         release in proptest::sample::select(Release::ALL.to_vec()),
         picks in prop::collection::vec((any::<prop::sample::Index>(), value()), 0..8),
     ) {
-        let keys: Vec<&str> = Definitions::of(release).iter().map(|one| one.key).collect();
-        let sound = [
+        let keys: Vec<&str> = Definitions::of(release).iter().map(|definition| definition.key).collect();
+        let valid = [
             ("process.roles", "controller"),
             ("node.id", "1"),
             ("controller.listener.names", "CONTROLLER"),
             ("listeners", "CONTROLLER://:9093"),
             ("controller.quorum.voters", "1@h:9093"),
         ];
-        let sound = sound.map(|(key, value)| (key, value.to_owned()));
+        let valid = valid.map(|(key, value)| (key, value.to_owned()));
         let drawn = picks.into_iter().map(|(pick, value)| (keys[pick.index(keys.len())], value));
         let rules = release.rules();
-        if let Ok(config) = ServerConfig::parse(&rules, sound.into_iter().chain(drawn)) {
+        if let Ok(config) = ServerConfig::parse(&rules, valid.into_iter().chain(drawn)) {
             prop_assert_eq!(config.read_by(&rules), Ok(config.clone()));
             let _ = config.start_problem();
             prop_assert!(!config.all_directories().is_empty());

@@ -45,7 +45,7 @@ pub(super) fn log_cleaner(values: &Values) -> Result<(), ConfigError> {
     let buffer = values.long("log.cleaner.dedupe.buffer.size");
     let threads = values.long("log.cleaner.threads");
     match buffer.checked_div(threads) {
-        Some(each) if each > 1 << 20 => Ok(()),
+        Some(per_thread) if per_thread > 1 << 20 => Ok(()),
         _ => inconsistent(
             format!("log.cleaner.dedupe.buffer.size={buffer} for log.cleaner.threads={threads}"),
             "there must be a thread, and more than 1048576 bytes for each",

@@ -170,9 +170,9 @@ pub(super) fn parse(
 
 /// Whether two listeners can exist together: they have different ports, or port 0, or one has an IPv4 and the other
 /// an IPv6 address.
-fn may_share(one: &Listener, other: &Listener) -> bool {
-    one.port != other.port || one.port == 0 || {
-        let versions = (ip_version(one), ip_version(other));
+fn may_share(left: &Listener, right: &Listener) -> bool {
+    left.port != right.port || left.port == 0 || {
+        let versions = (ip_version(left), ip_version(right));
         matches!(versions, (Some(4), Some(6)) | (Some(6), Some(4)))
     }
 }

@@ -74,9 +74,9 @@ impl ServerConfig {
     pub fn start_problem(&self) -> Option<String> {
         let log = &self.metadata_log;
         if log.segment_bytes < log.segment_min_bytes {
-            let (found, least) = (log.segment_bytes, log.segment_min_bytes);
+            let (found, minimum) = (log.segment_bytes, log.segment_min_bytes);
             return Some(format!(
-                "metadata.log.segment.bytes={found} is less than metadata.log.segment.min.bytes={least}"
+                "metadata.log.segment.bytes={found} is less than metadata.log.segment.min.bytes={minimum}"
             ));
         }
         let mut times = self.quorum.times().into_iter();

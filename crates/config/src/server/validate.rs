@@ -214,8 +214,9 @@ fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
         .iter()
         .find(|listener| names.contains(&listener.name))
     {
-        Some(Listener { name, .. }) => bad_entry("advertised.listeners", &format!("the controller listener {name}, which Kafka {release} refuses"
-            ),
+        Some(Listener { name, .. }) => bad_entry(
+            "advertised.listeners",
+            &format!("the controller listener {name}, which Kafka {release} refuses"),
             "leave that listener out before Kafka 3.9",
         ),
         None => Ok(()),
@@ -300,7 +301,9 @@ fn any_controller(
         .effective_advertised_controller_listeners(unadvertised)
         .is_empty()
     {
-        return bad_entry("controller.listener.names", "no listener",
+        return bad_entry(
+            "controller.listener.names",
+            "no listener",
             "name at least one of listeners",
         );
     }
@@ -310,7 +313,9 @@ fn any_controller(
             .iter()
             .any(|listener| listener.name == *name)
         {
-            return bad_entry("controller.listener.names", &format!("{name}, which is not among listeners"),
+            return bad_entry(
+                "controller.listener.names",
+                &format!("{name}, which is not among listeners"),
                 "name only listeners of this controller",
             );
         }
@@ -323,20 +328,22 @@ fn routable_voters(
     config: &ServerConfig,
     unadvertised: UnadvertisedController,
 ) -> Result<(), ConfigError> {
-    let of =
+    let is_default_listener =
         |listener: &&Listener| Some(&listener.name) == config.controller_listener_names.first();
     let is_advertised = config
         .advertised_listeners
         .iter()
         .flatten()
-        .any(|one| of(&one));
-    let listener = config.listeners.iter().find(of);
+        .any(|listener| is_default_listener(&listener));
+    let listener = config.listeners.iter().find(is_default_listener);
     let needs_voter = unadvertised == UnadvertisedController::AtItsVoterAddress
         && !is_advertised
         && listener.is_some_and(Listener::binds_everywhere);
     let mut voters = config.quorum_voters.iter();
     if needs_voter && voters.any(|(_, address)| address.host == "0.0.0.0") {
-        return bad_entry("controller.quorum.voters", "0.0.0.0",
+        return bad_entry(
+            "controller.quorum.voters",
+            "0.0.0.0",
             "name an address that others reach",
         );
     }
@@ -351,7 +358,9 @@ fn controller_only(
 ) -> Result<(), ConfigError> {
     let listeners = config.effective_advertised_controller_listeners(unadvertised);
     if listeners.len() != config.listeners.len() {
-        return bad_entry("process.roles=controller, but listeners", "one that is not in controller.listener.names",
+        return bad_entry(
+            "process.roles=controller, but listeners",
+            "one that is not in controller.listener.names",
             "a controller has no listeners but those",
         );
     }
@@ -391,7 +400,9 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
         });
     }
     if config.controller_listeners().next().is_some() {
-        return bad_entry("process.roles=broker, but listeners", "one of controller.listener.names",
+        return bad_entry(
+            "process.roles=broker, but listeners",
+            "one of controller.listener.names",
             "a broker does not listen as a controller",
         );
     }
@@ -438,9 +449,9 @@ fn advertised_by_broker(
     }
     let is_bound = |name: &str| config.listeners.iter().any(|bound| bound.name == name);
     if let Some(listener) = advertised.iter().find(|listener| !is_bound(&listener.name)) {
-        return bad_entry("advertised.listeners", &format!("{}, which is not among listeners",
-                listener.name
-            ),
+        return bad_entry(
+            "advertised.listeners",
+            &format!("{}, which is not among listeners", listener.name),
             "advertise only what listens",
         );
     }

@@ -108,14 +108,15 @@ impl Values<'_> {
         let given = self.entries.keys().map(String::as_str);
         for relation in self.definitions.relations(given) {
             let mut prefixes = prefixes.iter();
-            let concerned = prefixes.any(|prefix| relation.left.starts_with(prefix));
-            if concerned && !self.holds(relation) {
-                let (left, right, is) = (relation.left, relation.right, relation.is.words());
+            let applies = prefixes.any(|prefix| relation.left.starts_with(prefix));
+            if applies && !self.holds(relation) {
+                let (left, right, comparison) =
+                    (relation.left, relation.right, relation.is.words());
                 let found = self.text(left).unwrap_or("nothing");
                 let problem = format!("{left} is {found}");
                 return Err(ConfigError::Inconsistent {
                     problem,
-                    remedy: format!("it must be {is} {right}"),
+                    remedy: format!("it must be {comparison} {right}"),
                 });
             }
         }
@@ -368,12 +369,12 @@ fn invalid(definition: &Definition, text: &str, values: &Values) -> Option<Strin
             } else {
                 items(text).all(is_known)
             };
-            let of = if words.is_empty() {
+            let choices = if words.is_empty() {
                 String::new()
             } else {
                 format!(" of {}", words.join(", "))
             };
-            (!fits).then(|| format!("a list{of} without empty items"))
+            (!fits).then(|| format!("a list{choices} without empty items"))
         }
         Valid::Voters => values.voters().err(),
         Valid::Servers => values.bootstrap_servers().err(),

@@ -64,9 +64,9 @@ impl<T> ConcurrentTable<T> {
     }
 
     /// The entry for which `is_it` returns true, so that the caller can change it.
-    pub fn find_mut(&mut self, is_it: impl Fn(&T) -> bool) -> Option<&mut T> {
+    pub fn find_mut(&mut self, predicate: impl Fn(&T) -> bool) -> Option<&mut T> {
         let mut entries = self.buckets.iter_mut().flatten().map(|(_, item)| item);
-        entries.find(|item| is_it(item))
+        entries.find(|item| predicate(item))
     }
 
     /// Splits every bucket into two. The last entries of a bucket that go to the same new bucket keep their order.

@@ -150,8 +150,8 @@ fn a_file_that_changes_meanwhile_is_not_read_whole_unless_it_grew() {
     let (files, not_read) = everything(&mut shrinks, "r");
     assert_eq!(files, ["g"]);
     assert!(not_read[0].starts_with("f: it changed while"));
-    let mut goes = Moving::of("r/f", |disk| disk.remove("r/g"));
-    let (files, not_read) = everything(&mut goes, "r");
+    let mut removed = Moving::of("r/f", |disk| disk.remove("r/g"));
+    let (files, not_read) = everything(&mut removed, "r");
     assert_eq!(files, ["f"]);
     assert_eq!(not_read, ["g: it went away while it was read"]);
     let mut fails = Moving::of("r/f", |_| {
@@ -204,7 +204,9 @@ fn what_is_no_file_is_named_and_links_are_followed() {
     // A loop of links ends at a limit.
     let (_, not_read) = everything(&mut StdDisk::new(), root);
     assert!(
-        not_read.iter().any(|one| one.contains("directories deep")),
+        not_read
+            .iter()
+            .any(|reason| reason.contains("directories deep")),
         "{not_read:?}"
     );
 }

@@ -100,7 +100,10 @@ impl ClusterImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        let protocols = record.end_points.iter().map(|of| of.security_protocol);
+        let protocols = record
+            .end_points
+            .iter()
+            .map(|endpoint| endpoint.security_protocol);
         check_protocols("RegisterControllerRecord", protocols)?;
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();

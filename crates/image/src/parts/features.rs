@@ -190,11 +190,12 @@ fn some_state(state: i8) -> Option<i16> {
 }
 
 fn replace(hash: &mut u64, name: &str, old: Option<i16>, new: Option<i16>) {
-    let of = |level: i16| entry_hash::of_parts("feature", &[name.as_bytes(), &level.to_be_bytes()]);
+    let level_hash =
+        |level: i16| entry_hash::of_parts("feature", &[name.as_bytes(), &level.to_be_bytes()]);
     if let Some(old) = old {
-        *hash = hash.wrapping_sub(of(old));
+        *hash = hash.wrapping_sub(level_hash(old));
     }
     if let Some(new) = new {
-        *hash = hash.wrapping_add(of(new));
+        *hash = hash.wrapping_add(level_hash(new));
     }
 }

@@ -54,9 +54,9 @@ fn differing<'a, K: Ord, V: PartialEq>(
     new: &'a imbl::OrdMap<K, V>,
 ) -> impl Iterator<Item = (&'a K, &'a V)> {
     use imbl::ordmap::DiffItem;
-    let each = old.diff(new).flat_map(|item| match item {
+    let entries = old.diff(new).flat_map(|item| match item {
         DiffItem::Add(key, value) | DiffItem::Remove(key, value) => [Some((key, value)), None],
         DiffItem::Update { old, new } => [Some(old), Some(new)],
     });
-    each.flatten()
+    entries.flatten()
 }

@@ -78,7 +78,7 @@ impl Broker {
             .unwrap_or(&server.listeners)
             .iter();
         let listeners =
-            listeners.filter(|one| !server.controller_listener_names.contains(&one.name));
+            listeners.filter(|listener| !server.controller_listener_names.contains(&listener.name));
         let registration = BrokerRegistration {
             broker_id: server.node_id,
             incarnation_id,
@@ -94,7 +94,7 @@ impl Broker {
         let cordoned = log_dirs.ids(|path, _| {
             cordoned
                 .split(',')
-                .any(|one| [path, "*"].contains(&one.trim()))
+                .any(|entry| [path, "*"].contains(&entry.trim()))
         });
         let features = rules.features;
         Ok(Broker {
@@ -116,20 +116,20 @@ impl Broker {
         now: Time,
     ) -> Self {
         let continues = rules.is_none() && !known.fenced && !known.in_controlled_shutdown;
-        let registered = known.features.iter().map(|one| {
+        let registered = known.features.iter().map(|feature| {
             (
-                one.name.clone(),
+                feature.name.clone(),
                 VersionRange {
-                    min: one.min_supported_version,
-                    max: one.max_supported_version,
+                    min: feature.min_supported_version,
+                    max: feature.max_supported_version,
                 },
             )
         });
-        let endpoints = known.end_points.iter().map(|one| Endpoint {
-            name: one.name.clone(),
-            host: one.host.clone(),
-            port: one.port,
-            security_protocol: one.security_protocol,
+        let endpoints = known.end_points.iter().map(|endpoint| Endpoint {
+            name: endpoint.name.clone(),
+            host: endpoint.host.clone(),
+            port: endpoint.port,
+            security_protocol: endpoint.security_protocol,
         });
         let registration = BrokerRegistration {
             broker_id: NodeId(known.broker_id),

@@ -58,10 +58,10 @@ impl LogDirs {
     }
 
     /// The ids of the directories for which `is_meant` holds, given their paths and whether they are online.
-    pub(super) fn ids(&self, is_meant: impl Fn(&str, bool) -> bool) -> Vec<Uuid> {
+    pub(super) fn ids(&self, predicate: impl Fn(&str, bool) -> bool) -> Vec<Uuid> {
         self.dirs
             .iter()
-            .filter(|dir| is_meant(&dir.path, dir.is_online))
+            .filter(|dir| predicate(&dir.path, dir.is_online))
             .map(|dir| dir.id)
             .collect()
     }
@@ -145,7 +145,7 @@ impl LogDirs {
         };
         let Some(partition) = id
             .map(|id| (id.topic_id, number))
-            .filter(|one| self.has_replica(image, *one))
+            .filter(|partition| self.has_replica(image, *partition))
         else {
             let stray = format!(
                 "{folder}.{:032x}-stray",
@@ -181,7 +181,7 @@ impl LogDirs {
             .folders
             .keys()
             .copied()
-            .filter(|one| !self.has_replica(image, *one))
+            .filter(|partition| !self.has_replica(image, *partition))
             .collect();
         for partition in gone {
             if let Some((at, folder)) = self

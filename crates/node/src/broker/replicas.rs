@@ -30,8 +30,8 @@ impl IsrExpansions {
         let brokers = image
             .cluster()
             .brokers()
-            .filter(|one| !one.fenced && !one.in_controlled_shutdown);
-        let brokers: BTreeMap<_, _> = brokers.map(|one| (one.broker_id, one)).collect();
+            .filter(|broker| !broker.fenced && !broker.in_controlled_shutdown);
+        let brokers: BTreeMap<_, _> = brokers.map(|broker| (broker.broker_id, broker)).collect();
         self.by_leader.clear();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {

@@ -76,11 +76,11 @@ impl Observed {
         let records = decoded(&activated.records)?;
         let is_bootstrap = records
             .iter()
-            .any(|one| matches!(one.record, MetadataRecord::FeatureLevel(_)));
+            .any(|entry| matches!(entry.record, MetadataRecord::FeatureLevel(_)));
         let version = records
             .iter()
             .rev()
-            .find_map(|one| one.record.metadata_version());
+            .find_map(|entry| entry.record.metadata_version());
         let version = version.or(self.image.features().metadata_version());
         let name = version.and_then(|version| rules.features.metadata_version(version));
         let name = name.map_or_else(String::new, |info| info.name.to_owned());
@@ -92,10 +92,10 @@ impl Observed {
         };
         let has_transaction = records
             .iter()
-            .any(|one| matches!(one.record, MetadataRecord::BeginTransaction(_)));
+            .any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)));
         let aborts = records
             .iter()
-            .any(|one| matches!(one.record, MetadataRecord::AbortTransaction(_)));
+            .any(|entry| matches!(entry.record, MetadataRecord::AbortTransaction(_)));
         self.activations.push(Activation {
             at,
             epoch: activated.epoch,
@@ -195,8 +195,8 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
 }
 
 fn decoded(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {
-    let each = records.iter().map(|bytes| Schemas::Declared.decode(bytes));
-    each.collect::<Result<_, _>>().map_err(|error| {
+    let decoded = records.iter().map(|bytes| Schemas::Declared.decode(bytes));
+    decoded.collect::<Result<_, _>>().map_err(|error| {
         DriverError(format!(
             "the node has a record that kraftsim cannot decode: {error}"
         ))

@@ -259,11 +259,11 @@ impl Traffic {
                     )
                 })?;
             match &mut message {
-                ControllerMessage::BrokerRegistrationRequest(it) => {
-                    it.cluster_id.clone_from(&self.cluster_id);
+                ControllerMessage::BrokerRegistrationRequest(body) => {
+                    body.cluster_id.clone_from(&self.cluster_id);
                 }
-                ControllerMessage::CreatePartitionsRequest(it) => it.timeout_ms = TIMEOUT_MS,
-                ControllerMessage::DeleteTopicsRequest(it) => it.timeout_ms = TIMEOUT_MS,
+                ControllerMessage::CreatePartitionsRequest(body) => body.timeout_ms = TIMEOUT_MS,
+                ControllerMessage::DeleteTopicsRequest(body) => body.timeout_ms = TIMEOUT_MS,
                 _ => {}
             }
             Some((api, version, Message::Controller(message)))
@@ -331,16 +331,17 @@ impl Traffic {
         let waiting = self
             .received
             .get(&token)
-            .and_then(|one| self.handled(&one.request));
+            .and_then(|received| self.handled(&received.request));
         let answered = self.responses.iter().find(|(other, _)| *other == token);
         // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
-        let is_hidden = |it: &HandledRequest| {
-            it.api == ApiKey::FetchSnapshot && it.error == Some(Errors::UNKNOWN_SERVER_ERROR)
+        let is_hidden = |handled: &HandledRequest| {
+            handled.api == ApiKey::FetchSnapshot
+                && handled.error == Some(Errors::UNKNOWN_SERVER_ERROR)
         };
         self.handled = answered
-            .map(|(_, it)| *it)
+            .map(|(_, handled)| *handled)
             .or(waiting)
-            .filter(|it| !is_hidden(it));
+            .filter(|handled| !is_hidden(handled));
     }
 
     pub(super) fn responded(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {

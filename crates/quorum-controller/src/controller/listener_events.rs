@@ -248,8 +248,8 @@ impl Controller {
         for (request, _) in self.deferred.drain().into_iter().flatten() {
             self.reply(request, Err(RequestError::NotController { active: None }));
         }
-        let stays = mutant!(self.rules, RenouncedStateStays);
-        let kept = stays.then(|| self.offsets.state().clone());
+        let keeps_state = mutant!(self.rules, RenouncedStateStays);
+        let kept = keeps_state.then(|| self.offsets.state().clone());
         self.offsets
             .deactivate()
             .map_err(|error| FatalFault::Renounce(error.to_string()))?;
@@ -262,17 +262,17 @@ impl Controller {
     }
 
     fn begin_heartbeats(&mut self, now: Time) {
-        let mut beats = Heartbeats::new(&self.rules.replication, self.config.session_timeout);
+        let mut heartbeats = Heartbeats::new(&self.rules.replication, self.config.session_timeout);
         for (id, _) in self.offsets.state().registration_offsets.in_order() {
             if let Some(known) = self.image().cluster().broker(*id) {
                 let broker = BrokerIdAndEpoch {
                     id: *id,
                     epoch: known.broker_epoch,
                 };
-                beats.begin(now, broker, known.fenced);
+                heartbeats.begin(now, broker, known.fenced);
             }
         }
-        self.heartbeats = Some(beats);
+        self.heartbeats = Some(heartbeats);
     }
 }
 

@@ -176,14 +176,14 @@ impl Controller {
 
     /// The time of a heartbeat counts from its arrival, even if the controller's thread handles it later.
     fn note_heartbeat(&mut self, now: Time, request: &ControllerRequest) {
-        if let (Some(beats), ControllerRequest::BrokerHeartbeat(beat)) =
+        if let (Some(heartbeats), ControllerRequest::BrokerHeartbeat(heartbeat)) =
             (&mut self.heartbeats, request)
         {
             let broker = BrokerIdAndEpoch {
-                id: beat.broker_id,
-                epoch: beat.broker_epoch,
+                id: heartbeat.broker_id,
+                epoch: heartbeat.broker_epoch,
             };
-            beats.note(now, broker);
+            heartbeats.note(now, broker);
         }
     }
 

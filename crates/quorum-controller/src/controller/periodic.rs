@@ -135,11 +135,11 @@ impl Controller {
             PeriodicTasks::TaskManager => {}
             PeriodicTasks::DeferredEvents => {
                 let task = PeriodicTask::MaybeFenceStaleBroker;
-                let beats = self
+                let heartbeats = self
                     .heartbeats
                     .as_ref()
                     .filter(|_| task.is_wanted(&self.config));
-                let next = beats.and_then(Heartbeats::next_end);
+                let next = heartbeats.and_then(Heartbeats::next_end);
                 match next {
                     Some(deadline) => self.schedule(task, deadline.max(now)),
                     None => self.queue.cancel(task),

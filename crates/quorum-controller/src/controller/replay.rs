@@ -68,28 +68,28 @@ impl Controller {
 
     /// Updates the active controller's knowledge of brokers from its own records.
     fn tell_heartbeats(&mut self, now: Time, record: &MetadataRecord, was_registered: bool) {
-        let Some(mut beats) = self.heartbeats.take() else {
+        let Some(mut heartbeats) = self.heartbeats.take() else {
             return;
         };
         let fencing = |id: i32| {
             let known = self.image().cluster().broker(NodeId(id));
             known.is_none_or(|known| known.fenced)
         };
-        let mut register = |id: i32| beats.register(now, NodeId(id), fencing(id));
+        let mut register = |id: i32| heartbeats.register(now, NodeId(id), fencing(id));
         match record {
             MetadataRecord::RegisterBroker(record) => {
                 let id = NodeId(record.broker_id);
                 if was_registered {
-                    beats.remove(id);
+                    heartbeats.remove(id);
                 }
-                beats.register(now, id, record.fenced);
+                heartbeats.register(now, id, record.fenced);
             }
-            MetadataRecord::UnregisterBroker(record) => beats.remove(NodeId(record.broker_id)),
+            MetadataRecord::UnregisterBroker(record) => heartbeats.remove(NodeId(record.broker_id)),
             MetadataRecord::BrokerRegistrationChange(record) => register(record.broker_id),
             MetadataRecord::FenceBroker(record) => register(record.id),
             MetadataRecord::UnfenceBroker(record) => register(record.id),
             _ => {}
         }
-        self.heartbeats = Some(beats);
+        self.heartbeats = Some(heartbeats);
     }
 }

@@ -38,9 +38,9 @@ impl Controller {
     ) -> CommitOutcome {
         while let Some((count, bytes)) = self.cache.shared_prefix(batches) {
             let (shared, rest) = batches.split_at(count);
-            if let Err(counted) =
-                self.cached(&bytes, (), |this| this.commit_batches(now, shared))?
-            {
+            if let Err(counted) = self.cached(&bytes, (), |controller| {
+                controller.commit_batches(now, shared)
+            })? {
                 return Ok(Err(counted));
             }
             batches = rest;
@@ -63,10 +63,10 @@ impl Controller {
         self.cached(
             &reader.bytes,
             (reader.snapshot_id, reader.file.clone()),
-            |this| {
-                match files.and_then(|files| this.clone().with_decoded(now, reader, &files)) {
-                    Some(loaded) => *this = loaded,
-                    None => this.replay_snapshot(now, reader)?,
+            |controller| {
+                match files.and_then(|files| controller.clone().with_decoded(now, reader, &files)) {
+                    Some(loaded) => *controller = loaded,
+                    None => controller.replay_snapshot(now, reader)?,
                 }
                 Ok(())
             },

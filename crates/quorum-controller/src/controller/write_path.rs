@@ -105,13 +105,13 @@ impl Controller {
             self.start_periodic_tasks(now);
         }
         if let (
-            ControllerEvent::Request(_, ControllerRequest::BrokerHeartbeat(beat)),
+            ControllerEvent::Request(_, ControllerRequest::BrokerHeartbeat(heartbeat)),
             Ok(ControllerResponse::Heartbeat(reply)),
         ) = (event, answer)
             && reply.in_controlled_shutdown
-            && let Some(beats) = &mut self.heartbeats
+            && let Some(heartbeats) = &mut self.heartbeats
         {
-            beats.begin_controlled_shutdown(beat.broker_id, end);
+            heartbeats.begin_controlled_shutdown(heartbeat.broker_id, end);
         }
         self.schedule_elections(now);
     }
@@ -199,7 +199,9 @@ impl Controller {
             ControllerRequest::UnregisterBroker(broker) => {
                 done(broker_control::unregister_broker(view, *broker)?)
             }
-            ControllerRequest::BrokerHeartbeat(beat) => return self.process_heartbeat(now, beat),
+            ControllerRequest::BrokerHeartbeat(heartbeat) => {
+                return self.process_heartbeat(now, heartbeat);
+            }
             ControllerRequest::CreateTopics(topics) => {
                 self.create_topics(&topics.as_slice().into())?
             }
@@ -220,18 +222,18 @@ impl Controller {
             ControllerRequest::AlterScramCredentials(asked) => {
                 scram_control::alter_credentials(view, asked)
             }
-            ControllerRequest::AlterClientQuotas(it) => quota_control::alter_quotas(view, it)?,
+            ControllerRequest::AlterClientQuotas(body) => quota_control::alter_quotas(view, body)?,
             ControllerRequest::AllocateProducerIds {
                 broker,
                 broker_epoch,
             } => broker_control::allocate_producer_ids(view, *broker, *broker_epoch)?,
             ControllerRequest::ElectLeaders(asked) => election::elect_leaders(view, asked)?,
-            ControllerRequest::AlterPartition(told) => {
-                alter_partition::alter_partition(view, told)?
+            ControllerRequest::AlterPartition(body) => {
+                alter_partition::alter_partition(view, body)?
             }
             ControllerRequest::Reassign(asked) => reassignment_control::reassign(view, asked)?,
-            ControllerRequest::AssignReplicas(told) => {
-                alter_partition::assign_replicas(view, told)?
+            ControllerRequest::AssignReplicas(body) => {
+                alter_partition::assign_replicas(view, body)?
             }
             ControllerRequest::UnregisterController(controller) => {
                 done(cluster_control::unregister_controller(view, *controller)?)
@@ -270,10 +272,10 @@ impl Controller {
     fn process_heartbeat(
         &mut self,
         now: Time,
-        beat: &BrokerHeartbeat,
+        heartbeat: &BrokerHeartbeat,
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let (view, soft) = self.parts()?;
-        let done = broker_control::process_heartbeat(view, soft.heartbeats, now, beat)?;
+        let done = broker_control::process_heartbeat(view, soft.heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
         Ok(answered(done))
     }
@@ -325,8 +327,8 @@ impl Controller {
         }
         if let Some(size) = self.config.small_appends.filter(|_| !records.is_empty()) {
             let mut last = 0;
-            for some in records.chunks(size.max(1)) {
-                last = self.append_batch(now, epoch, some, raft)?;
+            for chunk in records.chunks(size.max(1)) {
+                last = self.append_batch(now, epoch, chunk, raft)?;
             }
             return Ok(last);
         }

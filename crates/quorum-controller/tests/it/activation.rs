@@ -246,9 +246,9 @@ fn kafka_20839_an_interrupted_first_activation_is_never_made_up_for() {
             bench.controller.metadata_version().map(|version| version.0),
             before
         );
-        let mended = interrupted(&release.rules().without("KAFKA-20839").unwrap(), level);
+        let fixed = interrupted(&release.rules().without("KAFKA-20839").unwrap(), level);
         assert_eq!(
-            mended.raft.names().len(),
+            fixed.raft.names().len(),
             bench.controller.activations()[0].records.len()
         );
     }

@@ -24,7 +24,7 @@ fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
     bench.commit_all().unwrap();
     let response = bench.controller.poll_reply().unwrap().outcome.unwrap();
     (
-        response.first_error().map(|it| it.error),
+        response.first_error().map(|error| error.error),
         bench.raft.records().len() - before,
     )
 }

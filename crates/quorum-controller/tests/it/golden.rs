@@ -97,11 +97,11 @@ fn activations_of_real_kafka() {
             let Some(line) = node["activation"][0].as_str() else {
                 continue;
             };
-            let said = line.split_once("] ").unwrap().1;
-            if !said.contains("appears to be empty") {
+            let logged = line.split_once("] ").unwrap().1;
+            if !logged.contains("appears to be empty") {
                 continue;
             }
-            let count: usize = between(said, "Appending ", " bootstrap")
+            let count: usize = between(logged, "Appending ", " bootstrap")
                 .unwrap()
                 .parse()
                 .unwrap();
@@ -115,7 +115,7 @@ fn activations_of_real_kafka() {
                 .collect();
             let Some(own) = own else { continue };
             let release: Release = node["version"].as_str().unwrap().parse().unwrap();
-            let source = source(between(said, "from bootstrap source '", "'").unwrap());
+            let source = source(between(logged, "from bootstrap source '", "'").unwrap());
             let rules = release.rules();
             let bootstrap = BootstrapMetadata::from_records(own.clone(), source).unwrap();
             // Only this record shows the server's `min.insync.replicas`.
@@ -135,14 +135,14 @@ fn activations_of_real_kafka() {
             };
             bench.lead(1).unwrap();
             let activation = &bench.controller.activations()[0];
-            let transaction = said.contains("in metadata transaction");
+            let transaction = logged.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
             assert_eq!(activation.shape == Shape::MayBeSplit, transaction, "{name}");
-            let version = between(said, "at metadata.version ", " from").unwrap();
+            let version = between(logged, "at metadata.version ", " from").unwrap();
             assert_eq!(activation.metadata_version, version, "{name}");
             assert_eq!(
-                said.contains("ZK migration state"),
+                logged.contains("ZK migration state"),
                 activation.message.contains("ZooKeeper migration state"),
                 "{name}"
             );

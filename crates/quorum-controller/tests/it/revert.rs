@@ -133,8 +133,8 @@ fn metadata_version() -> VersionedRecord {
 #[test]
 fn the_record_after_a_checkpoint_survives_a_renunciation_only_without_the_bug() {
     let buggy = Release::V4_4_0.rules();
-    let mended = buggy.without("RECORD-AFTER-CHECKPOINT").unwrap();
-    for (rules, level) in [(buggy, 0), (mended, 1)] {
+    let fixed = buggy.without("RECORD-AFTER-CHECKPOINT").unwrap();
+    for (rules, level) in [(buggy, 0), (fixed, 1)] {
         let mut bench = Bench::with(&rules, config(), vec![metadata_version()]);
         bench.raft.replicate(1, &[metadata_version()]);
         bench.raft.commit(1);

@@ -86,8 +86,8 @@ impl BatchReader {
         let mut length = [0; 4];
         length.copy_from_slice(&left[LENGTH_AT..LENGTH_AT + 4]);
         let length = i32::from_be_bytes(length);
-        let wrong_length = |least: usize| {
-            let expected = format!("a batch length of at least {least}");
+        let wrong_length = |minimum: usize| {
+            let expected = format!("a batch length of at least {minimum}");
             CorruptBatch::invalid(&self.file, place(LENGTH_AT), expected, length.to_string())
         };
         let magic = left[MAGIC_AT] as i8;

@@ -211,8 +211,8 @@ impl MetadataLog {
         }
         let _ = self.epochs.truncate_from_end(self.end_offset);
         let path = self.path(leader_epochs::FILE_NAME);
-        let stands = LeaderEpochs::from_entries(leader_epochs::parse(&path, &disk.read(&path)?)?);
-        let changed = if stands == self.epochs {
+        let stored = LeaderEpochs::from_entries(leader_epochs::parse(&path, &disk.read(&path)?)?);
+        let changed = if stored == self.epochs {
             Changed::No
         } else {
             Changed::Yes
@@ -221,7 +221,7 @@ impl MetadataLog {
     }
 
     fn settle_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
-        let mut stands = false;
+        let mut exists = false;
         for name in self
             .file_names(disk)?
             .iter()
@@ -236,12 +236,12 @@ impl MetadataLog {
                 .iter()
                 .any(|segment| segment.base_offset() == offset);
             let at_end = offset == self.end_offset;
-            stands |= in_log && at_end;
+            exists |= in_log && at_end;
             if !(in_log && (at_segment || at_end)) {
                 disk.remove(&self.path(name))?;
             }
         }
-        if !stands && self.end_offset > self.start_offset {
+        if !exists && self.end_offset > self.start_offset {
             producer_snapshot::write(disk, &self.dir, self.end_offset)?;
             disk.sync(&self.path(&producer_snapshot::file_name(self.end_offset)))?;
         }
@@ -319,9 +319,9 @@ fn refuse_unknown_magic(rest: &[u8], position: u64, error: &Corrupt) -> Result<(
     if !unknown || error.damage == Damage::Torn || error.position != at as u64 {
         return Ok(());
     }
-    let mut as_if_known = rest.to_vec();
-    as_if_known[MAGIC_AT] = 2;
-    match read_batches(&error.file, &Bytes::from(as_if_known), 0).next() {
+    let mut with_known_magic = rest.to_vec();
+    with_known_magic[MAGIC_AT] = 2;
+    match read_batches(&error.file, &Bytes::from(with_known_magic), 0).next() {
         Some(Ok(_)) => Err(error.clone()),
         _ => Ok(()),
     }

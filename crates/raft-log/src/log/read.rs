@@ -248,8 +248,9 @@ impl MetadataLog {
         }
         let end = self.end_offset_for_epoch(epoch)?;
         let differs = end.epoch != epoch || end.offset < offset;
-        let is_told = self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
-        if differs && is_told {
+        let reports_divergence =
+            self.config.steps.find_divergence == Step::Done || offset > self.end_offset;
+        if differs && reports_divergence {
             return verdict(Validity::Diverging, end);
         }
         verdict(Validity::Valid, OffsetAndEpoch { offset, epoch })

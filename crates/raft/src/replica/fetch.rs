@@ -34,12 +34,12 @@ impl Replica {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
             return Ok(Some(FetchResponse::failed(Errors::INCONSISTENT_CLUSTER_ID)));
         }
-        let makes_sense = request.max_wait_ms >= 0
+        let is_valid = request.max_wait_ms >= 0
             && request.fetch_offset >= 0
             && (0..=request.current_leader_epoch).contains(&request.last_fetched_epoch);
         let is_too_old = mutant!(self.shared.rules, OldFetchRefused)
             && super::mutants::fetch_lacks_directory_id(self, asker.api_version);
-        let leader = if makes_sense && !is_too_old {
+        let leader = if is_valid && !is_too_old {
             self.leader_of(request.current_leader_epoch)
         } else {
             Err(Errors::INVALID_REQUEST)
@@ -314,10 +314,10 @@ impl Follower {
         cx: &mut Cx<'_>,
         partition: &FetchPartitionResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        let stays = mutant!(shared.rules, DivergingLogStays);
+        let skips_truncation = mutant!(shared.rules, DivergingLogStays);
         if let Some(diverging) = partition
             .diverging_epoch
-            .filter(|end| end.epoch >= 0 && !stays)
+            .filter(|end| end.epoch >= 0 && !skips_truncation)
         {
             self.truncate_to_diverging(shared, cx, diverging)?;
         } else if let Some(id) = partition.snapshot_id {

@@ -143,12 +143,12 @@ impl Replica {
 
     fn maybe_complete_shutdown(&mut self, now_ms: i64) -> bool {
         let shared = &self.shared;
-        let goes_unmissed = shared.shutdown.is_some()
+        let can_stop_at_once = shared.shutdown.is_some()
             && (!shared.is_voter() || shared.is_only_voter() || self.has_remote_leader());
         let Some(shutdown) = &mut self.shared.shutdown else {
             return false;
         };
-        let is_complete = shutdown.timer.is_expired(now_ms) || goes_unmissed;
+        let is_complete = shutdown.timer.is_expired(now_ms) || can_stop_at_once;
         shutdown.is_complete |= is_complete;
         is_complete
     }

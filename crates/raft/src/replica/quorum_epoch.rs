@@ -31,8 +31,9 @@ impl Replica {
         }
         let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
         self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
-        let is_meant = self.is_valid_voter_key(request.voter_id, request.voter_directory_id);
-        let error = if is_meant {
+        let is_addressed_to_us =
+            self.is_valid_voter_key(request.voter_id, request.voter_directory_id);
+        let error = if is_addressed_to_us {
             Errors::NONE
         } else {
             Errors::INVALID_VOTER_KEY

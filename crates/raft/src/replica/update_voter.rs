@@ -91,14 +91,14 @@ impl Leader {
     ) -> Result<Errors, RaftFault> {
         let voter_key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
         let range = request.kraft_version_feature;
-        let makes_sense = request.voter_id >= 0
+        let is_valid = request.voter_id >= 0
             && voter_key.directory_id.is_some()
             && request
                 .listeners
                 .address(&shared.config.listener_name)
                 .is_some()
             && (0..=range.max).contains(&range.min);
-        if !makes_sense {
+        if !is_valid {
             return Ok(Errors::INVALID_REQUEST);
         }
         self.expire_voter_changes(shared, cx.now_ms);

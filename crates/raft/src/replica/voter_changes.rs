@@ -77,8 +77,8 @@ impl Leader {
         let timed_out =
             |message: &str| Refusal::because(Errors::REQUEST_TIMED_OUT, message.to_owned());
         self.expire_voter_changes(shared, now_ms);
-        let hurries = mutant!(shared.rules, TwoVoterChanges);
-        if (self.add_voter.is_some() || self.remove_voter.is_some()) && !hurries {
+        let allows_overlap = mutant!(shared.rules, TwoVoterChanges);
+        if (self.add_voter.is_some() || self.remove_voter.is_some()) && !allows_overlap {
             return Err(timed_out("another change of voters is under way"));
         }
         let Some(high_watermark) = self.high_watermark() else {
@@ -93,7 +93,9 @@ impl Leader {
             return Err(Refusal::because(Errors::UNSUPPORTED_VERSION, message));
         }
         match shared.partition.last_voter_set_entry() {
-            Some((offset, voters)) if offset < high_watermark || hurries => Ok(voters.clone()),
+            Some((offset, voters)) if offset < high_watermark || allows_overlap => {
+                Ok(voters.clone())
+            }
             _ => Err(timed_out("the last change of voters is not committed yet")),
         }
     }

@@ -92,7 +92,7 @@ impl EpochState for Follower {
     }
 
     fn can_grant_vote(&self, _replica: ReplicaKey, log: LogComparison, kind: VoteKind) -> bool {
-        let would = kind == VoteKind::PreVote && log == LogComparison::UpToDate;
-        would && (!self.has_fetched_from_leader || self.has_leader_resigned)
+        let is_eligible = kind == VoteKind::PreVote && log == LogComparison::UpToDate;
+        is_eligible && (!self.has_fetched_from_leader || self.has_leader_resigned)
     }
 }

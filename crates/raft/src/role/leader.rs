@@ -256,8 +256,8 @@ impl Leader {
     // Progress of the replicas.
 
     fn replica_state_mut(&mut self, key: ReplicaKey) -> &mut ReplicaState {
-        let known = |states: &[ReplicaState], is_it: &dyn Fn(&ReplicaState) -> bool| {
-            states.iter().position(is_it)
+        let known = |states: &[ReplicaState], predicate: &dyn Fn(&ReplicaState) -> bool| {
+            states.iter().position(predicate)
         };
         if let Some(at) = known(&self.voters, &|state| state.matches(key)) {
             return &mut self.voters[at];

@@ -161,8 +161,8 @@ impl MetadataRecord {
     /// The metadata.version that this record sets.
     pub fn metadata_version(&self) -> Option<MetadataVersion> {
         match self {
-            MetadataRecord::FeatureLevel(it) if it.name == METADATA_VERSION => {
-                Some(MetadataVersion(it.feature_level))
+            MetadataRecord::FeatureLevel(record) if record.name == METADATA_VERSION => {
+                Some(MetadataVersion(record.feature_level))
             }
             _ => None,
         }

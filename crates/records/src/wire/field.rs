@@ -161,10 +161,10 @@ pub fn each_struct_of_field<T: Wire>(
     schema: &FieldSchema,
     at: &Path<'_>,
     layout: Layout,
-    each: &mut EachStruct<'_>,
+    callback: &mut EachStruct<'_>,
 ) {
     if schema.is_in(layout.version) {
-        value.each_struct(&Path::Field(at, schema.name), layout, each);
+        value.each_struct(&Path::Field(at, schema.name), layout, callback);
     }
 }
 

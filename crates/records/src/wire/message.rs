@@ -184,7 +184,7 @@ macro_rules! __message {
                 &mut self,
                 at: &$crate::wire::Path<'_>,
                 layout: $crate::wire::Layout,
-                each: &mut $crate::wire::EachStruct<'_>,
+                callback: &mut $crate::wire::EachStruct<'_>,
             ) {
                 let mut schema = Self::SCHEMA.fields.iter();
                 $(
@@ -193,10 +193,10 @@ macro_rules! __message {
                         $crate::wire::next_field(&mut schema),
                         at,
                         layout,
-                        each,
+                        callback,
                     );
                 )*
-                each(at, Self::SCHEMA, &mut self.unknown_tagged_fields);
+                callback(at, Self::SCHEMA, &mut self.unknown_tagged_fields);
             }
         }
     )*};

@@ -93,7 +93,7 @@ pub trait Described: Sized {
     /// Reduces the fields to the content that a version can represent, as if they were written and read again.
     fn reduce(&mut self, version: i16) -> Result<(), EncodeError>;
     /// Calls the callback for the structs among the fields, then for this struct.
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, each: &mut EachStruct<'_>);
+    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);
 }
 
 /// Minimum number of bytes of a value with a length.
@@ -363,9 +363,9 @@ impl<T: Element> Wire for Vec<T> {
             .try_for_each(|element| element.reduce(version))
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, each: &mut EachStruct<'_>) {
+    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
         for (index, element) in self.iter_mut().enumerate() {
-            element.each_struct(&Path::Element(at, index), layout, each);
+            element.each_struct(&Path::Element(at, index), layout, callback);
         }
     }
 }
@@ -425,9 +425,9 @@ impl<T: NullableWire> Wire for Option<T> {
         self.iter_mut().try_for_each(|value| value.reduce(version))
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, each: &mut EachStruct<'_>) {
+    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
         if let Some(value) = self {
-            value.each_struct(at, layout, each);
+            value.each_struct(at, layout, callback);
         }
     }
 }
@@ -455,8 +455,8 @@ impl<T: Described + PartialEq> Wire for T {
         Described::reduce(self, version)
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, each: &mut EachStruct<'_>) {
-        Described::each_struct(self, at, layout, each);
+    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
+        Described::each_struct(self, at, layout, callback);
     }
 }
 

@@ -267,18 +267,18 @@ fn features_match_every_row() {
 }
 
 fn check_dependency_text(table: &FeatureTable, dependencies: &[(&str, i16)], row: &Row) {
-    let says = &row["feature_dependencies_tool_says"];
+    let tool_output = &row["feature_dependencies_tool_says"];
     match dependencies {
         [] => assert!(
-            says.starts_with("has no") || says.starts_with("(tool"),
-            "{says}"
+            tool_output.starts_with("has no") || tool_output.starts_with("(tool"),
+            "{tool_output}"
         ),
         [(METADATA_VERSION, level)] => {
             let info = table
                 .metadata_version(MetadataVersion(*level))
                 .expect("a level");
             assert_eq!(
-                *says,
+                *tool_output,
                 format!("requires: {METADATA_VERSION}={level} ({})", info.name)
             );
         }

@@ -179,11 +179,11 @@ fn level(line: Line, name: &str) -> i16 {
 }
 
 /// Records the version that a row of `metadata_record_versions.tsv` names, for each of its lines, levels and records.
-fn note_written(row: &Row, spoken: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
+fn note_written(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
     let kind = kind_named(&row["record"]);
     let lines: Vec<Line> = match row["branches"].as_str() {
         "all" => Line::ALL.to_vec(),
-        some => some.split(',').map(line).collect(),
+        list => list.split(',').map(line).collect(),
     };
     let version: i16 = row["version_written"].parse().expect("a number");
     for line in lines {
@@ -196,7 +196,7 @@ fn note_written(row: &Row, spoken: &mut BTreeMap<(Line, i16, RecordKind), i16>) 
         for info in FeatureTable::of(line).metadata_versions {
             let level = info.version.0;
             if (from..=to).contains(&level) {
-                let entry = spoken.entry((line, level, kind)).or_insert(version);
+                let entry = expected.entry((line, level, kind)).or_insert(version);
                 *entry = version.max(*entry);
             }
         }
@@ -219,23 +219,23 @@ fn written_versions_match_every_row() {
         .collect();
     assert_eq!(before_4_0.len(), 6);
     rows.extend(before_4_0);
-    let mut spoken = BTreeMap::new();
+    let mut expected = BTreeMap::new();
     for row in &rows {
-        note_written(row, &mut spoken);
+        note_written(row, &mut expected);
     }
     // The table does not cover the unstable level 4.3-IV0 of 4.2. The table of levels has it.
     for row in facts("metadata_versions.tsv") {
         let version = row["register_broker_rec_ver"].parse().expect("a number");
         let level = row["level"].parse().expect("a number");
         let key = (line(&row["branch"]), level, RecordKind::RegisterBroker);
-        assert_eq!(*spoken.entry(key).or_insert(version), version, "{key:?}");
+        assert_eq!(*expected.entry(key).or_insert(version), version, "{key:?}");
     }
     for line in Line::ALL {
         for info in FeatureTable::of(line).metadata_versions {
             for &kind in RecordKind::ALL {
                 assert_eq!(
                     record_version_for(line, kind, MetadataVersion(info.version.0)),
-                    spoken.get(&(line, info.version.0, kind)).copied(),
+                    expected.get(&(line, info.version.0, kind)).copied(),
                     "{} at {} on {line}",
                     kind.name(),
                     info.name,

@@ -282,7 +282,7 @@ fn beyond(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
         text.0
     };
     let with_defaults = shown(&record.kind().default_record());
-    let this = shown(record);
+    let actual = shown(record);
     record
         .kind()
         .schema()
@@ -290,7 +290,7 @@ fn beyond(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
         .iter()
         .filter(|field| field.since > version && field.exposure != Exposure::Beside)
         .map(|field| field.name)
-        .filter(|name| value_of(&this, name) != value_of(&with_defaults, name))
+        .filter(|name| value_of(&actual, name) != value_of(&with_defaults, name))
         .collect()
 }
 

@@ -42,7 +42,7 @@ impl Release {
         changes.sort_unstable();
         let name = changes
             .iter()
-            .fold(base.to_string(), |name, one| format!("{name}+{one}"));
+            .fold(base.to_string(), |name, change| format!("{name}+{change}"));
         CustomRelease::interned(base, changes, name, None)
     }
 
@@ -67,11 +67,11 @@ impl Release {
 /// A custom release comes after its base, and before the next release.
 impl Ord for Release {
     fn cmp(&self, other: &Self) -> Ordering {
-        let key = |one: Release| {
+        let key = |release: Release| {
             (
-                one.index(),
-                one.changes(),
-                one.jars().map(|jars| (one.name(), jars)),
+                release.index(),
+                release.changes(),
+                release.jars().map(|jars| (release.name(), jars)),
             )
         };
         key(*self).cmp(&key(*other))

@@ -69,7 +69,9 @@ impl Release {
     /// Reads a name that [`Self::of_jars`] gives. `parse` refuses it, because only scenarios can be bound to jars.
     pub fn with_jars_suffix(name: &str) -> Option<Release> {
         let (base, number) = name.split_once("+jars")?;
-        let base = Release::ALL.into_iter().find(|one| one.name() == base)?;
+        let base = Release::ALL
+            .into_iter()
+            .find(|release| release.name() == base)?;
         let number = match number {
             "" => 1,
             digits => digits.parse().ok().filter(|number| *number > 1)?,

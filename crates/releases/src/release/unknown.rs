@@ -40,9 +40,9 @@ impl UnknownRelease {
     pub fn not_modelled(&self) -> Option<String> {
         let given = self.given.split('+').next()?;
         let version = given.trim_start_matches(['v', 'V']);
-        let is_meant =
+        let matches_version =
             |release: Release| release.name() == version || release.rule_set().name() == version;
-        if Release::ALL.into_iter().any(is_meant) {
+        if Release::ALL.into_iter().any(matches_version) {
             return None;
         }
         let version = version.trim_start_matches("cp-");

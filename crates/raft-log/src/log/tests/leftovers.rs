@@ -103,10 +103,10 @@ fn an_epoch_below_zero_is_refused_before_anything_is_written() {
         epoch: i32::MIN,
         start_offset: 5,
     };
-    let begun = fixture
+    let result = fixture
         .log
         .initialize_leader_epoch(&mut fixture.disk, i32::MIN);
-    assert_eq!(begun, Err(refused.clone()));
+    assert_eq!(result, Err(refused.clone()));
     let batch = batch_at(5, i32::MIN, 1, 0);
     let appended = fixture
         .log

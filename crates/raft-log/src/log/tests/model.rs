@@ -79,9 +79,9 @@ proptest! {
                     model.ends.push(model.epochs.len());
                 }
                 Step::Truncate { keep } => {
-                    let least = fixture.log.high_watermark() as usize;
-                    model.ends.retain(|end| *end <= keep.max(least));
-                    let end = model.ends.last().copied().unwrap_or(0).max(least);
+                    let committed = fixture.log.high_watermark() as usize;
+                    model.ends.retain(|end| *end <= keep.max(committed));
+                    let end = model.ends.last().copied().unwrap_or(0).max(committed);
                     model.ends.push(end);
                     model.epochs.truncate(end);
                     fixture.log.truncate_to(&mut fixture.disk, end as i64, 0).unwrap();

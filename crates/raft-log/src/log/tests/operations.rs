@@ -97,8 +97,8 @@ fn batches_of_an_epoch_to_come_are_left_out() {
 fn an_append_shares_the_batch_with_the_disk() {
     let mut fixture = Fixture::new(LogConfig::default());
     let batch = fixture.append(1, 1);
-    let stands = fixture.file("00000000000000000000.log");
-    assert_eq!(stands.as_ptr(), batch.bytes().as_ptr());
+    let stored = fixture.file("00000000000000000000.log");
+    assert_eq!(stored.as_ptr(), batch.bytes().as_ptr());
     assert_eq!(
         fixture.log.read(0, 1).unwrap()[0].bytes().as_ptr(),
         batch.bytes().as_ptr()
