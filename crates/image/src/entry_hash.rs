@@ -1,17 +1,16 @@
 //! The hash of one entry. The hash of an image is the sum of these hashes. It therefore does not depend on the order
 //! of the entries, and entries can be removed.
 
-use std::fmt::Debug;
-
 use determinism::Digest;
+use records::digest_text::Text;
 use records::metadata::{RecordBody, USUAL_SIZE};
 
 /// The hash of an entry that has the form of a record, computed from its bytes in this version.
-pub(crate) fn of_record(version: i16, record: &(impl RecordBody + Debug)) -> u64 {
+pub(crate) fn of_record(version: i16, record: &(impl RecordBody + Text)) -> u64 {
     let mut bytes = Vec::with_capacity(USUAL_SIZE);
     if record.encode_as(version, &mut bytes).is_err() {
         // Records from a log can always be encoded. This case is only for records that a caller made.
-        bytes = format!("{record:?}").into_bytes();
+        bytes = record.to_text().into_bytes();
     }
     let mut digest = Digest::new();
     digest.write_bytes(&bytes);

@@ -62,7 +62,7 @@ impl fmt::Display for Address {
 ///
 /// Source: `4.4:raft/…/Endpoints.java`.
 #[derive(Clone, Debug, Default)]
-pub struct Endpoints(Arc<[(ListenerName, Address)]>);
+pub struct Endpoints(pub(crate) Arc<[(ListenerName, Address)]>);
 
 impl PartialEq for Endpoints {
     fn eq(&self, other: &Self) -> bool {

@@ -1,13 +1,16 @@
 //! Adds the content of raft messages to a digest.
 
-use std::fmt::{self, Write as _};
-
 use crate::message::{
-    FetchPartitionResponse, FetchRequest, FetchSnapshotPartitionResponse, FetchSnapshotRequest,
-    Request, Response, VoteRequest,
+    AddRaftVoterRequest, ApiVersionsResponse, DescribeQuorumPartitionResponse,
+    DescribeQuorumResponse, Errors, FetchPartitionResponse, FetchRequest,
+    FetchSnapshotPartitionResponse, FetchSnapshotRequest, RemoveRaftVoterRequest, ReplicaStateInfo,
+    Request, Response, UpdateRaftVoterRequest, UpdateRaftVoterResponse, VoteRequest,
+    VoterChangeResponse, VoterListeners,
 };
+use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use determinism::Digest;
 use raft_log::batch::Batch;
+use records::digest_text::{Text, tuple};
 use records::{OffsetAndEpoch, Uuid};
 
 /// Size of the batch header in bytes. It contains a CRC, which represents the records.
@@ -30,12 +33,11 @@ pub(crate) fn of_request(request: &Request, digest: &mut Digest) {
                 uuid(candidate.directory_id_or_zero(), digest);
             }
         }
-        // These messages are rare. Their debug text contains all fields.
-        Request::ApiVersions
-        | Request::AddRaftVoter(_)
-        | Request::RemoveRaftVoter(_)
-        | Request::UpdateRaftVoter(_)
-        | Request::DescribeQuorum => text(request, digest),
+        Request::ApiVersions => digest.write_bytes(b"ApiVersions"),
+        Request::DescribeQuorum => digest.write_bytes(b"DescribeQuorum"),
+        Request::AddRaftVoter(body) => text("AddRaftVoter", body, digest),
+        Request::RemoveRaftVoter(body) => text("RemoveRaftVoter", body, digest),
+        Request::UpdateRaftVoter(body) => text("UpdateRaftVoter", body, digest),
     }
 }
 
@@ -63,14 +65,14 @@ pub(crate) fn of_response(response: &Response, digest: &mut Digest) {
         }
         Response::FetchSnapshot(fetch) => {
             if let Some(partition) = &fetch.partition {
-                of_snapshot_piece(partition, digest);
+                of_snapshot_chunk(partition, digest);
             }
         }
-        Response::ApiVersions(_)
-        | Response::AddRaftVoter(_)
-        | Response::RemoveRaftVoter(_)
-        | Response::UpdateRaftVoter(_)
-        | Response::DescribeQuorum(_) => text(response, digest),
+        Response::ApiVersions(body) => text("ApiVersions", body, digest),
+        Response::AddRaftVoter(body) => text("AddRaftVoter", body, digest),
+        Response::RemoveRaftVoter(body) => text("RemoveRaftVoter", body, digest),
+        Response::UpdateRaftVoter(body) => text("UpdateRaftVoter", body, digest),
+        Response::DescribeQuorum(body) => text("DescribeQuorum", body, digest),
     }
 }
 
@@ -114,7 +116,7 @@ fn of_fetch_snapshot(fetch: &FetchSnapshotRequest, digest: &mut Digest) {
     uuid(fetch.replica_directory_id, digest);
 }
 
-fn of_snapshot_piece(partition: &FetchSnapshotPartitionResponse, digest: &mut Digest) {
+fn of_snapshot_chunk(partition: &FetchSnapshotPartitionResponse, digest: &mut Digest) {
     pair(partition.leader_id, partition.leader_epoch, digest);
     digest.write_i64(i64::from(partition.error_code.0));
     snapshot_id(Some(partition.snapshot_id), digest);
@@ -142,13 +144,32 @@ fn snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
     digest.write_i64(i64::from(id.epoch));
 }
 
-fn text(value: &impl fmt::Debug, digest: &mut Digest) {
-    struct Sink<'a>(&'a mut Digest);
-    impl fmt::Write for Sink<'_> {
-        fn write_str(&mut self, part: &str) -> fmt::Result {
-            self.0.write_bytes(part.as_bytes());
-            Ok(())
-        }
+/// Hashes a rare message in its text form.
+fn text(name: &str, body: &dyn Text, digest: &mut Digest) {
+    tuple(name, body, &mut |token| {
+        digest.write_bytes(token.as_bytes())
+    });
+}
+
+records::digest_text! {
+    Errors => |code, out| tuple("Errors", &code.0, out);
+    ListenerName => |name, out| tuple("ListenerName", name.as_str(), out);
+    Endpoints => |endpoints, out| tuple("Endpoints", &*endpoints.0, out);
+}
+
+records::digest_text! {
+    AddRaftVoterRequest { cluster_id, timeout_ms, voter_id, voter_directory_id, listeners, ack_when_committed }
+    RemoveRaftVoterRequest { cluster_id, voter_id, voter_directory_id }
+    UpdateRaftVoterRequest {
+        cluster_id, current_leader_epoch, voter_id, voter_directory_id, listeners, kraft_version_feature
     }
-    write!(Sink(digest), "{value:?}").expect("a digest takes any text");
+    ApiVersionsResponse { error_code, kraft_version }
+    VoterChangeResponse { error_code, error_message }
+    UpdateRaftVoterResponse { error_code, leader_id, leader_epoch, leader_address }
+    DescribeQuorumResponse { error_code, partition, nodes }
+    DescribeQuorumPartitionResponse { error_code, leader_id, leader_epoch, high_watermark, current_voters, observers }
+    ReplicaStateInfo { replica, log_end_offset, last_fetch_timestamp, last_caught_up_timestamp }
+    VoterListeners { node_id, listeners }
+    Address { host, port }
+    SupportedVersionRange { min, max }
 }

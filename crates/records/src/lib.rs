@@ -32,6 +32,8 @@
 #[doc(hidden)]
 pub mod build;
 pub mod control;
+#[doc(hidden)]
+pub mod digest_text;
 mod error;
 pub mod feature;
 mod float64;

@@ -14,15 +14,15 @@ pub mod producer_ids;
 pub mod scram;
 pub mod topics;
 
-use std::fmt::Debug;
 use std::sync::Arc;
 
+use records::digest_text::Text;
 use records::metadata::RecordBody;
 
 use crate::entry_hash;
 
 /// Inserts an entry and updates the hash. The hash is computed from the bytes of the record in this `version`.
-pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Debug>(
+pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Text>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: K,
     value: R,
@@ -36,7 +36,7 @@ pub(crate) fn insert<K: Ord + Clone, R: RecordBody + Debug>(
 }
 
 /// Removes an entry and updates the hash.
-pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Debug>(
+pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
     map: &mut imbl::OrdMap<K, Arc<R>>,
     key: &K,
     hash: &mut u64,
