@@ -18,13 +18,13 @@ pub fn whole_number<T: FromStr>(text: &str) -> Option<T> {
     ascii.parse().ok()
 }
 
-fn digit(letter: char) -> char {
-    let place = |zero: &u16| u32::from(letter).checked_sub(u32::from(*zero));
+fn digit(character: char) -> char {
+    let place = |zero: &u16| u32::from(character).checked_sub(u32::from(*zero));
     let mut values = ZEROS.iter().filter_map(place);
     let value = values.find(|value| *value < 10);
     value
         .and_then(|value| char::from_digit(value, 10))
-        .unwrap_or(letter)
+        .unwrap_or(character)
 }
 
 #[cfg(test)]

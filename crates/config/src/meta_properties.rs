@@ -168,7 +168,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_and_placed() {
+    fn corruption_is_reported_with_its_position() {
         for (text, position, expected) in [
             ("version=9", 0, "version 0 or 1"),
             ("#\nversion=x", 2, "version 0 or 1"),

@@ -265,7 +265,7 @@ fn unescape(file: &str, characters: &[Character]) -> Result<String, Corrupt> {
                     .flatten();
                 let Some(unit) = unit else {
                     let expected = "four hex digits after \\u";
-                    // They may be a part of a password.
+                    // Do not print the characters, which may be part of a password.
                     let found = "other characters";
                     return Err(Corrupt::invalid(file, position as u64 + 1, expected, found));
                 };
@@ -297,11 +297,11 @@ fn line(key: &str, value: &str) -> String {
 /// [`Properties::parse`].
 fn latin_escapes(line: &str) -> String {
     let mut escaped = String::with_capacity(line.len());
-    for letter in line.chars() {
-        if letter.is_ascii() {
-            escaped.push(letter);
+    for character in line.chars() {
+        if character.is_ascii() {
+            escaped.push(character);
         } else {
-            let units = letter.encode_utf16(&mut [0; 2]).to_vec();
+            let units = character.encode_utf16(&mut [0; 2]).to_vec();
             escaped.extend(units.iter().map(|unit| format!("\\u{unit:04X}")));
         }
     }
@@ -311,14 +311,14 @@ fn latin_escapes(line: &str) -> String {
 /// Escapes text like `Properties.store(Writer)`: all spaces of a key, but only the first space of a value.
 fn escape(text: &str, part: Part) -> String {
     let mut escaped = String::with_capacity(text.len());
-    for (at, letter) in text.chars().enumerate() {
-        match letter {
-            ' ' if part == Part::Key || at == 0 => escaped.push_str("\\ "),
+    for (index, character) in text.chars().enumerate() {
+        match character {
+            ' ' if part == Part::Key || index == 0 => escaped.push_str("\\ "),
             '\t' => escaped.push_str("\\t"),
             '\n' => escaped.push_str("\\n"),
             '\r' => escaped.push_str("\\r"),
             '\u{c}' => escaped.push_str("\\f"),
-            '\\' | '=' | ':' | '#' | '!' => escaped.extend(['\\', letter]),
+            '\\' | '=' | ':' | '#' | '!' => escaped.extend(['\\', character]),
             other => escaped.push(other),
         }
     }
@@ -378,7 +378,7 @@ mod tests {
     }
 
     #[test]
-    fn a_bad_escape_is_placed() {
+    fn a_bad_escape_reports_its_position() {
         let error = Properties::parse("p", &Bytes::from_static(b"x=1\na=\\u12")).unwrap_err();
         assert_eq!(
             (error.position, error.found.as_str()),
@@ -424,7 +424,7 @@ mod tests {
         }
 
         #[test]
-        fn what_is_stored_is_read(key in "[ -~\t\n]{1,12}", value in "[ -~\t\n\r]{0,12}") {
+        fn stored_properties_round_trip(key in "[ -~\t\n]{1,12}", value in "[ -~\t\n\r]{0,12}") {
             let stored = store(&[(&key, &value)], "date");
             let properties = Properties::parse("p", &stored).unwrap();
             prop_assert_eq!(properties.get(&key), Some(value.as_str()));

@@ -76,7 +76,7 @@ enum Kind {
     Foreign,
 }
 
-/// What happens if a provider's class or file is not here.
+/// What to do if a provider's class or file is not available on this machine.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Unavailable {
     Refused,
@@ -92,7 +92,7 @@ struct Provider {
     allowed_variables: Option<Regex>,
 }
 
-/// What a provider has for a reference.
+/// The result of looking up a reference in a provider.
 enum Provided {
     Value(String),
     /// Kafka keeps the reference as text too.
@@ -276,11 +276,11 @@ impl Provider {
         let content = content.and_then(|content| String::from_utf8(content).ok());
         // In properties, each letter is one byte. Other letters are written as escapes.
         let mut escaped = String::new();
-        for letter in content.ok_or_else(unreadable)?.encode_utf16() {
-            match u8::try_from(letter) {
+        for character in content.ok_or_else(unreadable)?.encode_utf16() {
+            match u8::try_from(character) {
                 Ok(byte) if byte.is_ascii() => escaped.push(char::from(byte)),
                 _ => {
-                    let _ = write!(escaped, "\\u{letter:04x}");
+                    let _ = write!(escaped, "\\u{character:04x}");
                 }
             }
         }
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn providers_give_so_much_and_no_more() {
+    fn provider_output_is_limited() {
         struct Large;
         impl Sources for Large {
             fn file(&mut self, _path: &str) -> Option<Vec<u8>> {

@@ -44,7 +44,8 @@ impl ServerConfig {
             rules: &rules.config,
             entries: entries.as_ref().unwrap_or(&lines),
         };
-        let mut config = Self::read(rules, &values).map_err(|error| error.of_lines(&lines))?;
+        let mut config =
+            Self::read(rules, &values).map_err(|error| error.with_configured_id_key(&lines))?;
         validate::validate(&config, rules, &values)?;
         config.lines = lines;
         Ok(config)
@@ -170,7 +171,9 @@ fn node_id(rules: &Rules, values: &Values, kinds: &[ProcessRole]) -> Result<Node
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
-        ZooKeeperServer::Known => validate::zookeeper_days(values, rules.features, kinds, node)?,
+        ZooKeeperServer::Known => {
+            validate::check_zookeeper_settings(values, rules.features, kinds, node)?;
+        }
         ZooKeeperServer::Gone => {}
     }
     Ok(NodeId(node))

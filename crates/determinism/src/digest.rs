@@ -81,7 +81,7 @@ impl std::hash::Hasher for Digest {
 mod tests {
     use super::Digest;
 
-    fn of(parts: &[&[u8]]) -> u64 {
+    fn digest_of(parts: &[&[u8]]) -> u64 {
         let mut d = Digest::new();
         for p in parts {
             d.write_bytes(p);
@@ -91,14 +91,14 @@ mod tests {
 
     #[test]
     fn order_boundaries_and_every_byte_count() {
-        assert_ne!(of(&[b"ab", b"c"]), of(&[b"a", b"bc"]));
-        assert_ne!(of(&[b"a", b"b"]), of(&[b"b", b"a"]));
-        assert_ne!(of(&[b"a"]), of(&[b"a\0"]));
+        assert_ne!(digest_of(&[b"ab", b"c"]), digest_of(&[b"a", b"bc"]));
+        assert_ne!(digest_of(&[b"a", b"b"]), digest_of(&[b"b", b"a"]));
+        assert_ne!(digest_of(&[b"a"]), digest_of(&[b"a\0"]));
         let data = [7u8; 40];
         for at in 0..40 {
             let mut other = data;
             other[at] ^= 1;
-            assert_ne!(of(&[&data]), of(&[&other]), "byte {at}");
+            assert_ne!(digest_of(&[&data]), digest_of(&[&other]), "byte {at}");
         }
     }
 }

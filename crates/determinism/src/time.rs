@@ -44,7 +44,7 @@ impl Time {
     /// A point in time that never comes.
     pub const MAX: Time = Time(u64::MAX);
 
-    /// A moment that long after the start of a run, or a length of time.
+    /// A duration, or the instant that long after the start of a run.
     pub const fn from_micros(micros: u64) -> Self {
         Time(micros)
     }

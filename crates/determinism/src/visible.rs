@@ -48,7 +48,7 @@ mod tests {
     use super::visible;
 
     #[test]
-    fn what_is_hidden_is_escaped_and_the_rest_stays() {
+    fn only_invisible_characters_are_escaped() {
         assert_eq!(visible("žluť — \\n 日本"), "žluť — \\n 日本");
         assert_eq!(visible("a\r\n\tb"), "a\\r\\n\\tb");
         assert_eq!(visible("\u{7f}\u{9b}31m"), "\\u007f\\u009b31m");

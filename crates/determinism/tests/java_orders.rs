@@ -58,7 +58,7 @@ fn uuid(text: &str) -> [u8; 16] {
 }
 
 #[test]
-fn as_a_jvm_hands_them_out() {
+fn iteration_orders_match_the_jvm() {
     let mut kinds = std::collections::BTreeSet::new();
     for line in RECORDED.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
@@ -106,7 +106,7 @@ fn strings_hash_by_utf_16_units() {
 }
 
 #[test]
-fn a_table_keeps_the_size_of_its_fullest_time() {
+fn a_table_never_shrinks() {
     let mut names = ["a", "q"];
     HashTable::new().sort(&mut names, hash);
     assert_eq!(names, ["a", "q"], "97 and 113: one bucket of 16");

@@ -257,7 +257,7 @@ pub trait Disk {
     fn reads_may_fail(&self) -> bool {
         false
     }
-    /// Whether a change can fail although it is valid. If not, a process in another program need not wait for each result.
+    /// Whether a valid write can fail. If not, an external process need not wait for the result of each write.
     fn writes_may_fail(&self) -> bool {
         true
     }
@@ -268,6 +268,7 @@ pub trait Disk {
     fn set_read_only(&mut self, path: &str) -> Result<()>;
 }
 
+mod compat;
 mod copy;
 mod mem;
 mod memo;

@@ -60,7 +60,7 @@ mod tests {
     use super::NamePattern;
 
     #[test]
-    fn a_name_stands_for_its_temporary_and_a_star_for_anything() {
+    fn patterns_match_temporary_files_and_wildcards() {
         let state = NamePattern::new("quorum-state");
         assert!(state.matches("/d/quorum-state") && state.matches("/d/quorum-state.tmp"));
         assert!(!state.matches("/quorum-state/x") && !state.matches("/d/quorum-state2"));

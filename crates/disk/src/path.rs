@@ -5,6 +5,10 @@
 
 use std::fmt;
 
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::{MOST_NAME_BYTES, MOST_PATH_BYTES, Misplaced};
+
 /// Maximum length of a path from outside, in bytes. It is the same as in Linux.
 pub const MAX_PATH_BYTES: usize = 4096;
 /// Maximum length of a name in a path from outside, in bytes. It is the same as in Linux.
@@ -12,7 +16,7 @@ pub const MAX_NAME_BYTES: usize = 255;
 
 /// Why a name from outside cannot be joined to a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Misplaced {
+pub enum PathError {
     /// The name is empty.
     Empty,
     /// The name begins with `/`.
@@ -25,14 +29,14 @@ pub enum Misplaced {
     TooLong,
 }
 
-impl fmt::Display for Misplaced {
+impl fmt::Display for PathError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Misplaced::Empty => "an empty name",
-            Misplaced::Absolute => "an absolute path, which leads out of the directory",
-            Misplaced::Upwards => "a path with `..`, which leads out of the directory",
-            Misplaced::Nul => "a name with a NUL byte",
-            Misplaced::TooLong => {
+            PathError::Empty => "an empty name",
+            PathError::Absolute => "an absolute path, which leads out of the directory",
+            PathError::Upwards => "a path with `..`, which leads out of the directory",
+            PathError::Nul => "a name with a NUL byte",
+            PathError::TooLong => {
                 return write!(
                     f,
                     "a path of more than {MAX_PATH_BYTES} bytes, or a name of more than {MAX_NAME_BYTES}"
@@ -42,33 +46,33 @@ impl fmt::Display for Misplaced {
     }
 }
 
-impl std::error::Error for Misplaced {}
+impl std::error::Error for PathError {}
 
 /// `name` as a path below a directory, without `.` and without double or trailing slashes. Names that could lead out
 /// of the directory are refused.
 ///
 /// ```
-/// use disk::path::{Misplaced, below};
+/// use disk::path::{PathError, below};
 /// assert_eq!(below("./node-1//meta.properties").as_deref(), Ok("node-1/meta.properties"));
-/// assert_eq!(below("node-1/../../secret"), Err(Misplaced::Upwards));
+/// assert_eq!(below("node-1/../../secret"), Err(PathError::Upwards));
 /// ```
-pub fn below(name: &str) -> Result<String, Misplaced> {
+pub fn below(name: &str) -> Result<String, PathError> {
     if name.starts_with('/') {
-        return Err(Misplaced::Absolute);
+        return Err(PathError::Absolute);
     }
     if name.contains('\0') {
-        return Err(Misplaced::Nul);
+        return Err(PathError::Nul);
     }
     if name.split('/').any(|part| part == "..") {
-        return Err(Misplaced::Upwards);
+        return Err(PathError::Upwards);
     }
     let clean = clean(name);
     if clean.is_empty() {
-        return Err(Misplaced::Empty);
+        return Err(PathError::Empty);
     }
     let long = |part: &str| part.len() > MAX_NAME_BYTES;
     if clean.len() > MAX_PATH_BYTES || clean.split('/').any(long) {
-        return Err(Misplaced::TooLong);
+        return Err(PathError::TooLong);
     }
     Ok(clean)
 }
@@ -139,17 +143,12 @@ pub fn join(dir: &str, name: &str) -> String {
 pub(crate) fn ancestors(path: &str) -> impl Iterator<Item = &str> {
     let ends = path
         .char_indices()
-        .filter(|(at, letter)| *letter == '/' && *at > 0)
+        .filter(|(at, character)| *character == '/' && *at > 0)
         .map(|(at, _)| at)
         .chain((path.len() > 1 || !path.starts_with('/')).then_some(path.len()));
     ends.map(|end| &path[..end])
         .filter(|ancestor| !ancestor.is_empty())
 }
-
-#[deprecated = "use `MAX_PATH_BYTES`"]
-pub const MOST_PATH_BYTES: usize = MAX_PATH_BYTES;
-#[deprecated = "use `MAX_NAME_BYTES`"]
-pub const MOST_NAME_BYTES: usize = MAX_NAME_BYTES;
 
 #[cfg(test)]
 mod tests {
@@ -175,23 +174,23 @@ mod tests {
     }
 
     #[test]
-    fn names_from_outside_stay_below() {
+    fn untrusted_paths_cannot_escape() {
         for (name, expected) in [
             ("a", Ok("a")),
             ("./a//b/", Ok("a/b")),
             ("...", Ok("...")),
             ("..a/b..", Ok("..a/b..")),
-            ("", Err(Misplaced::Empty)),
-            ("./.", Err(Misplaced::Empty)),
-            ("/a", Err(Misplaced::Absolute)),
-            ("..", Err(Misplaced::Upwards)),
-            ("a/../b", Err(Misplaced::Upwards)),
-            ("a/..", Err(Misplaced::Upwards)),
-            ("a\0/b", Err(Misplaced::Nul)),
+            ("", Err(PathError::Empty)),
+            ("./.", Err(PathError::Empty)),
+            ("/a", Err(PathError::Absolute)),
+            ("..", Err(PathError::Upwards)),
+            ("a/../b", Err(PathError::Upwards)),
+            ("a/..", Err(PathError::Upwards)),
+            ("a\0/b", Err(PathError::Nul)),
         ] {
             assert_eq!(below(name).as_deref(), expected.as_deref(), "{name:?}");
         }
-        assert_eq!(below(&"a".repeat(256)), Err(Misplaced::TooLong));
-        assert_eq!(below(&"a/".repeat(2049)), Err(Misplaced::TooLong));
+        assert_eq!(below(&"a".repeat(256)), Err(PathError::TooLong));
+        assert_eq!(below(&"a/".repeat(2049)), Err(PathError::TooLong));
     }
 }

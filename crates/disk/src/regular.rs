@@ -17,6 +17,10 @@ use bytes::Bytes;
 
 use crate::Special;
 
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::MOST_FILE_BYTES;
+
 /// Maximum size of a file that is read: 2 GiB, which no segment of Kafka exceeds.
 pub const MAX_FILE_BYTES: u64 = 2 << 30;
 
@@ -38,7 +42,7 @@ pub fn open(path: &Path) -> io::Result<Regular> {
     Ok(Regular { file, metadata })
 }
 
-/// The content of a regular file of at most `most` bytes. Bytes that are appended during the reading are left out.
+/// The content of a regular file of at most `max_bytes`. Bytes that are appended during the read are left out.
 pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
     let Regular { file, metadata } = open(path)?;
     let size = metadata.len();
@@ -162,6 +166,3 @@ mod tests {
         );
     }
 }
-
-#[deprecated = "use `MAX_FILE_BYTES`"]
-pub const MOST_FILE_BYTES: u64 = MAX_FILE_BYTES;

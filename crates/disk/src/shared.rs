@@ -11,7 +11,7 @@ use crate::Memo;
 
 /// The contents of the files that were given to a simulation. Each has a [`Memo`] for its index and its decoded forms.
 ///
-/// Bytes are recognized by their place in memory. A slice of a given file therefore finds the memo after any clone, rename or
+/// Bytes are recognized by their address. A slice of a given file therefore finds the memo after any clone, rename or
 /// fetch, and changed bytes never do, because they are a copy.
 #[derive(Clone, Default)]
 pub struct SharedFiles {

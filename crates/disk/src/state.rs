@@ -8,11 +8,11 @@ pub enum DiskState {
     /// `works`: the disk has none of the other states.
     #[default]
     Works,
-    /// `full`: nothing more fits: new files, and appended bytes. Of an append, the first half is still written.
+    /// `full`: creating files and appending fail. A failed append still writes its first half.
     Full,
     /// `read-only`: the file system is mounted read-only, as Linux does after an error.
     ReadOnly,
-    /// `slow 20ms`: every operation takes so long. The thread that waits for it does nothing else.
+    /// `slow 20ms`: every operation blocks its thread for this duration.
     Slow(Time),
 }
 

@@ -19,7 +19,7 @@ fn std_disk_passes_the_suite() {
 }
 
 #[test]
-fn a_clone_is_apart() {
+fn a_clone_is_independent() {
     let mut disk = MemDisk::new();
     disk.create("f").unwrap();
     let mut clone = disk.clone();
@@ -97,7 +97,7 @@ fn contents(disk: &mut dyn Disk, root: &str) -> Vec<(String, Bytes)> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(64))]
     #[test]
-    fn memory_and_the_real_one_do_the_same(steps in proptest::collection::vec(step(), 0..40)) {
+    fn mem_disk_matches_std_disk(steps in proptest::collection::vec(step(), 0..40)) {
         let temp = tempfile::tempdir().unwrap();
         let root = temp.path().to_str().unwrap();
         let (mut mem, mut real) = (MemDisk::new(), StdDisk::new());

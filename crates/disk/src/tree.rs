@@ -11,6 +11,10 @@ use bytes::Bytes;
 use crate::regular::MAX_FILE_BYTES;
 use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
+
 /// Maximum number of files and directories in one reading.
 pub const MAX_ENTRIES: usize = 1_000_000;
 /// Maximum size of all files together in memory: 12 GiB. Five nodes with a full segment and several large checkpoints fit.
@@ -36,24 +40,27 @@ impl Default for Budget {
 
 impl Budget {
     /// Counts another entry.
-    pub fn entry(&mut self) -> std::result::Result<(), Excess> {
-        self.entries = self.entries.checked_sub(1).ok_or(Excess::Entries)?;
+    pub fn entry(&mut self) -> std::result::Result<(), LimitExceeded> {
+        self.entries = self.entries.checked_sub(1).ok_or(LimitExceeded::Entries)?;
         Ok(())
     }
 
     /// Counts a file of `size` bytes before it is read.
-    pub fn file(&mut self, size: u64) -> std::result::Result<(), Excess> {
+    pub fn file(&mut self, size: u64) -> std::result::Result<(), LimitExceeded> {
         if size > MAX_FILE_BYTES {
-            return Err(Excess::File { size });
+            return Err(LimitExceeded::File { size });
         }
-        self.bytes = self.bytes.checked_sub(size).ok_or(Excess::Bytes { size })?;
+        self.bytes = self
+            .bytes
+            .checked_sub(size)
+            .ok_or(LimitExceeded::Bytes { size })?;
         Ok(())
     }
 }
 
 /// The limit that was exceeded.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Excess {
+pub enum LimitExceeded {
     /// [`MAX_ENTRIES`]
     Entries,
     /// [`MAX_FILE_BYTES`]
@@ -70,24 +77,24 @@ pub enum Excess {
     Depth,
 }
 
-impl fmt::Display for Excess {
+impl fmt::Display for LimitExceeded {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Excess::Entries => write!(
+            LimitExceeded::Entries => write!(
                 f,
                 "there are more than {MAX_ENTRIES} files and directories, which is the limit"
             ),
-            Excess::File { size } => {
+            LimitExceeded::File { size } => {
                 write!(
                     f,
                     "it has {size} bytes; the limit of one file is {MAX_FILE_BYTES}"
                 )
             }
-            Excess::Bytes { size } => write!(
+            LimitExceeded::Bytes { size } => write!(
                 f,
                 "with its {size} bytes there would be more than {MAX_BYTES} in memory, which is the limit"
             ),
-            Excess::Depth => write!(
+            LimitExceeded::Depth => write!(
                 f,
                 "it lies more than {MAX_DEPTH} directories deep, which is the limit"
             ),
@@ -213,10 +220,10 @@ impl Reading {
     }
 
     /// Adds an entry that was not read.
-    pub fn leave_out(&mut self, path: impl Into<String>, why: impl fmt::Display) {
+    pub fn leave_out(&mut self, path: impl Into<String>, reason: impl fmt::Display) {
         self.not_read.push(NotRead {
             path: path.into(),
-            why: why.to_string(),
+            why: reason.to_string(),
         });
     }
 }
@@ -277,7 +284,7 @@ impl Walk<'_> {
             }
             match (want, kind) {
                 (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
-                (Want::Refused(why), _) => self.reading.leave_out(path, why),
+                (Want::Refused(reason), _) => self.reading.leave_out(path, reason),
                 (Want::Name, EntryKind::File { size }) => self.named(path, size),
                 (Want::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
@@ -291,7 +298,7 @@ impl Walk<'_> {
                         .leave_out(path, "a directory, not a regular file");
                 }
                 (Want::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
-                    self.reading.leave_out(path, Excess::Depth);
+                    self.reading.leave_out(path, LimitExceeded::Depth);
                 }
                 (Want::Whole, EntryKind::Directory) => match self.directory(&path, depth + 1) {
                     Ok(()) => self.reading.add_directory(path),
@@ -310,7 +317,7 @@ impl Walk<'_> {
     fn admit(&mut self, within: String, size: u64) {
         match (self.budget.file(size), &mut self.admitted) {
             (Ok(()), Some(admitted)) => admitted.push((within, size)),
-            (Err(excess @ Excess::Bytes { .. }), Some(_)) => {
+            (Err(excess @ LimitExceeded::Bytes { .. }), Some(_)) => {
                 self.admitted = None;
                 self.reading
                     .leave_out("", format!("{within}: {excess}; no file is read"));
@@ -341,10 +348,10 @@ impl Walk<'_> {
             }),
             _ => {
                 let after = after.map_or("it is gone".to_owned(), |after| after.to_string());
-                let why = format!(
+                let reason = format!(
                     "it changed while it was read: {listed} bytes were listed, {read} read, then {after}"
                 );
-                self.reading.leave_out(within, why);
+                self.reading.leave_out(within, reason);
             }
         }
         Ok(())
@@ -352,22 +359,15 @@ impl Walk<'_> {
 
     /// Only the end of a simulated process stops the reading.
     fn failed(&mut self, within: String, error: DiskError) -> Result<()> {
-        let why = match error {
+        let reason = match error {
             DiskError::Crash => return Err(error),
             DiskError::NotFound { .. } => "it went away while it was read".to_owned(),
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
         };
-        self.reading.leave_out(within, why);
+        self.reading.leave_out(within, reason);
         Ok(())
     }
 }
 
 #[cfg(test)]
 mod tests;
-
-#[deprecated = "use `MAX_ENTRIES`"]
-pub const MOST_ENTRIES: usize = MAX_ENTRIES;
-#[deprecated = "use `MAX_BYTES`"]
-pub const MOST_BYTES: u64 = MAX_BYTES;
-#[deprecated = "use `MAX_DEPTH`"]
-pub const MOST_DEPTH: usize = MAX_DEPTH;

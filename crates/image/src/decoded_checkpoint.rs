@@ -10,8 +10,8 @@ use records::{OffsetAndEpoch, Uuid};
 
 use crate::{Delta, Dialect, MetadataImage, metadata_records};
 
-/// An undamaged checkpoint as Kafka writes them: it names each topic, partition and access control entry once, and has no records
-/// that change or remove them. Its bulk is then independent of its other records, and of the release.
+/// A well-formed checkpoint: it names each topic, partition and ACL once, and never changes or removes them. These entries,
+/// called the bulk, are then independent of the other records and of the release.
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct DecodedCheckpoint {
@@ -25,8 +25,8 @@ pub struct DecodedCheckpoint {
     bulk_delta: Delta,
 }
 
-/// The image of a checkpoint file; `None` if it is no [`DecodedCheckpoint`], or if the release refuses a record. The images of a
-/// shared file share their bulk with each other and with the nodes.
+/// The image of a checkpoint file; `None` if it is not a [`DecodedCheckpoint`], or if the release rejects a record. Images of the
+/// same shared file share their topics and ACLs.
 pub fn checkpoint_image(
     shared: &SharedFiles,
     content: &Bytes,

@@ -20,7 +20,7 @@ pub struct Dialect {
     pub zk_migration: ZkMigration,
     /// The configs whose records are replayed.
     pub supported_configs: SupportedConfigs,
-    /// The planted bugs that change an image, for tests of the invariants.
+    /// The mutants that change an image, for tests of the invariants.
     pub mutants: Mutants,
 }
 

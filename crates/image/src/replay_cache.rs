@@ -7,8 +7,8 @@ use bytes::Bytes;
 use raft_log::batch::Batch;
 use raft_log::{Memo, SharedFiles};
 
-/// The most states that are extended after one first step. A follower that catches up receives other commits under each seed, and
-/// the memory must not grow with the number of seeds.
+/// Maximum number of cached states below one child of the root. A follower that catches up receives different commits under each
+/// seed, and memory must not grow with the number of seeds.
 const MAX_STATES: usize = 64;
 
 /// The position of a listener in the tree of states that result from shared files alone.
@@ -36,7 +36,7 @@ struct State {
     tree_size: Arc<AtomicUsize>,
 }
 
-/// Bytes that are compared by their place in memory. Holding them keeps the place from being reused.
+/// Bytes that are compared by their address. Holding them keeps the address from being reused.
 struct SameBytes(Bytes);
 
 impl PartialEq for SameBytes {

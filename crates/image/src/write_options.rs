@@ -4,7 +4,7 @@ use releases::loader::ElrInSnapshot;
 
 use crate::Dialect;
 
-/// The abilities of a metadata.version that matter for writing an image.
+/// The capabilities of a metadata.version that matter for writing an image.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct WriteOptions {
     features: &'static FeatureTable,

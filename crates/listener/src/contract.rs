@@ -25,7 +25,7 @@ pub struct Contract {
     loaded_last: bool,
     leading: Option<i32>,
     inactive_since: Option<(i32, Time)>,
-    violation: Option<BrokenContract>,
+    violation: Option<ContractViolation>,
 }
 
 impl Contract {
@@ -57,7 +57,7 @@ impl Contract {
         }
         match epoch_start_offset {
             Some(start) if acknowledged > start => {}
-            start => self.broken(BrokenContract::LedBeforeCaughtUp {
+            start => self.record_violation(ContractViolation::LedBeforeCaughtUp {
                 epoch: leader.epoch,
                 epoch_start_offset: start,
                 position: acknowledged,
@@ -71,14 +71,14 @@ impl Contract {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
                 let end = reader.snapshot_id.offset;
                 if let Some(epoch) = self.leading {
-                    self.broken(BrokenContract::LoadWhileActive {
+                    self.record_violation(ContractViolation::LoadWhileActive {
                         epoch,
                         end_offset: end,
                     });
                 }
                 let behind = self.position.is_some_and(|position| end < position);
                 if behind || self.loaded_last && self.position == Some(end) {
-                    self.broken(BrokenContract::LoadWithoutJump {
+                    self.record_violation(ContractViolation::LoadWithoutJump {
                         position: self.position.unwrap_or(-1),
                         end_offset: end,
                     });
@@ -89,7 +89,7 @@ impl Contract {
             Event::Commit(committed) => {
                 let expected = self.position.unwrap_or(0);
                 if committed.base_offset != expected {
-                    self.broken(BrokenContract::Gap {
+                    self.record_violation(ContractViolation::Gap {
                         expected,
                         base_offset: committed.base_offset,
                     });
@@ -98,7 +98,7 @@ impl Contract {
                 for batch in &committed.batches {
                     let starts_late = batch.base_offset() > at;
                     if starts_late || batch.last_offset() < at {
-                        self.broken(BrokenContract::Gap {
+                        self.record_violation(ContractViolation::Gap {
                             expected: at,
                             base_offset: batch.base_offset(),
                         });
@@ -125,26 +125,26 @@ impl Contract {
         match self.inactive_since {
             Some((inactive_epoch, since)) if inactive_epoch == epoch => {
                 if now.since(since) > Self::ACTIVATION_BOUND {
-                    self.broken(BrokenContract::LeaderWithoutController { epoch });
+                    self.record_violation(ContractViolation::LeaderWithoutController { epoch });
                 }
             }
             _ => self.inactive_since = Some((epoch, now)),
         }
     }
 
-    fn broken(&mut self, violation: BrokenContract) {
+    fn record_violation(&mut self, violation: ContractViolation) {
         self.violation.get_or_insert(violation);
     }
 
     /// Returns the first violation, only once.
-    pub fn take_violation(&mut self) -> Option<BrokenContract> {
+    pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.violation.take()
     }
 }
 
 /// A violation of the promises of `RaftClient.Listener`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BrokenContract {
+pub enum ContractViolation {
     /// CB-1: the committed batches do not continue at the position of the listener.
     Gap {
         /// Position of the listener.
@@ -178,26 +178,26 @@ pub enum BrokenContract {
     LeaderWithoutController { epoch: i32 },
 }
 
-impl BrokenContract {
+impl ContractViolation {
     /// The invariant's id.
     pub fn id(self) -> &'static str {
         match self {
-            BrokenContract::Gap { .. }
-            | BrokenContract::LoadWithoutJump { .. }
-            | BrokenContract::LedBeforeCaughtUp { .. } => "CB-1",
-            BrokenContract::LoadWhileActive { .. } => "CB-2",
-            BrokenContract::LeaderWithoutController { .. } => "CB-3",
+            ContractViolation::Gap { .. }
+            | ContractViolation::LoadWithoutJump { .. }
+            | ContractViolation::LedBeforeCaughtUp { .. } => "CB-1",
+            ContractViolation::LoadWhileActive { .. } => "CB-2",
+            ContractViolation::LeaderWithoutController { .. } => "CB-3",
         }
     }
 }
 
-impl fmt::Display for BrokenContract {
+impl fmt::Display for ContractViolation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}: {}", self.id(), self.description())
     }
 }
 
-impl BrokenContract {
+impl ContractViolation {
     /// What happened, without the id.
     pub fn description(self) -> impl fmt::Display {
         fmt::from_fn(move |f| self.describe(f))
@@ -205,7 +205,7 @@ impl BrokenContract {
 
     fn describe(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            BrokenContract::Gap {
+            ContractViolation::Gap {
                 expected,
                 base_offset,
             } => {
@@ -214,7 +214,7 @@ impl BrokenContract {
                     "committed batches begin at {base_offset}, the listener stood at {expected}"
                 )
             }
-            BrokenContract::LoadWithoutJump {
+            ContractViolation::LoadWithoutJump {
                 position,
                 end_offset,
             } => {
@@ -223,7 +223,7 @@ impl BrokenContract {
                     "a checkpoint up to {end_offset} for a listener that stood at {position}"
                 )
             }
-            BrokenContract::LedBeforeCaughtUp {
+            ContractViolation::LedBeforeCaughtUp {
                 epoch,
                 epoch_start_offset,
                 position,
@@ -232,13 +232,13 @@ impl BrokenContract {
                 "leadership of epoch {epoch}, which starts at {}, announced at position {position}",
                 epoch_start_offset.map_or_else(|| "an unknown offset".into(), |o| o.to_string()),
             ),
-            BrokenContract::LoadWhileActive { epoch, end_offset } => {
+            ContractViolation::LoadWhileActive { epoch, end_offset } => {
                 write!(
                     f,
                     "a checkpoint up to {end_offset} for the active listener of epoch {epoch}"
                 )
             }
-            BrokenContract::LeaderWithoutController { epoch } => {
+            ContractViolation::LeaderWithoutController { epoch } => {
                 write!(
                     f,
                     "raft leads epoch {epoch}, the controller is not active and raft did not resign"
@@ -248,4 +248,4 @@ impl BrokenContract {
     }
 }
 
-impl std::error::Error for BrokenContract {}
+impl std::error::Error for ContractViolation {}

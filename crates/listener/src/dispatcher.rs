@@ -5,7 +5,8 @@ use records::{NodeId, OffsetAndEpoch};
 use releases::listener::ZeroCheckpointCallback;
 
 use crate::{
-    BrokenContract, CommitSource, CommittedBatches, Contract, Event, LeaderAndEpoch, SnapshotReader,
+    CommitSource, CommittedBatches, Contract, ContractViolation, Event, LeaderAndEpoch,
+    SnapshotReader,
 };
 
 /// The id of the zero checkpoint.
@@ -149,7 +150,7 @@ impl Dispatcher {
 
     /// Reports a leader that is not the local replica, if the listener does not know it yet.
     pub fn leader_changed(&mut self, leader: LeaderAndEpoch) {
-        if self.is_news(leader) {
+        if self.is_new_leader_or_epoch(leader) {
             self.announce(leader, None);
         }
     }
@@ -163,20 +164,20 @@ impl Dispatcher {
         epoch_start_offset: i64,
         needed: i64,
     ) {
-        if self.is_news(leader) && self.next_offset >= needed {
+        if self.is_new_leader_or_epoch(leader) && self.next_offset >= needed {
             self.announce(leader, Some(epoch_start_offset));
         }
     }
 
     /// Reports the local replica as the leader although it has resigned, in releases whose contract allows this.
     pub fn resigned_leader_changed(&mut self, leader: LeaderAndEpoch) {
-        if self.is_news(leader) {
+        if self.is_new_leader_or_epoch(leader) {
             self.last_announced = leader;
             self.queue.push_back(Event::LeaderChange(leader));
         }
     }
 
-    fn is_news(&self, leader: LeaderAndEpoch) -> bool {
+    fn is_new_leader_or_epoch(&self, leader: LeaderAndEpoch) -> bool {
         leader != self.last_announced
             && (leader.epoch > self.last_announced.epoch
                 || leader.leader.is_some() && self.last_announced.leader.is_none())
@@ -220,7 +221,7 @@ impl Dispatcher {
     }
 
     /// Returns the first violation of the contract, only once.
-    pub fn take_violation(&mut self) -> Option<BrokenContract> {
+    pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.contract.take_violation()
     }
 

@@ -19,14 +19,18 @@
 //! assert_eq!(dispatcher.poll(), None);
 //! ```
 
+mod compat;
 mod contract;
 mod dispatcher;
 mod event;
 mod leader_and_epoch;
 mod raft_client;
 
-pub use contract::{BrokenContract, Contract};
+pub use contract::{Contract, ContractViolation};
 pub use dispatcher::{Dispatcher, ReadMode};
 pub use event::{CommitSource, CommittedBatches, Event, ListenerId, SnapshotReader};
 pub use leader_and_epoch::LeaderAndEpoch;
 pub use raft_client::{AppendError, RaftClient, ResignError, UpgradeError, UpgradeMode};
+
+#[doc(hidden)]
+pub use compat::BrokenContract;

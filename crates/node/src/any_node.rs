@@ -7,8 +7,8 @@ use raft::message::Errors;
 
 use crate::external::ExternalNode;
 use crate::{
-    Destination, Ended, Lifecycle, Node, NodeView, Payload, Process, RaftEvent, RequestId,
-    SeamWatcher, Sender, Thread,
+    Destination, Ended, Lifecycle, Node, NodeView, Payload, Process, RaftEvent, RaftObserver,
+    RequestId, Sender, Thread,
 };
 
 /// A modelled process, or Kafka's own classes.
@@ -76,9 +76,9 @@ impl Process for AnyNode {
         event: RaftEvent,
         now: Time,
         disk: &mut impl Disk,
-        watcher: &mut impl SeamWatcher,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        either!(self, node => node.run(thread, event, now, disk, watcher))
+        either!(self, node => node.run(thread, event, now, disk, observer))
     }
 
     #[inline]

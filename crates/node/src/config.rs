@@ -67,7 +67,7 @@ impl NodeConfig {
         NodeConfig { advertised, ..self }
     }
 
-    /// The same configuration, but the controller appends a transaction in parts of so many records, and each append has
+    /// The same configuration, but the controller appends a transaction in parts of this many records, and each append has
     /// its own batch. Kafka does this only with more than 10,000 records.
     #[must_use]
     pub fn with_small_appends(self, small_appends: Option<u32>) -> Self {

@@ -6,12 +6,12 @@ use records::NodeId;
 const RECONNECT_BACKOFF: Time = Time::from_millis(50);
 /// Delay before the next search for the leader, if no controller is known.
 const NO_CONTROLLER_BACKOFF: Time = Time::from_millis(100);
-/// The usual age at which a request is given up when its turn comes.
+/// The default age after which a queued request times out instead of being sent.
 pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 
 /// The result of a request, as the network reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum ChannelAnswer {
+enum ChannelResponse {
     /// The receiver is not the active controller.
     NotController,
     /// There is no connection, or it was lost.
@@ -98,7 +98,7 @@ impl ControllerChannel {
                 Step::Wait
             }
             Request::InFlight { sent, .. } if sent + self.timeout <= now => {
-                self.answered(now, ChannelAnswer::Disconnected);
+                self.answered(now, ChannelResponse::Disconnected);
                 Step::Wait
             }
             _ => Step::Wait,
@@ -106,12 +106,12 @@ impl ControllerChannel {
     }
 
     /// Handles an answer. Returns whether it completes the request.
-    fn answered(&mut self, now: Time, answer: ChannelAnswer) -> bool {
+    fn answered(&mut self, now: Time, answer: ChannelResponse) -> bool {
         let Request::InFlight { created, .. } = self.request else {
             return false;
         };
         match answer {
-            ChannelAnswer::NotController | ChannelAnswer::Disconnected => {
+            ChannelResponse::NotController | ChannelResponse::Disconnected => {
                 self.controller = None;
                 self.request = Request::Waiting {
                     created,
@@ -119,7 +119,7 @@ impl ControllerChannel {
                 };
                 false
             }
-            ChannelAnswer::Final => {
+            ChannelResponse::Final => {
                 self.request = Request::None;
                 true
             }
@@ -128,11 +128,11 @@ impl ControllerChannel {
 }
 
 /// What [`RequestChannel::poll`] asks of its caller.
-pub(crate) enum Polled<T> {
+pub(crate) enum ChannelAction<T> {
     Nothing,
     /// Send the request to this node, under this number.
     Send(NodeId, u32, T),
-    /// The request was given up.
+    /// The request timed out.
     TimedOut,
 }
 
@@ -168,17 +168,17 @@ impl<T: Clone> RequestChannel<T> {
     }
 
     /// Does the work that is due. `leader` is the leader that raft knows.
-    pub(crate) fn poll(&mut self, now: Time, leader: Option<NodeId>) -> Polled<T> {
+    pub(crate) fn poll(&mut self, now: Time, leader: Option<NodeId>) -> ChannelAction<T> {
         match (self.channel.step(now, leader), &self.request) {
             (Step::Send(to), Some(request)) => {
                 self.sent = self.sent.wrapping_add(1);
-                Polled::Send(to, self.sent, request.clone())
+                ChannelAction::Send(to, self.sent, request.clone())
             }
             (Step::TimedOut, _) => {
                 self.request = None;
-                Polled::TimedOut
+                ChannelAction::TimedOut
             }
-            _ => Polled::Nothing,
+            _ => ChannelAction::Nothing,
         }
     }
 
@@ -190,9 +190,9 @@ impl<T: Clone> RequestChannel<T> {
         outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) -> bool {
         let answer = match outcome {
-            None => ChannelAnswer::Disconnected,
-            Some(Err(RequestError::NotController { .. })) => ChannelAnswer::NotController,
-            Some(_) => ChannelAnswer::Final,
+            None => ChannelResponse::Disconnected,
+            Some(Err(RequestError::NotController { .. })) => ChannelResponse::NotController,
+            Some(_) => ChannelResponse::Final,
         };
         let is_complete = number == self.sent && self.channel.answered(now, answer);
         self.request.take_if(|_| is_complete);
@@ -202,7 +202,7 @@ impl<T: Clone> RequestChannel<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{ChannelAnswer, ControllerChannel, Step};
+    use super::{ChannelResponse, ControllerChannel, Step};
     use determinism::Time;
     use records::NodeId;
 
@@ -221,12 +221,12 @@ mod tests {
             channel.step(ms(100), Some(NodeId(2))),
             Step::Send(NodeId(2))
         );
-        assert!(!channel.answered(ms(101), ChannelAnswer::NotController));
+        assert!(!channel.answered(ms(101), ChannelResponse::NotController));
         assert_eq!(
             channel.step(ms(151), Some(NodeId(3))),
             Step::Send(NodeId(3))
         );
-        assert!(channel.answered(ms(152), ChannelAnswer::Final));
+        assert!(channel.answered(ms(152), ChannelResponse::Final));
         assert_eq!(channel.next_at(), None);
     }
 

@@ -22,7 +22,7 @@ pub(crate) struct Directories {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DirectoryRefusal {
     /// No `meta.properties` can be read.
-    #[error("no readable {FILE_NAME} in any log directory{}: format them first", because(.unreadable))]
+    #[error("no readable {FILE_NAME} in any log directory{}: format them first", format_reasons(.unreadable))]
     NoneReadable {
         /// The reason for each directory.
         unreadable: Vec<String>,
@@ -83,7 +83,7 @@ pub enum DirectoryRefusal {
     },
 }
 
-fn because(unreadable: &[String]) -> String {
+fn format_reasons(unreadable: &[String]) -> String {
     if unreadable.is_empty() {
         String::new()
     } else {

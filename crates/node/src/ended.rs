@@ -9,7 +9,7 @@ pub enum Ended {
     Fault {
         /// The thread with the fault.
         thread: Thread,
-        /// The fault in plain words.
+        /// The fault as text.
         reason: String,
     },
     /// A thread reached an endless loop. Kafka's process would continue without doing anything. Here the process
@@ -17,7 +17,7 @@ pub enum Ended {
     Hangs {
         /// The thread with the loop.
         thread: Thread,
-        /// The loop in plain words.
+        /// The loop as text.
         reason: String,
     },
     /// The process died during a disk operation.

@@ -38,7 +38,7 @@ pub enum ExitReason {
     EndlessLoop,
     /// A broker could not register in time.
     BrokerRegistration,
-    /// A broker found a folder that is no partition, or a partition twice.
+    /// A log directory has a folder that is not a partition, or a partition exists twice.
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
@@ -107,7 +107,7 @@ impl Exit {
     }
 }
 
-/// This text enters fingerprints, and the exception has no effect on a run.
+/// Omits the exception: state fingerprints hash this output, and the exception has no effect on a run.
 impl fmt::Debug for Exit {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.reason.fmt(f)

@@ -11,7 +11,7 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
 pub struct HandledRequest {
     pub api: ApiKey,
     pub is_of_other_cluster: bool,
-    /// The epoch that it names.
+    /// The epoch in the request.
     pub epoch: Option<i32>,
     /// The replica for which it is meant, if it names one.
     pub receiver: Option<ReplicaKey>,
@@ -26,7 +26,7 @@ pub struct HandledRequest {
 }
 
 impl HandledRequest {
-    /// A request that names nothing, and has no response yet.
+    /// A request without an epoch, a receiver or a response.
     pub fn new(api: ApiKey) -> Self {
         HandledRequest {
             api,
@@ -101,7 +101,7 @@ impl HandledRequest {
 #[derive(Clone, Copy, Default)]
 pub(crate) struct LastHandled(pub(crate) Option<(u64, HandledRequest)>);
 
-/// This text enters fingerprints, and the request has no effect on the future of a run.
+/// Omits the request: state fingerprints hash this output, and the request has no effect on the rest of a run.
 impl fmt::Debug for LastHandled {
     fn fmt(&self, _: &mut fmt::Formatter<'_>) -> fmt::Result {
         Ok(())

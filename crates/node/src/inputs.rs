@@ -6,7 +6,7 @@ use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
 use releases::mutant;
 
 use crate::Node;
-use crate::asker::{Asker, ControllerAsker};
+use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, Payload, RequestId, Sender, Versions};
 
 impl Node {
@@ -22,37 +22,40 @@ impl Node {
                 correlation_id,
                 request,
             } => {
-                let asker = Asker {
+                let requester = Requester {
                     node,
                     connection,
                     correlation_id,
                 };
-                self.request_arrives(now, asker, versions, request);
+                self.receive_request(now, requester, versions, request);
             }
             Payload::RaftResponse {
                 correlation_id,
                 response,
-            } => self.answer_arrives(now, correlation_id, response),
+            } => self.handle_response(now, correlation_id, response),
             Payload::Registration {
                 number,
                 registration,
             } => {
-                let asker = ControllerAsker::new(node, connection, RequestId::Registration(number));
+                let requester =
+                    ControllerRequester::new(node, connection, RequestId::Registration(number));
                 let request =
                     quorum_controller::ControllerRequest::RegisterController(*registration);
-                self.ask_controller(now, asker, request);
+                self.submit_to_controller(now, requester, request);
             }
             Payload::UpdateFeatures { number, update } => {
-                let asker = ControllerAsker::new(node, connection, RequestId::Features(number));
+                let requester =
+                    ControllerRequester::new(node, connection, RequestId::Features(number));
                 let request = quorum_controller::ControllerRequest::UpdateFeatures(update);
-                self.ask_controller(now, asker, request);
+                self.submit_to_controller(now, requester, request);
             }
             Payload::Controller { number, request } => {
-                let asker = ControllerAsker::new(node, connection, RequestId::Controller(number));
-                self.ask_controller(now, asker, *request);
+                let requester =
+                    ControllerRequester::new(node, connection, RequestId::Controller(number));
+                self.submit_to_controller(now, requester, *request);
             }
             Payload::AskForFeatures { number } => {
-                let features = self.told_features();
+                let features = self.finalized_features();
                 let answer = Payload::Features { number, features };
                 self.outbox
                     .push_back((Destination::Answer { node, connection }, answer));
@@ -72,10 +75,10 @@ impl Node {
         }
     }
 
-    fn ask_controller(
+    fn submit_to_controller(
         &mut self,
         now: Time,
-        asker: ControllerAsker,
+        requester: ControllerRequester,
         request: quorum_controller::ControllerRequest,
     ) {
         let queued = match &mut self.listeners.controller {
@@ -84,16 +87,16 @@ impl Node {
         };
         match queued {
             Ok(id) => {
-                self.asking.insert(id, asker);
+                self.controller_requesters.insert(id, requester);
             }
-            Err(error) => self.outbox.extend(asker.answer(Err(error))),
+            Err(error) => self.outbox.extend(requester.answer(Err(error))),
         }
     }
 
-    fn request_arrives(
+    fn receive_request(
         &mut self,
         now: Time,
-        asker: Asker,
+        requester: Requester,
         versions: Versions<'_>,
         request: Request,
     ) {
@@ -101,7 +104,7 @@ impl Node {
         if self.rules.raft.api_versions.versions(api.code()).is_none() {
             // The sender's network client finds no version of this API, and makes the response itself.
             self.outbox
-                .push_back(asker.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+                .push_back(requester.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
             return;
         }
         let api_version = match versions {
@@ -117,12 +120,12 @@ impl Node {
         };
         let Ok(request) = request.at_version(api_version) else {
             self.outbox
-                .push_back(asker.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
+                .push_back(requester.answer(Response::failed(api, Errors::UNSUPPORTED_VERSION)));
             return;
         };
         let token = self.next_token;
         self.next_token += 1;
-        self.askers.insert(token, asker);
+        self.raft_requesters.insert(token, requester);
         let listener_name = self.config.controller_listener();
         let inbound = InboundRequest {
             token,
@@ -137,9 +140,9 @@ impl Node {
     pub fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         match request {
             RequestId::Raft(correlation_id) => {
-                if let Some((_, api)) = self.asked.get(&correlation_id) {
+                if let Some((_, api)) = self.in_flight.get(&correlation_id) {
                     let response = Response::failed(*api, error);
-                    self.answer_arrives(now, correlation_id, response);
+                    self.handle_response(now, correlation_id, response);
                 }
             }
             RequestId::Registration(number) => {
@@ -156,8 +159,8 @@ impl Node {
         }
     }
 
-    fn answer_arrives(&mut self, now: Time, correlation_id: i32, response: Response) {
-        if let Some((source, _)) = self.asked.remove(&correlation_id) {
+    fn handle_response(&mut self, now: Time, correlation_id: i32, response: Response) {
+        if let Some((source, _)) = self.in_flight.remove(&correlation_id) {
             self.inbound.push_back((
                 now,
                 Inbound::Response {

@@ -1,4 +1,5 @@
-//! What only rule sets do about `bootstrap.checkpoint`: delete it, refuse it beside a zero checkpoint with records, or require it.
+//! Handling of `bootstrap.checkpoint` that only custom rule sets enable: deleting it, rejecting it if the zero checkpoint has
+//! records, or requiring it.
 
 use config::ServerConfig;
 use disk::{Disk, DiskError, path};
@@ -11,7 +12,7 @@ use raft_log::{FileKind, legacy};
 use releases::Rules;
 use releases::bootstrap::LegacyFileDeletion;
 
-/// What a process has done about the file.
+/// Whether this process has tried to delete the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Deletion {
     #[default]

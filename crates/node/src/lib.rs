@@ -6,8 +6,8 @@
 //!
 //! Reading order: [`Process`] (the interface for drivers), [`NodeConfig`] (the configuration), [`Parts`] and [`NodeRng`] (other inputs of a start), `start`
 //! (the conditions for a start: [`StartRefusal`]), `directories` (the checks of `meta.properties`), [`Node`] (the
-//! running process with its [`Thread`]s; `view` contains its getters), [`SeamWatcher`] (observes the calls between
-//! raft and its listeners), [`Payload`] (the messages; `asker` stores the senders that wait for a response),
+//! running process with its [`Thread`]s; `view` contains its getters), [`RaftObserver`] (observes the calls between
+//! raft and its listeners), [`Payload`] (the messages; `requester` stores the senders that wait for a response),
 //! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
 //! `metadata` combines it with the loader), [`Ended`] (why a process has ended), [`NodeView`] (what
 //! observers see of a `Node`, or of Kafka's own classes: `external`).
@@ -58,9 +58,9 @@
 //! ```
 
 mod any_node;
-mod asker;
 mod broker;
 mod callback;
+mod compat;
 mod config;
 mod controller_channel;
 mod directories;
@@ -79,9 +79,10 @@ mod node;
 mod node_view;
 mod parts;
 mod process;
+mod raft_observer;
 mod registrar;
+mod requester;
 mod rng;
-mod seam;
 mod snapshots;
 mod start;
 mod thread;
@@ -101,17 +102,16 @@ pub use node_view::{LoaderView, NodeView};
 pub use parts::Parts;
 pub use process::Process;
 pub use protocol::payload::{
-    Connection, Destination, Payload, RequestId, Sender, ToldFeatures, Versions, error_code,
+    Connection, Destination, FinalizedFeatures, Payload, RequestId, Sender, Versions, error_code,
 };
+pub use raft_observer::{RaftCall, RaftObserver};
 pub use registrar::RegistrationState;
 pub use rng::NodeRng;
-pub use seam::{RaftCall, SeamWatcher};
 pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };
 pub use thread::Thread;
 
 #[doc(hidden)]
-pub use callback::{Callback as Heard, Listener as Hearer};
-#[deprecated = "use `NodeRng`"]
-pub type NodeChance = NodeRng;
+#[allow(deprecated, reason = "a released path")]
+pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};

@@ -8,7 +8,7 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::loader::UnknownFeatures;
 use releases::{Rules, mutant};
 
-use crate::ToldFeatures;
+use crate::FinalizedFeatures;
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
 use crate::{Broker, Ended};
@@ -25,29 +25,29 @@ pub(crate) struct Metadata {
     pub(crate) deletion: crate::legacy_file::Deletion,
 }
 
-/// The finalized features as the process tells them to others (`4.4:metadata/…/publisher/FeaturesPublisher.java`).
+/// The finalized features that the process reports to clients (`4.4:metadata/…/publisher/FeaturesPublisher.java`).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct PublishedFeatures {
     features: FeaturesImage,
-    /// Up to which offset the metadata reached that changed them last; `None` before there are any.
+    /// The metadata offset at which the features last changed; `None` if they are not known yet.
     pub(crate) epoch: Option<i64>,
 }
 
-fn told(epoch: Option<i64>, features: &FeaturesImage) -> ToldFeatures {
+fn reported(epoch: Option<i64>, features: &FeaturesImage) -> FinalizedFeatures {
     let version = features.metadata_version();
     let version = version.map(|version| (METADATA_VERSION.to_owned(), version.0));
     let others = features
         .levels()
         .map(|(name, level)| (name.to_owned(), level));
-    ToldFeatures {
+    FinalizedFeatures {
         epoch,
         levels: others.chain(version).collect(),
     }
 }
 
-fn told_version(version: MetadataVersion) -> ToldFeatures {
+fn reported_version(version: MetadataVersion) -> FinalizedFeatures {
     let levels = BTreeMap::from([(METADATA_VERSION.to_owned(), version.0)]);
-    ToldFeatures {
+    FinalizedFeatures {
         epoch: None,
         levels,
     }
@@ -55,22 +55,22 @@ fn told_version(version: MetadataVersion) -> ToldFeatures {
 
 impl PublishedFeatures {
     /// The features for a client.
-    pub(crate) fn told(&self, rules: &Rules) -> ToldFeatures {
+    pub(crate) fn reported(&self, rules: &Rules) -> FinalizedFeatures {
         if self.epoch.is_some() && !mutant!(rules, FeaturesStayUnknown) {
-            return told(self.epoch, &self.features);
+            return reported(self.epoch, &self.features);
         }
         if mutant!(rules, UnknownFeaturesAreGuessed) {
-            return told_version(rules.features.latest_production);
+            return reported_version(rules.features.latest_production);
         }
         match rules.loader.unknown_features {
-            UnknownFeatures::SaidUnknown => ToldFeatures::default(),
-            UnknownFeatures::CalledOldest => told_version(rules.features.minimum_supported),
+            UnknownFeatures::SaidUnknown => FinalizedFeatures::default(),
+            UnknownFeatures::CalledOldest => reported_version(rules.features.minimum_supported),
         }
     }
 
-    /// A planted bug: the features that the controller has written, but that may not be committed.
-    pub(crate) fn told_early(&self, written: &FeaturesImage) -> ToldFeatures {
-        told(self.epoch, written)
+    /// A mutant: the features that the controller has written, but that may not be committed.
+    pub(crate) fn uncommitted_features(&self, written: &FeaturesImage) -> FinalizedFeatures {
+        reported(self.epoch, written)
     }
 
     fn image_published(&mut self, publication: &Publication) {

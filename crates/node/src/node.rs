@@ -10,14 +10,14 @@ use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
-use crate::asker::{Asker, ControllerAsker};
 use crate::exception;
 use crate::exit_reason::Exit;
 use crate::handled::{HandledRequest, LastHandled};
 use crate::metadata::Metadata;
 use crate::parts::{Listeners, Parts};
+use crate::raft_observer::{ObservedClient, RaftObserver};
 use crate::registrar::Registrar;
-use crate::seam::{SeamWatcher, Watched};
+use crate::requester::{ControllerRequester, Requester};
 use crate::{Broker, BrokerFault, ExitReason, IsrExpansions};
 use crate::{Callback, Ended, Listener, NodeConfig, Thread};
 use crate::{Destination, Payload};
@@ -40,7 +40,7 @@ pub enum Lifecycle {
 /// * *Inputs*: [`Self::deliver`], [`Self::request_failed`], [`Self::begin_stop`]. They only add work to queues.
 /// * *Running*: [`Self::next_at`] returns the time at which a thread has work, and [`Self::run`] runs one event of
 ///   the thread. The caller interleaves the threads, and drops the node after an error.
-/// * *Acting as another component*: [`Self::as_listener`], [`Self::controller_chance_mut`].
+/// * *Acting as another component*: [`Self::as_listener`], [`Self::controller_rng_mut`].
 /// * *Outputs*: [`Self::poll_send`]. Call it after every other call, until it returns `None`.
 /// * *Inspection*: the getters.
 #[derive(Clone, Debug)]
@@ -54,19 +54,19 @@ pub struct Node {
     pub(crate) inbound: VecDeque<(Time, Inbound)>,
     pub(crate) outbox: VecDeque<(Destination, Payload)>,
     /// Requests of raft that wait for a response, with their receivers and APIs.
-    pub(crate) asked: BTreeMap<i32, (raft::message::Node, ApiKey)>,
+    pub(crate) in_flight: BTreeMap<i32, (raft::message::Node, ApiKey)>,
     /// Received requests that wait for a response of raft, by token.
-    pub(crate) askers: BTreeMap<u64, Asker>,
+    pub(crate) raft_requesters: BTreeMap<u64, Requester>,
     pub(crate) next_token: u64,
     /// Received requests that wait for a reply of the controller.
-    pub(crate) asking: BTreeMap<quorum_controller::RequestId, ControllerAsker>,
+    pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
     /// The listener events of the last run, for an observer.
-    pub(crate) heard: Vec<(Listener, Callback)>,
+    pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandled,
     /// See [`Self::request_versions`].
     pub(crate) request_versions: Vec<(ApiKey, i16)>,
     /// The first violation of a listener's contract.
-    pub(crate) violation: Option<listener::BrokenContract>,
+    pub(crate) violation: Option<listener::ContractViolation>,
     exit_reason: Option<Exit>,
 }
 
@@ -87,11 +87,11 @@ impl Node {
             lifecycle: Lifecycle::Running,
             inbound: VecDeque::new(),
             outbox: VecDeque::new(),
-            asked: BTreeMap::new(),
-            askers: BTreeMap::new(),
+            in_flight: BTreeMap::new(),
+            raft_requesters: BTreeMap::new(),
             next_token: 0,
-            asking: BTreeMap::new(),
-            heard: Vec::new(),
+            controller_requesters: BTreeMap::new(),
+            callbacks: Vec::new(),
             handled: LastHandled::default(),
             request_versions: Vec::new(),
             violation: None,
@@ -120,7 +120,7 @@ impl Node {
 
     /// The process continues after a pause, which does not count as time that its controller had for an activation (CB-3).
     pub fn resume(&mut self, now: Time) {
-        for (_, id) in self.listeners.hearers() {
+        for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
                 contract.observe_sides(now, None, None);
             }
@@ -158,9 +158,9 @@ impl Node {
         event: RaftEvent,
         now: Time,
         disk: &mut impl Disk,
-        watcher: &mut impl SeamWatcher,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        self.heard.clear();
+        self.callbacks.clear();
         self.handled.0 = None;
         let outcome = match (thread, &mut self.listeners.metadata) {
             (Thread::Raft, _) => {
@@ -176,14 +176,14 @@ impl Node {
                 // A whole iteration can change the role before it takes the request.
                 let is_handled = matches!((event, &outcome), (RaftEvent::BetweenWaits, Ok(())));
                 self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queued);
-                self.tell_listeners(now, watcher);
+                self.notify_listeners(now, observer);
                 let outcome = outcome.and_then(|()| self.end_stop(disk));
                 outcome.map_err(|fault| {
                     let exit = Exit::new(&fault, exception::of_raft(&fault));
                     self.fails(exit, ended(fault))
                 })
             }
-            (Thread::Controller, _) => self.run_controller(now, watcher),
+            (Thread::Controller, _) => self.run_controller(now, observer),
             (Thread::Loader, Some(metadata)) => match metadata.load(now, &mut self.replica) {
                 Ok(()) => metadata
                     .deletion
@@ -240,17 +240,18 @@ impl Node {
     }
 
     /// The random numbers of the controller, so that the caller can set or read them.
-    pub fn controller_chance_mut(&mut self) -> Option<&mut ControllerRng> {
+    pub fn controller_rng_mut(&mut self) -> Option<&mut ControllerRng> {
         let controller = self.listeners.controller.as_mut();
-        controller.map(Controller::chance_mut)
+        controller.map(Controller::rng_mut)
     }
 
     /// Reports the state of raft and of the controller to the contract, and stores any violation.
     fn watch(&mut self, now: Time) {
         let leads = (self.replica.role() == Role::Leader).then(|| self.replica.epoch());
-        let mut hearers = self.listeners.hearers();
+        let mut registered = self.listeners.registered();
         if let Some(controller) = &self.listeners.controller
-            && let Some((_, id)) = hearers.find(|(hearer, _)| *hearer == Listener::Controller)
+            && let Some((_, id)) =
+                registered.find(|(listener, _)| *listener == Listener::Controller)
             && let Some(contract) = self.replica.contract_mut(id)
         {
             contract.observe_sides(now, leads, controller.claim_epoch());
@@ -260,18 +261,18 @@ impl Node {
         }
     }
 
-    fn tell_listeners(&mut self, now: Time, watcher: &mut impl SeamWatcher) {
-        for (hearer, id) in self.listeners.hearers() {
+    fn notify_listeners(&mut self, now: Time, observer: &mut impl RaftObserver) {
+        for (listener, id) in self.listeners.registered() {
             while let Some(event) = self.replica.poll_listener(id) {
-                let heard = Callback::of(&event);
-                tracing::debug!(listener = hearer.name(), "{heard}");
-                self.heard.push((hearer, heard));
-                watcher.told(hearer, &event);
+                let callback = Callback::of(&event);
+                tracing::debug!(listener = listener.name(), "{callback}");
+                self.callbacks.push((listener, callback));
+                observer.told(listener, &event);
                 let Listeners {
                     metadata,
                     controller,
                 } = &mut self.listeners;
-                match (hearer, metadata, controller) {
+                match (listener, metadata, controller) {
                     (Listener::Loader, Some(metadata), _) => {
                         metadata.loader.handle_event(now, event);
                     }
@@ -284,13 +285,13 @@ impl Node {
         }
     }
 
-    fn run_controller(&mut self, now: Time, watcher: &mut impl SeamWatcher) -> Result<(), Ended> {
+    fn run_controller(&mut self, now: Time, observer: &mut impl RaftObserver) -> Result<(), Ended> {
         let Some(controller) = &mut self.listeners.controller else {
             return Ok(());
         };
-        let mut raft = Watched {
+        let mut raft = ObservedClient {
             replica: &mut self.replica,
-            watcher: &mut *watcher,
+            observer: &mut *observer,
         };
         let was_active = controller.is_active();
         let event = controller.poll_event(now, &mut raft);
@@ -306,7 +307,7 @@ impl Node {
             self.fails(exit, Ended::Fault { thread, reason })
         })?;
         if let Some(event) = event {
-            watcher.ran(event);
+            observer.ran(event);
         }
         self.answer_requests();
         Ok(())
@@ -378,8 +379,8 @@ impl Node {
             return;
         };
         while let Some(reply) = controller.poll_reply() {
-            if let Some(asker) = self.asking.remove(&reply.id) {
-                self.outbox.extend(asker.answer(reply.outcome));
+            if let Some(requester) = self.controller_requesters.remove(&reply.id) {
+                self.outbox.extend(requester.answer(reply.outcome));
             }
         }
     }
@@ -397,12 +398,12 @@ impl Node {
                         address: to.address.clone(),
                         expected,
                     };
-                    // The channel has only one request at a time for each node. An earlier request is given up, and
+                    // The channel has only one request at a time for each node. An earlier request is abandoned, and
                     // its response will come too late.
                     if self.parts.is_server() {
-                        self.asked.retain(|_, (node, _)| *node != to);
+                        self.in_flight.retain(|_, (node, _)| *node != to);
                     }
-                    self.asked.insert(correlation_id, (to, request.api()));
+                    self.in_flight.insert(correlation_id, (to, request.api()));
                     self.outbox.push_back((
                         destination,
                         Payload::RaftRequest {
@@ -417,8 +418,8 @@ impl Node {
                     {
                         request.responded(&response);
                     }
-                    if let Some(asker) = self.askers.remove(&token) {
-                        self.outbox.push_back(asker.answer(as_sent(response)));
+                    if let Some(requester) = self.raft_requesters.remove(&token) {
+                        self.outbox.push_back(requester.answer(as_sent(response)));
                     }
                 }
             }
@@ -431,7 +432,7 @@ impl Node {
     }
 }
 
-/// What one event of the raft thread is.
+/// How much work one event of the raft thread covers.
 #[derive(Clone, Copy, Debug)]
 pub enum RaftEvent {
     /// What the thread does between two waits for a message: see [`Replica::run`].

@@ -32,7 +32,7 @@ pub struct LoaderView<'a> {
     /// The last offset in the image.
     pub offset: i64,
     pub is_catching_up: bool,
-    /// The leader that raft has told the loader.
+    /// The leader in the loader's last leader change event.
     pub leader: LeaderAndEpoch,
     /// False if the loader has skipped a record, or if an external one could not report all of its image.
     pub is_complete: bool,
@@ -45,15 +45,6 @@ const MIN_POLLS_OF_A_SPIN: i64 = 3;
 macro_rules! getters {
     ($($(#[$doc:meta])* $name:ident -> $result:ty { $node:ident => $model:expr, $external:expr })*) => {
         impl<'a> NodeView<'a> {
-    /// The last stable offset that an external controller has reported, with its state there.
-    #[doc(hidden)]
-    pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
-        match self {
-            NodeView::Model(_) => None,
-            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
-        }
-    }
-
             $(
                 $(#[$doc])*
                 #[inline]
@@ -95,7 +86,7 @@ getters! {
     voters -> &'a VoterSet { node => node.replica().voters(), &node.observed.voters }
     /// The offset of that voter set; `None` for static voters.
     voters_offset -> Option<i64> { node => node.replica().voters_offset(), node.observed.state.voters_offset }
-    /// With an upgrade that the leader has accepted and not yet written.
+    /// The kraft.version, including an upgrade that the leader has accepted but not yet written.
     kraft_version -> i16 { node => node.replica().kraft_version(), node.observed.state.kraft_version }
     /// The newest kraft.version of the log, committed or not.
     log_kraft_version -> i16 { node => node.replica().log_kraft_version(), node.observed.state.log_kraft_version }
@@ -118,7 +109,7 @@ getters! {
         node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref()
     }
     /// The listener events of the last run, in order.
-    heard -> &'a [(Listener, Callback)] { node => node.heard(), &node.observed.heard }
+    callbacks -> &'a [(Listener, Callback)] { node => node.callbacks(), &node.observed.callbacks }
     /// The request that raft has handled in the last run.
     handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref() }
     /// The versions in which requests of raft have reached this process, each once.
@@ -136,6 +127,15 @@ impl<'a> From<&'a Node> for NodeView<'a> {
 }
 
 impl<'a> NodeView<'a> {
+    /// The last stable offset that an external controller has reported, with its state there.
+    #[doc(hidden)]
+    pub fn reported_stable_state(self) -> Option<(i64, &'a MetadataImage)> {
+        match self {
+            NodeView::Model(_) => None,
+            NodeView::External(node) => node.stable.offset.zip(node.stable.image.as_ref()),
+        }
+    }
+
     /// The process with all its internals, unless it is external.
     #[inline]
     pub fn model(self) -> Option<&'a Node> {
@@ -287,9 +287,9 @@ impl<'a> NodeView<'a> {
     }
 
     /// Adds the part of the state that no-op records, fetches and timers do not change.
-    pub fn standing(self, digest: &mut Digest) {
+    pub fn digest_stable_state(self, digest: &mut Digest) {
         match self {
-            NodeView::Model(node) => node.standing(digest),
+            NodeView::Model(node) => node.digest_stable_state(digest),
             NodeView::External(node) => {
                 let leader = self.leader().map_or(-1, |leader| leader.0);
                 let is_registered = node.observed.state.is_registered;

@@ -57,14 +57,14 @@ pub(crate) struct Listeners {
 
 impl Listeners {
     /// Each listener with its id in raft.
-    pub(crate) fn hearers(&self) -> impl Iterator<Item = (Listener, ListenerId)> + use<> {
+    pub(crate) fn registered(&self) -> impl Iterator<Item = (Listener, ListenerId)> + use<> {
         let loader = self.metadata.is_some().then_some(Listener::Loader);
         let second = match (&self.metadata, &self.controller) {
             (_, Some(_)) => Some(Listener::Controller),
             (None, None) => Some(Listener::Recorder),
             (Some(_), None) => None,
         };
-        let hearers = loader.into_iter().chain(second);
-        hearers.zip((0..).map(ListenerId))
+        let registered = loader.into_iter().chain(second);
+        registered.zip((0..).map(ListenerId))
     }
 }

@@ -6,7 +6,8 @@ use raft::WallClock;
 use raft::message::Errors;
 
 use crate::{
-    Destination, Ended, Lifecycle, Node, Payload, RaftEvent, RequestId, SeamWatcher, Sender, Thread,
+    Destination, Ended, Lifecycle, Node, Payload, RaftEvent, RaftObserver, RequestId, Sender,
+    Thread,
 };
 
 /// A server process without I/O. Its driver owns the clock, the disk and the network: the simulated world is one driver, and a
@@ -37,7 +38,7 @@ pub trait Process {
         event: RaftEvent,
         now: Time,
         disk: &mut impl Disk,
-        watcher: &mut impl SeamWatcher,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended>;
     /// The next message to send.
     fn poll_send(&mut self) -> Option<(Destination, Payload)>;
@@ -72,9 +73,9 @@ impl Process for Node {
         event: RaftEvent,
         now: Time,
         disk: &mut impl Disk,
-        watcher: &mut impl SeamWatcher,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        Node::run(self, thread, event, now, disk, watcher)
+        Node::run(self, thread, event, now, disk, observer)
     }
 
     fn poll_send(&mut self) -> Option<(Destination, Payload)> {

@@ -1,4 +1,4 @@
-//! [`SeamWatcher`]: observes the calls between raft and its listeners.
+//! [`RaftObserver`]: observes the calls between raft and its listeners.
 
 use determinism::Time;
 use listener::{
@@ -13,8 +13,8 @@ use records::{NodeId, OffsetAndEpoch};
 use crate::Listener;
 
 /// Observes the calls between raft and its listeners while a thread runs. `()` ignores all of them.
-pub trait SeamWatcher {
-    /// A listener receives an event. Its own thread handles the event later.
+pub trait RaftObserver {
+    /// Called when a listener receives an event. Its own thread handles the event later.
     fn told(&mut self, _listener: Listener, _event: &Event) {}
 
     /// The controller made a call to raft.
@@ -24,7 +24,7 @@ pub trait SeamWatcher {
     fn ran(&mut self, _event: EventKind) {}
 }
 
-impl SeamWatcher for () {}
+impl RaftObserver for () {}
 
 /// A call of the controller to raft.
 #[derive(Clone, Copy, Debug)]
@@ -50,12 +50,12 @@ pub enum RaftCall<'a> {
 }
 
 /// The replica for its controller, with a watcher that sees all calls.
-pub(crate) struct Watched<'a, W> {
+pub(crate) struct ObservedClient<'a, W> {
     pub(crate) replica: &'a mut Replica,
-    pub(crate) watcher: &'a mut W,
+    pub(crate) observer: &'a mut W,
 }
 
-impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
+impl<W: RaftObserver> RaftClient for ObservedClient<'_, W> {
     fn node_id(&self) -> NodeId {
         self.replica.node_id()
     }
@@ -71,7 +71,7 @@ impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError> {
         let outcome = self.replica.prepare_append(now, epoch, records);
-        self.watcher.asked(RaftCall::PrepareAppend {
+        self.observer.asked(RaftCall::PrepareAppend {
             epoch,
             records,
             outcome: &outcome,
@@ -89,7 +89,7 @@ impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
         let outcome = self
             .replica
             .prepare_append_at(now, epoch, base_offset, records);
-        self.watcher.asked(RaftCall::PrepareAppend {
+        self.observer.asked(RaftCall::PrepareAppend {
             epoch,
             records,
             outcome: &outcome,
@@ -98,12 +98,12 @@ impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
     }
 
     fn schedule_prepared_append(&mut self, now: Time) -> Result<(), AppendError> {
-        self.watcher.asked(RaftCall::SchedulePreparedAppend);
+        self.observer.asked(RaftCall::SchedulePreparedAppend);
         self.replica.schedule_prepared_append(now)
     }
 
     fn resign(&mut self, epoch: i32) -> Result<(), ResignError> {
-        self.watcher.asked(RaftCall::Resign { epoch });
+        self.observer.asked(RaftCall::Resign { epoch });
         self.replica.resign(epoch)
     }
 
@@ -130,7 +130,7 @@ impl<W: SeamWatcher> RaftClient for Watched<'_, W> {
         version: i16,
         mode: UpgradeMode,
     ) -> Result<(), UpgradeError> {
-        self.watcher.asked(RaftCall::UpgradeKRaftVersion {
+        self.observer.asked(RaftCall::UpgradeKRaftVersion {
             epoch,
             version,
             mode,

@@ -5,7 +5,7 @@ use quorum_controller::{
 };
 use records::NodeId;
 
-use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
+use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
 /// The state of a controller's registration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -68,9 +68,9 @@ impl Registrar {
         self.manager.poll_event(now);
         self.take_request(now);
         match self.channel.poll(now, leader) {
-            Polled::Nothing => None,
-            Polled::Send(to, number, registration) => Some((to, number, registration)),
-            Polled::TimedOut => {
+            ChannelAction::Nothing => None,
+            ChannelAction::Send(to, number, registration) => Some((to, number, registration)),
+            ChannelAction::TimedOut => {
                 self.manager.on_timeout(now);
                 None
             }

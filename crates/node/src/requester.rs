@@ -6,15 +6,15 @@ use crate::{Connection, Destination, Payload, RequestId};
 
 /// The sender of a request that raft will answer.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Asker {
+pub(crate) struct Requester {
     pub(crate) node: NodeId,
     pub(crate) connection: Connection,
     pub(crate) correlation_id: i32,
 }
 
-impl Asker {
+impl Requester {
     pub(crate) fn answer(self, response: Response) -> (Destination, Payload) {
-        let Asker {
+        let Requester {
             node,
             connection,
             correlation_id,
@@ -31,22 +31,22 @@ impl Asker {
 
 /// The sender of a request that the controller will answer, and the type of this request.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct ControllerAsker {
+pub(crate) struct ControllerRequester {
     node: NodeId,
     connection: Connection,
     request: RequestId,
 }
 
-impl ControllerAsker {
+impl ControllerRequester {
     pub(crate) fn new(node: NodeId, connection: Connection, request: RequestId) -> Self {
-        ControllerAsker {
+        ControllerRequester {
             node,
             connection,
             request,
         }
     }
 
-    /// Makes the response. Raft makes the responses to its own requests itself.
+    /// Builds the response; `None` for a raft request, which raft answers itself.
     pub(crate) fn answer(
         self,
         outcome: Result<ControllerResponse, RequestError>,

@@ -35,6 +35,7 @@ pub struct NodeStart {
     /// The rules of the process's release.
     pub rules: Arc<Rules>,
     pub parts: Parts,
+    /// The random number streams of the process.
     pub chance: NodeRng,
     /// The time of the wall clock at the beginning of the run.
     pub wall_clock: raft::WallClock,
@@ -112,10 +113,10 @@ impl Node {
             config,
             rules,
             parts,
-            chance,
+            chance: streams,
             wall_clock,
         } = start;
-        let rng = chance.process;
+        let rng = streams.process;
         let config = read_by_release(config, &rules)?;
         let server = config.server();
         check_config(server, &rules)?;
@@ -135,7 +136,7 @@ impl Node {
             cluster_id: found.cluster_id.as_str().into(),
             ..raft_config(&config, found.metadata_directory_id, &partition_dir)
         };
-        let replica = Replica::open(raft_config, &rules, now, chance.raft, disk);
+        let replica = Replica::open(raft_config, &rules, now, streams.raft, disk);
         let mut replica = replica.map_err(|error| match error {
             RaftFault::Disk(error) => StartError::from(error),
             endless @ RaftFault::EndlessRead { .. } => StartError::Hangs(endless.to_string()),
@@ -171,7 +172,7 @@ impl Node {
                     bootstrap,
                     disk.shared_files(),
                 );
-                Some(controller.with_chance(chance.controller))
+                Some(controller.with_rng(streams.controller))
             }
             Parts::Recorder => {
                 replica.register(ReadMode::AtOnce);

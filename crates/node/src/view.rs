@@ -1,4 +1,4 @@
-use std::sync::{Arc, LazyLock};
+use std::sync::LazyLock;
 
 use determinism::Digest;
 use image::{Loader, MetadataImage};
@@ -10,7 +10,7 @@ use records::NodeId;
 use releases::{Rules, mutant};
 
 use crate::registrar::Registrar;
-use crate::{Broker, ToldFeatures};
+use crate::{Broker, FinalizedFeatures};
 use crate::{Callback, Lifecycle, Listener, Node, NodeConfig, RegistrationState};
 
 static NOTHING_KNOWN: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
@@ -37,12 +37,6 @@ impl Node {
     /// The rules of the process's release.
     pub fn rules(&self) -> &Rules {
         &self.rules
-    }
-
-    /// The same rules, shared. They do not change during the life of the process.
-    #[deprecated = "use `rules`"]
-    pub fn shared_rules(&self) -> Arc<Rules> {
-        self.rules.clone()
     }
 
     pub fn lifecycle(&self) -> Lifecycle {
@@ -74,19 +68,19 @@ impl Node {
         self.listeners.metadata.as_ref()?.features.epoch
     }
 
-    /// The finalized features, as this node tells them to a client.
-    pub fn told_features(&self) -> ToldFeatures {
+    /// The finalized features that this node reports to clients.
+    pub fn finalized_features(&self) -> FinalizedFeatures {
         let Some(metadata) = &self.listeners.metadata else {
-            return ToldFeatures::default();
+            return FinalizedFeatures::default();
         };
         let active = self
             .controller()
             .filter(|controller| controller.is_active());
         match active {
-            Some(controller) if mutant!(self.rules, FeaturesToldEarly) => {
-                metadata.features.told_early(controller.image().features())
-            }
-            _ => metadata.features.told(&self.rules),
+            Some(controller) if mutant!(self.rules, FeaturesToldEarly) => metadata
+                .features
+                .uncommitted_features(controller.image().features()),
+            _ => metadata.features.reported(&self.rules),
         }
     }
 
@@ -101,8 +95,8 @@ impl Node {
     }
 
     /// The listener events of the last run, in order.
-    pub fn heard(&self) -> &[(Listener, Callback)] {
-        &self.heard
+    pub fn callbacks(&self) -> &[(Listener, Callback)] {
+        &self.callbacks
     }
 
     /// The request that raft has handled in the last run.
@@ -111,7 +105,7 @@ impl Node {
     }
 
     /// The first violation of a listener's contract in this process.
-    pub fn contract_violation(&self) -> Option<listener::BrokenContract> {
+    pub fn contract_violation(&self) -> Option<listener::ContractViolation> {
         self.violation
     }
 
@@ -169,14 +163,14 @@ impl Node {
     /// Adds the state of the process to a digest. It contains enough to notice that two runs differ, and is cheap
     /// enough for every event.
     pub fn digest(&self, digest: &mut Digest) {
-        self.standing(digest);
+        self.digest_stable_state(digest);
         digest.write_i64(self.replica.log_end_offset());
         digest.write_i64(self.replica.high_watermark().unwrap_or(-1));
     }
 
     /// Adds the part of the state that changes only after important events. No-op records, fetches and timers do not
     /// change it.
-    pub fn standing(&self, digest: &mut Digest) {
+    pub fn digest_stable_state(&self, digest: &mut Digest) {
         let LeaderAndEpoch { leader, epoch } = self.leader_and_epoch();
         digest.write_i64(i64::from(epoch) << 32 | i64::from(leader.map_or(-1, |leader| leader.0)));
         digest.write_i64(i64::from(self.is_active()) << 8 | self.registrar_state() as i64);

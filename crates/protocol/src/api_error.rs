@@ -7,7 +7,7 @@ pub use crate::message::errors::ErrorCode;
 #[error("{reason}")]
 pub struct ApiError {
     pub error: ErrorCode,
-    /// The explanation in plain words.
+    /// The explanation as text.
     pub reason: String,
 }
 

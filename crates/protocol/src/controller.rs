@@ -14,7 +14,7 @@ mod quotas;
 mod security;
 mod topics;
 
-pub use brokers::{BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply};
+pub use brokers::{BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestedBrokerState};
 pub use configs::{
     AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ResourceKind, SetConfigs,
 };
@@ -23,9 +23,12 @@ pub use security::{Acl, AclBinding, AclFilter, AlterScramCredentials, ScramUpser
 pub use topics::{
     AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ConfigSource,
     ConfiguredTopic, CreatePartitions, CreateTopics, CreatedTopic, EffectiveConfig, ElectLeaders,
-    ElectionKind, FactorChange, InSync, NewPartitions, NewTopic, PartitionOutcome,
-    PartitionOutcomes, PartitionStanding, Reassign, TopicPartitions, TopicProperties,
+    ElectionKind, FactorChange, IsrChange, NewPartitions, NewTopic, PartitionOutcome,
+    PartitionOutcomes, PartitionState, Reassign, TopicPartitions, TopicProperties,
 };
+
+#[doc(hidden)]
+pub use crate::compat::{BrokerWish, InSync, PartitionStanding};
 
 /// The number of a request, in the order of arrival.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -68,7 +71,7 @@ pub enum ControllerRequest {
     UnregisterController(NodeId),
     /// Writes the given records without changes. Another program has made them.
     WriteRecords(Vec<VersionedRecord>),
-    /// A request that meets an unknown bug of the controller, such as a null pointer.
+    /// Injects an unexpected exception, such as a `NullPointerException`, into the controller's event handler.
     MeetBug,
     /// The general form of [`Self::CreateTopics`], with configs and manual assignments.
     CreateConfiguredTopics(CreateTopics),
@@ -87,7 +90,7 @@ pub enum ControllerRequest {
 }
 
 impl ControllerRequest {
-    /// The same request in the form that can express all its options, if it has another form too.
+    /// Converts `CreateTopics` and `SetConfigs` to their general variants; `None` for all other requests.
     pub fn general_form(&self) -> Option<ControllerRequest> {
         match self {
             Self::CreateTopics(topics) => Some(Self::CreateConfiguredTopics(topics[..].into())),
@@ -239,7 +242,7 @@ pub enum ControllerResponse {
     /// The results of elections.
     LeadersElected(PartitionOutcomes<String, ()>),
     /// The results for the partitions that a leader reported.
-    PartitionsAltered(PartitionOutcomes<Uuid, PartitionStanding>),
+    PartitionsAltered(PartitionOutcomes<Uuid, PartitionState>),
     /// The results of reassignments.
     Reassigned {
         /// The value from the request.
@@ -275,27 +278,31 @@ impl ControllerResponse {
     /// The first error in a response about topics, partitions, configs, ACLs, credentials or quotas.
     pub fn first_error(&self) -> Option<&ApiError> {
         fn first<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
-            outcomes.iter().find_map(|(_, it)| it.as_ref().err())
+            outcomes
+                .iter()
+                .find_map(|(_, outcome)| outcome.as_ref().err())
         }
         fn of_partitions<K, T>(topics: &PartitionOutcomes<K, T>) -> Option<&ApiError> {
             topics
                 .iter()
                 .flat_map(|(_, all)| all)
-                .find_map(|it| it.outcome.as_ref().err())
+                .find_map(|partition| partition.outcome.as_ref().err())
         }
         match self {
             Self::LeadersElected(topics) | Self::Reassigned { topics, .. } => of_partitions(topics),
             Self::PartitionsAltered(topics) => of_partitions(topics),
             Self::ReplicasAssigned(all) => all.iter().find_map(|(_, topics)| of_partitions(topics)),
-            Self::TopicsCreated(topics) => topics.iter().find_map(|it| it.outcome.as_ref().err()),
+            Self::TopicsCreated(topics) => {
+                topics.iter().find_map(|topic| topic.outcome.as_ref().err())
+            }
             Self::Configs { outcome, .. } => outcome.as_ref().err(),
             Self::TopicsDeleted(all)
             | Self::PartitionsCreated(all)
             | Self::ScramCredentialsAltered(all) => first(all),
             Self::ConfigsAltered(all) => first(all),
             Self::ClientQuotasAltered(all) => first(all),
-            Self::AclsCreated(all) => all.iter().find_map(|it| it.as_ref().err()),
-            Self::AclsDeleted(all) => all.iter().find_map(|it| it.as_ref().err()),
+            Self::AclsCreated(all) => all.iter().find_map(|outcome| outcome.as_ref().err()),
+            Self::AclsDeleted(all) => all.iter().find_map(|outcome| outcome.as_ref().err()),
             _ => None,
         }
     }

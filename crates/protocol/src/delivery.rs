@@ -18,9 +18,9 @@ pub enum Wire {
 pub enum MessageFate {
     /// `drop …`: the message is lost.
     Dropped,
-    /// `delay …`: the message arrives so much later, and so do the messages behind it: a connection keeps their order.
+    /// `delay …`: delays the message by this duration, and with it all later messages of its connection.
     Delayed(Time),
-    /// `strand …`: the connection of the message breaks. A request arrives so much later, and newer ones can overtake it; a
-    /// response never arrives. The sender of the request learns that the connection is lost.
+    /// `strand …`: the message's connection breaks, and the sender of the request is notified. A request still arrives after this
+    /// delay, possibly after newer ones; a response is lost.
     Stranded(Time),
 }

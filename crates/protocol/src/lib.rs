@@ -5,6 +5,7 @@
 //! process sends to another), [`transit`] (between payloads and frames).
 
 pub mod api_error;
+mod compat;
 pub mod controller;
 pub mod delivery;
 mod endpoints;

@@ -147,7 +147,7 @@ fn snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
 /// Hashes a rare message in its text form.
 fn text(name: &str, body: &dyn Text, digest: &mut Digest) {
     tuple(name, body, &mut |token| {
-        digest.write_bytes(token.as_bytes())
+        digest.write_bytes(token.as_bytes());
     });
 }
 

@@ -13,6 +13,9 @@ use releases::RaftRules;
 
 use crate::message_digest;
 
+#[doc(hidden)]
+pub use crate::compat::ToldFeatures;
+
 /// Identifies a request among all requests of one process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RequestId {
@@ -117,7 +120,7 @@ pub enum Payload {
     Features {
         /// The number from the request.
         number: u32,
-        features: ToldFeatures,
+        features: FinalizedFeatures,
     },
     /// An administrator sends any other request to the controller.
     Controller {
@@ -223,9 +226,9 @@ impl Payload {
             }
             Payload::UpdateFeatures { number, update } => {
                 digest.write_u64(u64::from(*number));
-                for of in &update.updates {
-                    digest.write_bytes(of.feature.as_bytes());
-                    digest.write_i64(i64::from(of.level) << 8 | of.upgrade_type as i64);
+                for change in &update.updates {
+                    digest.write_bytes(change.feature.as_bytes());
+                    digest.write_i64(i64::from(change.level) << 8 | change.upgrade_type as i64);
                 }
             }
             Payload::AskForFeatures { number } => digest.write_u64(u64::from(*number)),
@@ -298,8 +301,8 @@ mod kind {
 
 /// The finalized features in the response to an `ApiVersions` request, without kraft.version.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct ToldFeatures {
-    /// Up to which offset the metadata reached that changed them last; `None` if the node does not know them.
+pub struct FinalizedFeatures {
+    /// The metadata offset at which the features last changed; `None` if they are not known yet.
     pub epoch: Option<i64>,
     pub levels: BTreeMap<String, i16>,
 }

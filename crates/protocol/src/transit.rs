@@ -52,15 +52,15 @@ pub fn through_bytes(
     let Some(version) = version_between(api, sender, receiver) else {
         return Ok(payload);
     };
-    let asks = payload.request_id().is_some();
-    let carried = if asks {
+    let is_request = payload.request_id().is_some();
+    let carried = if is_request {
         carry_request(api, version, number, message)
     } else {
         carry_response(api, version, number, message)
     };
     match carried {
         Ok((number, message)) => Ok(typed(number, message)?),
-        Err(WireFault::Encode(EncodeError::Unsupported(_))) if asks => Ok(payload),
+        Err(WireFault::Encode(EncodeError::Unsupported(_))) if is_request => Ok(payload),
         Err(fault) => Err(fault),
     }
 }
@@ -110,7 +110,7 @@ fn controller_request_through_bytes(
     })
 }
 
-/// The number of bytes of a message on its way. Messages that do not belong to raft are small.
+/// The encoded size of a raft message. Other messages count as a small constant.
 pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
     let encoded = untyped(payload).and_then(|(number, message)| {
         let api = message.kind().api;

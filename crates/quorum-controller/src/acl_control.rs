@@ -12,11 +12,11 @@ use records::metadata::{
 use releases::admin::AdminRules;
 
 use crate::api_error::{ApiError, ErrorCode};
-use crate::chance::Ids;
 use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
 use crate::result::{ControllerResult, WriteFailure, bounded, refused};
+use crate::rng::Ids;
 use crate::view::View;
 
 // The codes of `4.4:clients/…/common/acl` and `common/resource`.

@@ -319,7 +319,7 @@ fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, Activ
     match input.rules.zk_migration {
         ZkMigration::Gone => {}
         ZkMigration::Supported => {
-            let standing = zk_migration::Standing {
+            let context = zk_migration::MigrationContext {
                 config: input.config.zk_migration,
                 features: input.features,
                 // In 3.9 there is always a current version.
@@ -328,7 +328,7 @@ fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, Activ
                     .unwrap_or(input.features.minimum_supported),
                 state: input.image.features().zk_migration_state(),
             };
-            let (record, words) = zk_migration::continue_migration(&standing)
+            let (record, words) = zk_migration::continue_migration(&context)
                 .map_err(ActivationRefusal::ZkMigration)?;
             records.extend(record);
             message.extend(words);

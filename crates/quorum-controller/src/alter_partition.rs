@@ -13,11 +13,11 @@ use crate::bootstrap::version_name;
 use crate::broker_control::current_registration;
 use crate::broker_partitions::TopicPartition;
 use crate::partition_change::{Election, RECOVERING};
-use crate::replication_control::BrokerMove;
-use crate::replication_control::{change_partition, move_broker};
+use crate::replication_control::BrokerTransition;
+use crate::replication_control::{apply_broker_transition, change_partition};
 use crate::request::{
-    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ControllerResponse, InSync,
-    PartitionOutcome, PartitionStanding, RequestError,
+    AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ControllerResponse,
+    IsrChange, PartitionOutcome, PartitionState, RequestError,
 };
 use crate::result::{ControllerResult, WriteFailure};
 use crate::topic_config::allows_unclean_elections;
@@ -26,7 +26,7 @@ use crate::view::View;
 /// Value of `leader` in a record that does not change the leader.
 const NO_LEADER_CHANGE: i32 = -2;
 
-type Told<T> = Result<Result<T, ApiError>, WriteFailure>;
+type PartitionResult<T> = Result<Result<T, ApiError>, WriteFailure>;
 
 fn refusal<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
     Err(ApiError::new(error, text))
@@ -59,9 +59,9 @@ fn alter_one(
     view: View<'_>,
     request: &AlterPartition,
     topic: &AlteredTopic,
-    wanted: &InSync,
+    wanted: &IsrChange,
     records: &mut Vec<VersionedRecord>,
-) -> Told<PartitionStanding> {
+) -> PartitionResult<PartitionState> {
     let topics = view.image().topics();
     let (found, unknown) = match request.form {
         AlterPartitionForm::ByName => (
@@ -80,12 +80,12 @@ fn alter_one(
     if let Err(error) = check_in_sync(view, request, partition, wanted) {
         return Ok(Err(error));
     }
-    let at = TopicPartition {
+    let tp = TopicPartition {
         topic: topic.id(),
         partition: wanted.partition,
     };
     let is_unclean = allows_unclean_elections(view, topic.name());
-    let record = change_partition(view, at, &|broker| view.is_in_service(broker), |change| {
+    let record = change_partition(view, tp, &|broker| view.is_in_service(broker), |change| {
         if is_unclean {
             change.election = Election::Unclean;
         }
@@ -110,7 +110,7 @@ fn alter_one(
         }
         records.push(record);
     }
-    Ok(Ok(PartitionStanding {
+    Ok(Ok(PartitionState {
         leader: after.leader,
         leader_epoch: after.leader_epoch,
         isr: after.isr,
@@ -123,14 +123,14 @@ fn check_in_sync(
     view: View<'_>,
     request: &AlterPartition,
     partition: &PartitionRecord,
-    wanted: &InSync,
+    wanted: &IsrChange,
 ) -> Result<(), ApiError> {
     let refuse = |error, text: &str| Err(ApiError::new(error, text));
     let isr: Vec<i32> = wanted.isr.iter().map(|(broker, _)| *broker).collect();
     let mut different = isr.clone();
     different.sort_unstable();
     different.dedup();
-    let can_be = !isr.is_empty()
+    let is_valid_config = !isr.is_empty()
         && different.len() == isr.len()
         && isr.iter().all(|broker| partition.replicas.contains(broker));
     let is_recovering = wanted.recovery_state == RECOVERING;
@@ -150,7 +150,7 @@ fn check_in_sync(
         let text = "the partition has changed since";
         return refuse(ErrorCode::InvalidUpdateVersion, text);
     }
-    if !can_be || !isr.contains(&partition.leader) {
+    if !is_valid_config || !isr.contains(&partition.leader) {
         let text = "these cannot be the replicas in sync";
         return refuse(ErrorCode::InvalidRequest, text);
     }
@@ -203,13 +203,13 @@ pub(crate) fn assign_replicas(
         for (topic, partitions) in topics {
             let mut outcomes = Vec::new();
             for partition in partitions {
-                let at = TopicPartition {
+                let tp = TopicPartition {
                     topic: *topic,
                     partition: *partition,
                 };
-                let outcome = assign_one(view, request.broker, at, *directory, &mut records)?;
-                if outcome.is_ok() && !is_online && !offline.contains(&at) {
-                    offline.push(at);
+                let outcome = assign_one(view, request.broker, tp, *directory, &mut records)?;
+                if outcome.is_ok() && !is_online && !offline.contains(&tp) {
+                    offline.push(tp);
                 }
                 outcomes.push(PartitionOutcome {
                     partition: *partition,
@@ -220,8 +220,13 @@ pub(crate) fn assign_replicas(
         }
         results.push((*directory, of_topics));
     }
-    HashTable::new().sort(&mut offline, |at| view.state.hash_of(at));
-    move_broker(view, BrokerMove::Leaves(broker), &offline, &mut records)?;
+    HashTable::new().sort(&mut offline, |tp| view.state.hash_of(tp));
+    apply_broker_transition(
+        view,
+        BrokerTransition::Leaves(broker),
+        &offline,
+        &mut records,
+    )?;
     Ok((
         ControllerResult::splittable(records),
         ControllerResponse::ReplicasAssigned(results),
@@ -231,14 +236,14 @@ pub(crate) fn assign_replicas(
 fn assign_one(
     view: View<'_>,
     broker: i32,
-    at: TopicPartition,
+    tp: TopicPartition,
     directory: Uuid,
     records: &mut Vec<VersionedRecord>,
-) -> Told<()> {
-    if view.image().topics().with_id(at.topic).is_none() {
+) -> PartitionResult<()> {
+    if view.image().topics().with_id(tp.topic).is_none() {
         return Ok(refusal(ErrorCode::UnknownTopicId, "there is no such topic"));
     }
-    match view.state.partition(at) {
+    match view.state.partition(tp) {
         None => Ok(refusal(
             ErrorCode::UnknownTopicOrPartition,
             "the topic has no such partition",
@@ -249,7 +254,7 @@ fn assign_one(
         )),
         Some(_) => {
             let may_lead = |id| view.is_in_service(id);
-            let record = change_partition(view, at, &may_lead, |change| {
+            let record = change_partition(view, tp, &may_lead, |change| {
                 match view.rules.replication.eligible_leaders_at_assignment {
                     EligibleLeadersAtAssignment::Cleared => change.disable_eligible_leaders(),
                     EligibleLeadersAtAssignment::Kept => {}

@@ -25,7 +25,7 @@ pub enum BootstrapSource {
 }
 
 impl BootstrapSource {
-    /// The source in plain words.
+    /// The source as text.
     pub fn described(&self) -> String {
         match self {
             BootstrapSource::LegacyFile(path) => {

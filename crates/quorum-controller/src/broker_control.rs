@@ -18,13 +18,13 @@ use crate::heartbeats::{BrokerState, Heartbeats, Report};
 use crate::replication_control::registration_change;
 use crate::replication_control::{
     begin_controlled_shutdown, end_old_incarnation, fence_broker, lose_directories,
-    take_broker_away, unfence_broker,
+    remove_from_isrs, unfence_broker,
 };
 use crate::request::{
-    BrokerHeartbeat, BrokerRegistration, BrokerWish, ControllerResponse, HeartbeatReply,
-    RequestError,
+    BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,
+    RequestedBrokerState,
 };
-use crate::result::{ControllerResult, More, WriteFailure, bounded, refused};
+use crate::result::{ControllerResult, MoreWork, WriteFailure, bounded, refused};
 use crate::sessions::BrokerIdAndEpoch;
 use crate::view::View;
 
@@ -195,7 +195,7 @@ pub(crate) fn unregister_broker(
         let text = format!("broker {broker} is not registered");
         return Err(refused(ErrorCode::BrokerIdNotRegistered, text));
     };
-    let records = take_broker_away(view, broker, known.broker_epoch)?;
+    let records = remove_from_isrs(view, broker, known.broker_epoch)?;
     Ok(ControllerResult::splittable(bounded(records)?))
 }
 
@@ -227,10 +227,10 @@ pub(crate) fn process_heartbeat(
     let registered_at = view.state.registration_offsets.get(&id);
     let is_caught_up = registered_at.is_some_and(|at| heartbeat.metadata_offset >= *at);
     let (wants_fence, wants_shutdown) = match heartbeat.wish {
-        BrokerWish::Serve => (false, false),
-        BrokerWish::Fence => (true, false),
-        BrokerWish::ShutDown => (false, true),
-        BrokerWish::FenceAndShutDown => (true, true),
+        RequestedBrokerState::Serve => (false, false),
+        RequestedBrokerState::Fence => (true, false),
+        RequestedBrokerState::ShutDown => (false, true),
+        RequestedBrokerState::FenceAndShutDown => (true, true),
     };
     let report = Report {
         wants_fence,
@@ -279,24 +279,24 @@ pub(crate) fn fence_one_stale_broker(
     view: View<'_>,
     heartbeats: &mut Heartbeats,
     now: Time,
-) -> Result<(Vec<VersionedRecord>, More), WriteFailure> {
+) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    let Some((id, epoch)) = heartbeats.take_ended(now) else {
-        return Ok((records, More::No));
+    let Some((id, epoch)) = heartbeats.take_expired(now) else {
+        return Ok((records, MoreWork::No));
     };
     let known = view.image().cluster().broker(id);
     let current = known.map(|known| known.broker_epoch);
     match (current, epoch) {
         (None, Some(_)) => {
             heartbeats.remove(id);
-            return Ok((records, More::Maybe));
+            return Ok((records, MoreWork::Maybe));
         }
-        (Some(current), Some(epoch)) if current != epoch => return Ok((records, More::Maybe)),
+        (Some(current), Some(epoch)) if current != epoch => return Ok((records, MoreWork::Maybe)),
         _ => {}
     }
     fence_broker(view, id, &mut records)?;
     heartbeats.fence(id);
-    Ok((records, More::Maybe))
+    Ok((records, MoreWork::Maybe))
 }
 
 pub(crate) fn allocate_producer_ids(

@@ -19,6 +19,8 @@ pub(crate) struct TopicPartition {
     pub(crate) partition: i32,
 }
 
+records::digest_text! { TopicPartition { topic, partition } }
+
 /// This bit is set in the number of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
 const LEADER_FLAG: i32 = i32::MIN;
 
@@ -36,7 +38,7 @@ pub(crate) struct BrokerPartitions {
 
 /// The replicas under which an index lists a partition, and the leader among them.
 #[derive(Clone, Copy)]
-pub(crate) struct Holders<'a> {
+pub(crate) struct IndexedReplicas<'a> {
     pub(crate) replicas: &'a [i32],
     pub(crate) leader: Leader,
 }
@@ -52,13 +54,13 @@ pub(crate) enum Leader {
 
 /// The index does not contain the entry that should be removed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct NotHeld {
+pub(crate) struct MissingEntry {
     pub(crate) broker: i32,
-    pub(crate) at: TopicPartition,
+    pub(crate) tp: TopicPartition,
 }
 
-impl Holders<'_> {
-    pub(crate) const NONE: Holders<'static> = Holders {
+impl IndexedReplicas<'_> {
+    pub(crate) const NONE: IndexedReplicas<'static> = IndexedReplicas {
         replicas: &[],
         leader: Leader::Irrelevant,
     };
@@ -86,22 +88,22 @@ impl Holders<'_> {
 impl BrokerPartitions {
     /// The index after an [`update`](Self::update) for each of these new partitions, without the data for a revert to a state in between.
     pub(crate) fn of_new<'a>(
-        partitions: impl Iterator<Item = (TopicPartition, Holders<'a>)>,
+        partitions: impl Iterator<Item = (TopicPartition, IndexedReplicas<'a>)>,
     ) -> Self {
         // Filling one table at a time avoids a cache miss for each replica.
         let mut brokers: BTreeMap<i32, Vec<(TopicPartition, i32)>> = BTreeMap::new();
-        for (at, holders) in partitions {
+        for (tp, holders) in partitions {
             for broker in holders.sorted() {
                 brokers
                     .entry(broker)
                     .or_default()
-                    .push((at, holders.number(at.partition, broker)));
+                    .push((tp, holders.number(tp.partition, broker)));
             }
         }
         let mut index = BrokerPartitions::default();
-        for (broker, held) in brokers {
-            for (at, number) in held {
-                index.add(broker, at, number);
+        for (broker, indexed) in brokers {
+            for (tp, number) in indexed {
+                index.add(broker, tp, number);
             }
             index.forget(&index.clone());
         }
@@ -111,33 +113,33 @@ impl BrokerPartitions {
     /// Moves a partition from the replicas in `before` to those in `after`.
     pub(crate) fn update(
         &mut self,
-        at: TopicPartition,
-        before: Holders<'_>,
-        after: Holders<'_>,
-    ) -> Result<(), NotHeld> {
+        tp: TopicPartition,
+        before: IndexedReplicas<'_>,
+        after: IndexedReplicas<'_>,
+    ) -> Result<(), MissingEntry> {
         if (before.replicas, before.leader) == (after.replicas, after.leader) {
             return Ok(());
         }
         let (old, new) = (before.sorted(), after.sorted());
         let (mut old, mut new) = (old.into_iter().peekable(), new.into_iter().peekable());
-        let number = |holders: Holders<'_>, replica| holders.number(at.partition, replica);
+        let number = |holders: IndexedReplicas<'_>, replica| holders.number(tp.partition, replica);
         loop {
             match (old.peek().copied(), new.peek().copied()) {
                 (None, None) => return Ok(()),
-                (Some(gone), added) if added.is_none_or(|added| gone < added) => {
-                    self.remove(gone, at, number(before, gone))?;
+                (Some(removed), added) if added.is_none_or(|added| removed < added) => {
+                    self.remove(removed, tp, number(before, removed))?;
                     old.next();
                 }
                 (Some(kept), Some(added)) if kept == added => {
                     let (old_number, new_number) = (number(before, kept), number(after, kept));
                     if old_number != new_number {
-                        self.change(kept, at, old_number, new_number)?;
+                        self.change(kept, tp, old_number, new_number)?;
                     }
                     old.next();
                     new.next();
                 }
                 (_, Some(added)) => {
-                    self.add(added, at, number(after, added));
+                    self.add(added, tp, number(after, added));
                     new.next();
                 }
                 (Some(_), None) => unreachable!("what goes while nothing comes is removed above"),
@@ -157,42 +159,42 @@ impl BrokerPartitions {
         self.by_broker.forget(&earliest.by_broker);
     }
 
-    fn add(&mut self, broker: i32, at: TopicPartition, number: i32) {
+    fn add(&mut self, broker: i32, tp: TopicPartition, number: i32) {
         let new = || TimelineTable::new(Uuid::hash_code);
         let topics = self.by_broker.get_or_insert(broker, new);
-        let held = topics.get(&at.topic).map_or(&[][..], |held| held);
-        let held: Partitions = held.iter().copied().chain([number]).collect();
-        topics.insert(at.topic, held);
+        let indexed = topics.get(&tp.topic).map_or(&[][..], |indexed| indexed);
+        let indexed: Partitions = indexed.iter().copied().chain([number]).collect();
+        topics.insert(tp.topic, indexed);
     }
 
     fn change(
         &mut self,
         broker: i32,
-        at: TopicPartition,
+        tp: TopicPartition,
         old_number: i32,
         new_number: i32,
-    ) -> Result<(), NotHeld> {
-        let missing = NotHeld { broker, at };
+    ) -> Result<(), MissingEntry> {
+        let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
-        let held = topics.get(&at.topic).ok_or(missing)?;
-        let changed = held.iter().map(|held| {
-            if *held == old_number {
+        let indexed = topics.get(&tp.topic).ok_or(missing)?;
+        let changed = indexed.iter().map(|indexed| {
+            if *indexed == old_number {
                 new_number
             } else {
-                *held
+                *indexed
             }
         });
-        let held: Partitions = changed.collect();
-        topics.insert(at.topic, held);
+        let indexed: Partitions = changed.collect();
+        topics.insert(tp.topic, indexed);
         Ok(())
     }
 
-    fn remove(&mut self, broker: i32, at: TopicPartition, number: i32) -> Result<(), NotHeld> {
-        let missing = NotHeld { broker, at };
+    fn remove(&mut self, broker: i32, tp: TopicPartition, number: i32) -> Result<(), MissingEntry> {
+        let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
-        let held = topics.get(&at.topic).ok_or(missing)?;
-        let length = held.len();
-        let mut left: Vec<i32> = held
+        let indexed = topics.get(&tp.topic).ok_or(missing)?;
+        let length = indexed.len();
+        let mut left: Vec<i32> = indexed
             .iter()
             .copied()
             .filter(|entry| *entry != number)
@@ -204,10 +206,10 @@ impl BrokerPartitions {
             // Kafka fills an array that is shorter by one. If a number is in the old array twice, the last element of
             // the new array stays 0.
             left.resize(length - 1, 0);
-            topics.insert(at.topic, left.into());
+            topics.insert(tp.topic, left.into());
             return Ok(());
         }
-        topics.remove(&at.topic);
+        topics.remove(&tp.topic);
         if topics.is_empty() {
             self.by_broker.remove(&broker);
         }
@@ -227,8 +229,8 @@ impl BrokerPartitions {
             return Vec::new();
         };
         let mut all = Vec::new();
-        for (topic, held) in topics.in_order() {
-            all.extend(held.iter().map(|number| TopicPartition {
+        for (topic, indexed) in topics.in_order() {
+            all.extend(indexed.iter().map(|number| TopicPartition {
                 topic: *topic,
                 partition: number & !LEADER_FLAG,
             }));
@@ -250,8 +252,8 @@ impl BrokerPartitions {
     pub(crate) fn leads(&self, broker: i32) -> bool {
         let topics = self.by_broker.get(&broker);
         topics.is_some_and(|topics| {
-            let mut held = topics.values().flat_map(|held| held.iter());
-            held.any(|number| number & LEADER_FLAG != 0)
+            let mut indexed = topics.values().flat_map(|indexed| indexed.iter());
+            indexed.any(|number| number & LEADER_FLAG != 0)
         })
     }
 }
@@ -268,7 +270,7 @@ mod tests {
         Uuid::from_bytes([number; 16])
     }
 
-    fn at(topic_number: u8, partition: i32) -> TopicPartition {
+    fn tp(topic_number: u8, partition: i32) -> TopicPartition {
         TopicPartition {
             topic: topic(topic_number),
             partition,
@@ -278,42 +280,44 @@ mod tests {
     #[test]
     fn a_partition_without_a_leader_is_held_under_none() {
         let mut index = BrokerPartitions::default();
-        let led = Holders {
+        let led = IndexedReplicas {
             replicas: &[12, 11],
             leader: Leader::Is(12),
         };
-        let lost = Holders {
+        let lost = IndexedReplicas {
             replicas: &[11],
             leader: Leader::Is(NO_LEADER),
         };
-        index.update(at(1, 0), Holders::NONE, led).unwrap();
+        index.update(tp(1, 0), IndexedReplicas::NONE, led).unwrap();
         assert!(index.leads(12) && !index.leads(11) && !index.some_are_without_leader());
-        index.update(at(1, 0), led, lost).unwrap();
+        index.update(tp(1, 0), led, lost).unwrap();
         assert!(!index.leads(12) && index.of(12).is_empty());
-        assert_eq!(index.without_leader(), [at(1, 0)]);
-        assert_eq!(index.of(11), [at(1, 0)]);
+        assert_eq!(index.without_leader(), [tp(1, 0)]);
+        assert_eq!(index.of(11), [tp(1, 0)]);
     }
 
     /// The array `newPartitions` in `BrokersToIsrs.remove` (4.4) has one element less than the old array.
     #[test]
     fn a_replica_named_twice_leaves_partition_0_behind() {
-        let twice = Holders {
+        let twice = IndexedReplicas {
             replicas: &[11, 11],
             leader: Leader::Irrelevant,
         };
         let mut index = BrokerPartitions::default();
-        index.update(at(1, 5), Holders::NONE, twice).unwrap();
-        assert_eq!(index.of(11), [at(1, 5), at(1, 5)]);
-        let missing = NotHeld {
+        index
+            .update(tp(1, 5), IndexedReplicas::NONE, twice)
+            .unwrap();
+        assert_eq!(index.of(11), [tp(1, 5), tp(1, 5)]);
+        let missing = MissingEntry {
             broker: 11,
-            at: at(1, 5),
+            tp: tp(1, 5),
         };
         assert_eq!(
-            index.update(at(1, 5), twice, Holders::NONE),
+            index.update(tp(1, 5), twice, IndexedReplicas::NONE),
             Err(missing),
             "the second time, partition 0 stands there"
         );
-        assert_eq!(index.of(11), [at(1, 0)]);
+        assert_eq!(index.of(11), [tp(1, 0)]);
     }
 
     type Model = BTreeMap<(u8, i32), (Vec<i32>, i32)>;
@@ -325,7 +329,7 @@ mod tests {
                 .filter(|(_, (isr, leader))| {
                     isr.contains(&broker) || (broker == *leader && broker == NO_LEADER)
                 })
-                .map(|((number, partition), _)| at(*number, *partition))
+                .map(|((number, partition), _)| tp(*number, *partition))
                 .collect();
             let mut found = index.of(broker);
             found.sort_unstable();
@@ -339,20 +343,23 @@ mod tests {
     proptest! {
         /// Compares the index with a search through a plain list of partitions.
         #[test]
-        fn finds_what_a_search_finds(
-            steps in proptest::collection::vec((0..3_u8, 0..3_i32, proptest::sample::subsequence(vec![0, 1, 2, 3], 0..4), 0..5_usize), 0..60)
+        fn the_index_matches_a_linear_search(
+            steps in proptest::collection::vec(
+                (0..3_u8, 0..3_i32, proptest::sample::subsequence(vec![0, 1, 2, 3], 0..4), 0..5_usize),
+                0..60,
+            )
         ) {
             let mut index = BrokerPartitions::default();
             let mut model = Model::new();
             for (number, partition, isr, choice) in steps {
                 let leader = isr.get(choice).copied().unwrap_or(NO_LEADER);
                 let before = model.insert((number, partition), (isr.clone(), leader));
-                let old = before.as_ref().map_or(Holders::NONE, |(isr, leader)| Holders {
+                let old = before.as_ref().map_or(IndexedReplicas::NONE, |(isr, leader)| IndexedReplicas {
                     replicas: isr,
                     leader: Leader::Is(*leader),
                 });
-                let new = Holders { replicas: &isr, leader: Leader::Is(leader) };
-                index.update(at(number, partition), old, new).unwrap();
+                let new = IndexedReplicas { replicas: &isr, leader: Leader::Is(leader) };
+                index.update(tp(number, partition), old, new).unwrap();
                 check(&index, &model);
             }
         }

@@ -39,7 +39,7 @@ pub struct ControllerConfig {
     pub max_idle_interval: Option<Time>,
     /// Maximum number of records in one append; 10 000 in Kafka.
     pub max_records_per_batch: usize,
-    /// If it is set, a transaction is appended in parts of so many records. In Kafka, a part has
+    /// If it is set, a transaction is appended in parts of this many records. In Kafka, a part has
     /// `max_records_per_batch` records, so a simulation would never see a log that ends within a transaction.
     pub small_appends: Option<usize>,
     /// `min.insync.replicas` of the server's configuration.

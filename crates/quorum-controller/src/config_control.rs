@@ -18,7 +18,7 @@ use crate::request::{
     SetConfigs,
 };
 use crate::result::{ControllerResult, WriteFailure, bounded, without_duplicates};
-use crate::topic_config::{can_be, check_topic_name, file_config};
+use crate::topic_config::{check_topic_name, file_config, is_valid_config};
 use crate::view::View;
 
 const MIN_ISR: &str = "min.insync.replicas";
@@ -237,7 +237,7 @@ fn check_value(
         return invalid("the cluster needs it while eligible leaders are enabled");
     }
     let safeguards = &view.rules.safeguards;
-    let is_no_count = |value| !can_be(ConfigKind::Number(1, i32::MAX.into()), value);
+    let is_no_count = |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
     if is_node
         && key == MIN_ISR
         && safeguards.min_isr_of_brokers_is_validated.is_present()
@@ -258,7 +258,7 @@ fn check_value(
             CordonedLogDirs::Checked => {
                 let current = view.image().configs();
                 let current = current.get(resource.kind as i8, &resource.name, key);
-                if !takes_directories_out(current, value) {
+                if !only_removes_directories(current, value) {
                     return invalid("a controller only takes directories out of it");
                 }
             }
@@ -315,7 +315,7 @@ fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<
         let Some(config) = TopicConfig::named_in(release, name) else {
             return invalid(format!("topics have no configuration {name}"));
         };
-        if !can_be(config.kind, value) {
+        if !is_valid_config(config.kind, value) {
             return invalid(format!("{name} cannot be {value:?}"));
         }
     }
@@ -422,7 +422,7 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
 }
 
 /// Whether `value` contains only directories that `current` also contains.
-fn takes_directories_out(current: Option<&str>, value: &str) -> bool {
+fn only_removes_directories(current: Option<&str>, value: &str) -> bool {
     fn parts(text: &str) -> Vec<&str> {
         text.trim().split(',').map(str::trim).collect()
     }
@@ -436,8 +436,8 @@ mod tests {
 
     #[test]
     fn directories_are_only_taken_out() {
-        assert!(takes_directories_out(Some("/a, /b"), "/b"));
-        assert!(!takes_directories_out(Some("/a"), "/b"));
-        assert!(takes_directories_out(None, " "));
+        assert!(only_removes_directories(Some("/a, /b"), "/b"));
+        assert!(!only_removes_directories(Some("/a"), "/b"));
+        assert!(only_removes_directories(None, " "));
     }
 }

@@ -14,7 +14,7 @@ use records::{NodeId, Uuid};
 use releases::replication::KeyHash;
 
 use crate::broker_partitions::{
-    BrokerPartitions, Holders, Leader, NO_LEADER, NotHeld, TopicPartition,
+    BrokerPartitions, IndexedReplicas, Leader, MissingEntry, NO_LEADER, TopicPartition,
 };
 use crate::replay_error::ReplayError;
 use crate::timeline::Revert;
@@ -75,12 +75,12 @@ impl ControlState {
         }
     }
 
-    /// The state after the bulk of a checkpoint. [`Self::with_partition_tables`] completes it.
+    /// The state after the topics and ACLs of a checkpoint. [`Self::with_partition_tables`] completes it.
     pub(crate) fn of_bulk(checkpoint: &DecodedCheckpoint) -> Self {
         let image = &checkpoint.bulk;
-        let index = |holders: fn(&PartitionRecord) -> Holders<'_>| {
+        let index = |holders: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
             BrokerPartitions::of_new(
-                partitions_in(checkpoint).map(|(at, record)| (at, holders(record))),
+                partitions_in(checkpoint).map(|(tp, record)| (tp, holders(record))),
             )
         };
         let mut state = ControlState {
@@ -116,19 +116,19 @@ impl ControlState {
         } = ControlState::empty(hash);
         // Filling one table at a time avoids a cache miss for each replica.
         let mut directories: BTreeMap<Uuid, Vec<TopicPartition>> = BTreeMap::new();
-        for (at, record) in partitions_in(checkpoint) {
+        for (tp, record) in partitions_in(checkpoint) {
             for directory in record.directories.iter().filter(|id| !id.is_reserved()) {
-                directories.entry(*directory).or_default().push(at);
+                directories.entry(*directory).or_default().push(tp);
             }
             if !has_preferred_leader(record) {
-                imbalanced.add(at);
+                imbalanced.add(tp);
             }
         }
         for (directory, partitions) in directories {
             let table =
                 by_directory.get_or_insert(directory, || TimelineTable::new(partition_hash));
-            for at in partitions {
-                table.add(at);
+            for tp in partitions {
+                table.add(tp);
             }
         }
         ControlState {
@@ -148,20 +148,20 @@ impl ControlState {
         let partitions = self.by_directory.get(&directory);
         partitions.map_or_else(Vec::new, |partitions| {
             let in_order = partitions.in_order().into_iter();
-            in_order.map(|(at, ())| *at).collect()
+            in_order.map(|(tp, ())| *tp).collect()
         })
     }
 
     /// Returns the same value as `TopicIdPartition.hashCode()`.
-    pub(crate) fn hash_of(&self, at: &TopicPartition) -> i32 {
-        (self.partition_hash)(at)
+    pub(crate) fn hash_of(&self, tp: &TopicPartition) -> i32 {
+        (self.partition_hash)(tp)
     }
 
-    pub(crate) fn partition(&self, at: TopicPartition) -> Option<&PartitionRecord> {
+    pub(crate) fn partition(&self, tp: TopicPartition) -> Option<&PartitionRecord> {
         self.image
             .topics()
-            .with_id(at.topic)?
-            .partition(at.partition)
+            .with_id(tp.topic)?
+            .partition(tp.partition)
     }
 
     /// Applies the record at `offset`.
@@ -177,7 +177,7 @@ impl ControlState {
             _ => None,
         };
         let touched = touched.map(|(topic, partition)| TopicPartition { topic, partition });
-        let before = touched.and_then(|at| self.partition(at)).cloned();
+        let before = touched.and_then(|tp| self.partition(tp)).cloned();
         let removed = match &record.record {
             MetadataRecord::RemoveTopic(record) => self.partitions_of(record),
             _ => Vec::new(),
@@ -212,8 +212,8 @@ impl ControlState {
             }
             _ => {}
         }
-        if let Some(at) = touched {
-            self.index(at, before.as_ref())?;
+        if let Some(tp) = touched {
+            self.index(tp, before.as_ref())?;
         }
         Ok(())
     }
@@ -239,11 +239,11 @@ impl ControlState {
             .iter()
             .filter(|record| record.isr.is_empty())
         {
-            let at = TopicPartition {
+            let tp = TopicPartition {
                 topic: removed.topic_id,
                 partition: record.partition_id,
             };
-            self.move_between_directories(at, &record.directories, &[]);
+            self.move_between_directories(tp, &record.directories, &[]);
         }
     }
 
@@ -310,31 +310,34 @@ impl ControlState {
 
     fn index(
         &mut self,
-        at: TopicPartition,
+        tp: TopicPartition,
         before: Option<&PartitionRecord>,
-    ) -> Result<(), NotHeld> {
-        let Some(after) = self.partition(at).cloned() else {
+    ) -> Result<(), MissingEntry> {
+        let Some(after) = self.partition(tp).cloned() else {
             return Ok(());
         };
-        let held = |part: fn(&PartitionRecord) -> Holders<'_>| before.map_or(Holders::NONE, part);
-        self.in_sync.update(at, held(in_sync), in_sync(&after))?;
-        self.eligible.update(at, held(eligible), eligible(&after))?;
+        let indexed = |part: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
+            before.map_or(IndexedReplicas::NONE, part)
+        };
+        self.in_sync.update(tp, indexed(in_sync), in_sync(&after))?;
+        self.eligible
+            .update(tp, indexed(eligible), eligible(&after))?;
         let left = before.map_or(&[][..], |partition| &partition.directories);
-        self.move_between_directories(at, left, &after.directories);
+        self.move_between_directories(tp, left, &after.directories);
         if has_preferred_leader(&after) {
-            self.imbalanced.remove(&at);
+            self.imbalanced.remove(&tp);
         } else {
-            self.imbalanced.add(at);
+            self.imbalanced.add(tp);
         }
         Ok(())
     }
 
-    fn move_between_directories(&mut self, at: TopicPartition, from: &[Uuid], to: &[Uuid]) {
+    fn move_between_directories(&mut self, tp: TopicPartition, from: &[Uuid], to: &[Uuid]) {
         for directory in from.iter().filter(|id| !id.is_reserved()) {
             let Some(partitions) = self.by_directory.get_mut(directory) else {
                 continue;
             };
-            partitions.remove(&at);
+            partitions.remove(&tp);
             if partitions.is_empty() {
                 self.by_directory.remove(directory);
             }
@@ -342,7 +345,7 @@ impl ControlState {
         for directory in to.iter().filter(|id| !id.is_reserved()) {
             let hash = self.partition_hash;
             let new = || TimelineTable::new(hash);
-            self.by_directory.get_or_insert(*directory, new).add(at);
+            self.by_directory.get_or_insert(*directory, new).add(tp);
         }
     }
 
@@ -350,7 +353,7 @@ impl ControlState {
     /// (`4.4:…/ReplicationControlManager.java`, replay of a `RemoveTopicRecord`).
     fn forget_topic(&mut self, topic: Uuid, partitions: &[PartitionRecord]) {
         for record in partitions {
-            let at = TopicPartition {
+            let tp = TopicPartition {
                 topic,
                 partition: record.partition_id,
             };
@@ -358,12 +361,12 @@ impl ControlState {
                 self.in_sync.remove_topic(*broker, topic);
             }
             if !record.isr.is_empty() {
-                self.move_between_directories(at, &record.directories, &[]);
+                self.move_between_directories(tp, &record.directories, &[]);
             }
             for broker in eligible_of(record) {
                 self.eligible.remove_topic(*broker, topic);
             }
-            self.imbalanced.remove(&at);
+            self.imbalanced.remove(&tp);
         }
         self.in_sync.remove_topic(NO_LEADER, topic);
     }
@@ -424,15 +427,15 @@ fn partitions_in(
         })
 }
 
-fn in_sync(partition: &PartitionRecord) -> Holders<'_> {
-    Holders {
+fn in_sync(partition: &PartitionRecord) -> IndexedReplicas<'_> {
+    IndexedReplicas {
         replicas: &partition.isr,
         leader: Leader::Is(partition.leader),
     }
 }
 
-fn eligible(partition: &PartitionRecord) -> Holders<'_> {
-    Holders {
+fn eligible(partition: &PartitionRecord) -> IndexedReplicas<'_> {
+    IndexedReplicas {
         replicas: eligible_of(partition),
         leader: Leader::Irrelevant,
     }
@@ -456,13 +459,13 @@ pub(crate) fn unified_name(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }
 
-fn record_hash(at: &TopicPartition) -> i32 {
-    at.topic
+fn record_hash(tp: &TopicPartition) -> i32 {
+    tp.topic
         .hash_code()
         .wrapping_mul(31)
-        .wrapping_add(at.partition)
+        .wrapping_add(tp.partition)
 }
 
-fn objects_hash(at: &TopicPartition) -> i32 {
-    hash_all([at.topic.hash_code(), at.partition])
+fn objects_hash(tp: &TopicPartition) -> i32 {
+    hash_all([tp.topic.hash_code(), tp.partition])
 }

@@ -9,7 +9,7 @@ use crate::control_state::has_preferred_leader;
 use crate::partition_change::Election;
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, ElectLeaders, ElectionKind, PartitionOutcome};
-use crate::result::{ControllerResult, More, WriteFailure, bounded};
+use crate::result::{ControllerResult, MoreWork, WriteFailure, bounded};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
@@ -19,13 +19,13 @@ const MAX_ELECTIONS: usize = 1000;
 /// Elects preferred leaders where they can lead.
 pub(crate) fn balance_leaders(
     view: View<'_>,
-) -> Result<(Vec<VersionedRecord>, More), WriteFailure> {
+) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    for (at, ()) in view.state.imbalanced.in_order() {
+    for (tp, ()) in view.state.imbalanced.in_order() {
         if records.len() >= MAX_ELECTIONS {
             break;
         }
-        records.extend(elect(view, *at, Election::Preferred)?);
+        records.extend(elect(view, *tp, Election::Preferred)?);
     }
     let more = more(&records);
     Ok((records, more))
@@ -34,17 +34,17 @@ pub(crate) fn balance_leaders(
 /// Elects leaders for partitions without one, if their topics allow the loss of data.
 pub(crate) fn elect_unclean_leaders(
     view: View<'_>,
-) -> Result<(Vec<VersionedRecord>, More), WriteFailure> {
+) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    for at in view.state.in_sync.without_leader() {
+    for tp in view.state.in_sync.without_leader() {
         if records.len() >= MAX_ELECTIONS {
             break;
         }
-        let topic = view.image().topics().with_id(at.topic);
+        let topic = view.image().topics().with_id(tp.topic);
         if topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()))
-            && !view.state.partition(at).is_some_and(has_leader)
+            && !view.state.partition(tp).is_some_and(has_leader)
         {
-            records.extend(elect(view, at, Election::Unclean)?);
+            records.extend(elect(view, tp, Election::Unclean)?);
         }
     }
     let more = more(&records);
@@ -53,14 +53,14 @@ pub(crate) fn elect_unclean_leaders(
 
 pub(crate) fn elect_leaders(
     view: View<'_>,
-    asked: &ElectLeaders,
+    requested: &ElectLeaders,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let mut records = Vec::new();
     let mut results = Vec::new();
-    for (topic, partitions) in &asked.partitions {
+    for (topic, partitions) in &requested.partitions {
         let mut outcomes = Vec::new();
         for partition in partitions {
-            let outcome = elect_leader(view, topic, *partition, asked.kind)?;
+            let outcome = elect_leader(view, topic, *partition, requested.kind)?;
             outcomes.push(PartitionOutcome {
                 partition: *partition,
                 outcome: outcome.map(|record| records.push(record)),
@@ -105,11 +105,11 @@ fn elect_leader(
             "no election is needed".to_owned(),
         );
     }
-    let at = TopicPartition {
+    let tp = TopicPartition {
         topic: id,
         partition,
     };
-    match elect(view, at, election)? {
+    match elect(view, tp, election)? {
         Some(record) => Ok(Ok(record)),
         None => refuse(otherwise, "nobody can be elected".to_owned()),
     }
@@ -118,21 +118,21 @@ fn elect_leader(
 /// The record for an election; `None` if the leader does not change.
 pub(crate) fn elect(
     view: View<'_>,
-    at: TopicPartition,
+    tp: TopicPartition,
     election: Election,
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
     let may_lead = |broker| view.is_in_service(broker);
-    change_partition(view, at, &may_lead, |change| change.election = election)
+    change_partition(view, tp, &may_lead, |change| change.election = election)
 }
 
 pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
     partition.leader >= 0
 }
 
-fn more(records: &[VersionedRecord]) -> More {
+fn more(records: &[VersionedRecord]) -> MoreWork {
     if records.len() >= MAX_ELECTIONS {
-        More::Maybe
+        MoreWork::Maybe
     } else {
-        More::No
+        MoreWork::No
     }
 }

@@ -169,7 +169,7 @@ fn update_feature(
     if change.level < 0 {
         return Err(refuse(change, "a level cannot be negative").into());
     }
-    check_everybody_supports(view, change, version)?;
+    check_all_nodes_support(view, change, version)?;
     if change.level < current && change.upgrade_type == UpgradeType::Upgrade {
         return Err(refuse(change, "a downgrade has to be asked for as one").into());
     }
@@ -189,7 +189,7 @@ fn update_feature(
 }
 
 /// Before a level can be finalized, every registered broker and controller must support it.
-fn check_everybody_supports(
+fn check_all_nodes_support(
     view: View<'_>,
     change: &FeatureUpdate,
     version: MetadataVersion,

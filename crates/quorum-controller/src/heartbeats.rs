@@ -235,20 +235,20 @@ impl Heartbeats {
     }
 
     /// The time at which the first session expires, for the release that schedules the check for this time (3.9).
-    pub(crate) fn next_end(&self) -> Option<Time> {
+    pub(crate) fn next_expiry(&self) -> Option<Time> {
         match &self.sessions {
-            Sessions::Unfenced(list) => list.next_end(),
+            Sessions::Unfenced(list) => list.next_expiry(),
             Sessions::Heartbeats(_) => None,
         }
     }
 
     /// Removes and returns a broker whose session has expired. The epoch is `None` if sessions are not stored by
     /// epoch.
-    pub(crate) fn take_ended(&mut self, now: Time) -> Option<(NodeId, Option<i64>)> {
+    pub(crate) fn take_expired(&mut self, now: Time) -> Option<(NodeId, Option<i64>)> {
         match &mut self.sessions {
-            Sessions::Unfenced(list) => list.first_ended(now).map(|id| (id, None)),
+            Sessions::Unfenced(list) => list.first_expired(now).map(|id| (id, None)),
             Sessions::Heartbeats(times) => {
-                let ended = times.take_ended(now)?;
+                let ended = times.take_expired(now)?;
                 Some((ended.id, Some(ended.epoch)))
             }
         }
@@ -267,7 +267,7 @@ mod tests {
         epoch: 5,
     };
 
-    fn of(release: Release) -> Heartbeats {
+    fn heartbeats_of(release: Release) -> Heartbeats {
         Heartbeats::new(&release.rules().replication, TIMEOUT)
     }
 
@@ -276,8 +276,8 @@ mod tests {
     }
 
     #[test]
-    fn a_broker_goes_when_all_others_have_read_of_it() {
-        let mut heartbeats = of(Release::V4_4_0);
+    fn controlled_shutdown_waits_for_all_active_brokers() {
+        let mut heartbeats = heartbeats_of(Release::V4_4_0);
         for id in [11, 12] {
             heartbeats.register(ms(0), NodeId(id), false);
             heartbeats.touch(ms(0), NodeId(id), false, 7);
@@ -300,11 +300,11 @@ mod tests {
     }
 
     #[test]
-    fn whose_sessions_begin_with_an_activation() {
+    fn sessions_at_activation_depend_on_the_release() {
         let ended = |release| {
-            let mut heartbeats = of(release);
+            let mut heartbeats = heartbeats_of(release);
             heartbeats.begin(ms(0), A, true);
-            heartbeats.take_ended(ms(10_000)).is_some()
+            heartbeats.take_expired(ms(10_000)).is_some()
         };
         assert!(!ended(Release::V3_9_2));
         assert!(ended(Release::V4_0_2));

@@ -41,8 +41,8 @@ mod alter_partition;
 pub mod bootstrap;
 mod broker_control;
 mod broker_partitions;
-pub mod chance;
 mod cluster_control;
+mod compat;
 pub mod config;
 mod config_control;
 mod control_state;
@@ -67,6 +67,7 @@ mod replay_error;
 mod replica_placer;
 mod replication_control;
 pub mod result;
+mod rng;
 mod scram_control;
 mod sessions;
 pub mod timeline;
@@ -80,7 +81,6 @@ mod zk_migration;
 pub use activation::{Activation, ActivationRefusal, LogContent};
 pub use api_error::{ApiError, ErrorCode};
 pub use bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, LegacyBootstrap};
-pub use chance::{ControllerRng, Ids};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
@@ -95,7 +95,9 @@ pub use request::{
     SetConfigs, UpdateFeatures,
 };
 pub use result::Shape;
-pub use topic_config::can_be as is_valid_config;
+pub use rng::{ControllerRng, Ids};
+pub use topic_config::is_valid_config;
 
-#[deprecated = "use `ControllerRng`"]
-pub type Chance = ControllerRng;
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use compat::chance::{self, Chance};

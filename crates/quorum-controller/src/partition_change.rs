@@ -31,23 +31,23 @@ pub(crate) enum Election {
 
 /// Whether the cluster supports something.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ability {
+pub(crate) enum Support {
     Yes,
     No,
 }
 
-impl Ability {
-    fn is_there(self) -> bool {
-        self == Ability::Yes
+impl Support {
+    fn is_supported(self) -> bool {
+        self == Support::Yes
     }
 }
 
-impl From<bool> for Ability {
+impl From<bool> for Support {
     fn from(is_supported: bool) -> Self {
         if is_supported {
-            Ability::Yes
+            Support::Yes
         } else {
-            Ability::No
+            Support::No
         }
     }
 }
@@ -57,13 +57,13 @@ impl From<bool> for Ability {
 pub(crate) struct ChangeContext<'a> {
     pub(crate) rules: &'a ReplicationRules,
     /// Whether eligible leader replicas are enabled.
-    pub(crate) eligible_leaders: Ability,
+    pub(crate) eligible_leaders: Support,
     /// Whether the metadata.version requires a new leader epoch when the ISR shrinks.
-    pub(crate) bump_on_isr_shrink: Ability,
+    pub(crate) bump_on_isr_shrink: Support,
     /// Whether the metadata.version supports the recovery state of leaders.
-    pub(crate) leader_recovery: Ability,
+    pub(crate) leader_recovery: Support,
     /// Whether the metadata.version supports log directories.
-    pub(crate) directories: Ability,
+    pub(crate) directories: Support,
     pub(crate) record_version: i16,
     /// `min.insync.replicas` of the topic, but at most its number of replicas.
     pub(crate) min_isr: i32,
@@ -75,7 +75,7 @@ pub(crate) struct ChangeContext<'a> {
 
 /// A change that is being built, with the target values so far.
 pub(crate) struct PartitionChange<'a> {
-    at: TopicPartition,
+    tp: TopicPartition,
     partition: &'a PartitionRecord,
     setting: ChangeContext<'a>,
     pub(crate) election: Election,
@@ -111,13 +111,13 @@ fn unclean(leader: i32) -> Elected {
 
 impl<'a> PartitionChange<'a> {
     pub(crate) fn new(
-        at: TopicPartition,
+        tp: TopicPartition,
         partition: &'a PartitionRecord,
         setting: ChangeContext<'a>,
     ) -> Self {
         let replicas = partition.replicas.iter().copied();
         PartitionChange {
-            at,
+            tp,
             partition,
             setting,
             election: Election::Online,
@@ -136,7 +136,7 @@ impl<'a> PartitionChange<'a> {
 
     /// Builds the change as if eligible leader replicas were disabled.
     pub(crate) fn disable_eligible_leaders(&mut self) {
-        self.setting.eligible_leaders = Ability::No;
+        self.setting.eligible_leaders = Support::No;
     }
 
     /// Sets the log directory of a replica.
@@ -148,8 +148,8 @@ impl<'a> PartitionChange<'a> {
     /// The record for the change; `None` if nothing changes.
     pub(crate) fn build(mut self) -> Option<VersionedRecord> {
         let mut record = PartitionChangeRecord {
-            topic_id: self.at.topic,
-            partition_id: self.at.partition,
+            topic_id: self.tp.topic,
+            partition_id: self.tp.partition,
             leader: NO_LEADER_CHANGE,
             leader_recovery_state: NO_RECOVERY_STATE_CHANGE,
             ..Default::default()
@@ -166,7 +166,7 @@ impl<'a> PartitionChange<'a> {
             record.leader = self.partition.leader;
         }
         self.write_eligible(&mut record);
-        let may_empty = self.setting.eligible_leaders.is_there();
+        let may_empty = self.setting.eligible_leaders.is_supported();
         if record.isr.is_none()
             && (!self.isr.is_empty() || may_empty)
             && self.isr != self.partition.isr
@@ -198,7 +198,7 @@ impl<'a> PartitionChange<'a> {
 
     /// If the ISR falls below its minimum, the replicas that leave it become eligible leaders.
     fn collect_eligible(&mut self) {
-        if !self.setting.eligible_leaders.is_there() {
+        if !self.setting.eligible_leaders.is_supported() {
             return;
         }
         if self.isr.len() as i64 >= i64::from(self.setting.min_isr) {
@@ -228,7 +228,7 @@ impl<'a> PartitionChange<'a> {
 
     fn last_known_leader(&self) -> Option<i32> {
         let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
-        let is_asked = self.setting.eligible_leaders.is_there()
+        let is_asked = self.setting.eligible_leaders.is_supported()
             && self.eligible.is_empty()
             && self.isr.is_empty();
         match known {
@@ -284,7 +284,7 @@ impl<'a> PartitionChange<'a> {
         if elected.is_unclean {
             record.isr = Some(vec![elected.leader]);
             if self.partition.leader_recovery_state != RECOVERING
-                && self.setting.leader_recovery.is_there()
+                && self.setting.leader_recovery.is_supported()
             {
                 record.leader_recovery_state = RECOVERING;
             }
@@ -293,7 +293,7 @@ impl<'a> PartitionChange<'a> {
 
     fn write_eligible(&mut self, record: &mut PartitionChangeRecord) {
         let is_clean = record.isr.is_none();
-        if !is_clean || !self.setting.eligible_leaders.is_there() {
+        if !is_clean || !self.setting.eligible_leaders.is_supported() {
             self.eligible.clear();
         }
         if self.eligible != eligible_of(self.partition) {
@@ -312,7 +312,7 @@ impl<'a> PartitionChange<'a> {
             .isr
             .iter()
             .any(|replica| !isr.contains(replica));
-        if self.setting.bump_on_isr_shrink.is_there()
+        if self.setting.bump_on_isr_shrink.is_supported()
             && record.leader == NO_LEADER_CHANGE
             && shrinks
         {
@@ -321,7 +321,7 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn write_last_known_leader(&self, record: &mut PartitionChangeRecord) {
-        if !self.setting.eligible_leaders.is_there() {
+        if !self.setting.eligible_leaders.is_supported() {
             return;
         }
         let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
@@ -347,7 +347,7 @@ impl<'a> PartitionChange<'a> {
 
     fn write_assignment(&self, record: &mut PartitionChangeRecord) {
         if !self.replicas.is_empty() {
-            if self.setting.directories.is_there() {
+            if self.setting.directories.is_supported() {
                 let directory_of = |replica: &i32| {
                     let known = self.directories.iter().find(|(id, _)| id == replica);
                     known.map_or_else(

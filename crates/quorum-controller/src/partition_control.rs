@@ -6,12 +6,12 @@ use records::metadata::VersionedRecord;
 use releases::admin::AdminRules;
 
 use crate::api_error::{ApiError, ErrorCode};
-use crate::chance::ControllerRng;
 use crate::config::ControllerConfig;
 use crate::heartbeats::Heartbeats;
 use crate::java_map::JavaMap;
 use crate::request::{ControllerResponse, CreatePartitions, NewPartitions};
 use crate::result::{ControllerResult, WriteFailure, without_duplicates};
+use crate::rng::ControllerRng;
 use crate::timeline_table::TimelineTable;
 use crate::topic_control::{
     assigned_partition, check_partition_count, partition_record, placed_partitions,
@@ -21,7 +21,7 @@ use crate::view::View;
 pub(crate) fn create_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
+    rng: &mut ControllerRng,
     request: &CreatePartitions,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (topics, mut results) = without_duplicates(&request.topics, |new| &new.topic);
@@ -42,8 +42,8 @@ pub(crate) fn create_partitions(
         topics.into_iter().map(|new| (new.topic.as_str(), new)),
     );
     let mut records = Vec::new();
-    for (name, asked) in topics.into_ordered() {
-        let outcome = add_partitions(view, heartbeats, chance, asked, &mut records);
+    for (name, requested) in topics.into_ordered() {
+        let outcome = add_partitions(view, heartbeats, rng, requested, &mut records);
         results.push((name.to_owned(), outcome));
     }
     Ok((
@@ -56,12 +56,12 @@ pub(crate) fn create_partitions(
 fn add_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
-    asked: &NewPartitions,
+    rng: &mut ControllerRng,
+    requested: &NewPartitions,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), ApiError> {
     let refuse = |error, text: String| Err(ApiError::new(error, text));
-    let name = &asked.topic;
+    let name = &requested.topic;
     let Some(topic) = view.image().topics().named(name) else {
         return refuse(
             ErrorCode::UnknownTopicOrPartition,
@@ -69,14 +69,14 @@ fn add_partitions(
         );
     };
     let current = topic.partitions().count();
-    let additional = (asked.count.max(0) as usize).saturating_sub(current);
+    let additional = (requested.count.max(0) as usize).saturating_sub(current);
     if additional == 0 {
         return refuse(
             ErrorCode::InvalidPartitions,
             format!("the count must be above the current {current}"),
         );
     }
-    if asked
+    if requested
         .assignments
         .as_ref()
         .is_some_and(|all| all.len() != additional)
@@ -92,14 +92,14 @@ fn add_partitions(
             format!("topic {name} has no partitions"),
         );
     };
-    let partitions = if let Some(assignments) = &asked.assignments {
+    let partitions = if let Some(assignments) = &requested.assignments {
         let assigned = assignments
             .iter()
             .map(|replicas| assigned_partition(view, replicas, factor));
         let assigned = assigned.collect::<Result<Vec<_>, _>>()?;
         assigned.into_iter().map(Ok).collect()
     } else {
-        placed_partitions(view, heartbeats, chance, additional, factor as i32)?
+        placed_partitions(view, heartbeats, rng, additional, factor as i32)?
     };
     for (index, partition) in (current as i32..).zip(partitions) {
         let record = partition_record(view, topic.id(), index, partition?);

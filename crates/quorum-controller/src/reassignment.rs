@@ -57,20 +57,20 @@ impl Reassignment<'_> {
 
 /// The steps from the current replicas of a partition to the new ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Way {
+pub(crate) struct ReassignmentPlan {
     pub(crate) replicas: Vec<i32>,
     pub(crate) removing: Vec<i32>,
     pub(crate) adding: Vec<i32>,
 }
 
-impl Way {
+impl ReassignmentPlan {
     pub(crate) fn between(current: &[i32], target: &[i32]) -> Self {
         let difference = |left: &[i32], right: &[i32]| -> Vec<i32> {
             let difference: BTreeSet<i32> = without(left, right).into_iter().collect();
             difference.into_iter().collect()
         };
         let removing = difference(current, target);
-        Way {
+        ReassignmentPlan {
             replicas: [target, &removing].concat(),
             adding: difference(target, current),
             removing,
@@ -142,8 +142,8 @@ mod tests {
     }
 
     #[test]
-    fn there_and_back() {
-        let steps = Way::between(&[1, 2, 3], &[4, 3]);
+    fn a_reassignment_is_planned_and_reverted() {
+        let steps = ReassignmentPlan::between(&[1, 2, 3], &[4, 3]);
         assert_eq!(
             (steps.replicas, steps.removing, steps.adding),
             (vec![4, 3, 1, 2], vec![1, 2], vec![4])

@@ -11,7 +11,7 @@ use releases::replication::CordonedAssignment;
 use crate::api_error::{ApiError, ErrorCode};
 use crate::broker_partitions::TopicPartition;
 use crate::partition_change::Election;
-use crate::reassignment::{RevertedReassignment, Way, is_in_progress};
+use crate::reassignment::{ReassignmentPlan, RevertedReassignment, is_in_progress};
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, FactorChange, PartitionOutcome, Reassign};
 use crate::result::{ControllerResult, WriteFailure, bounded};
@@ -23,11 +23,11 @@ type Reassigned = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure
 
 pub(crate) fn reassign(
     view: View<'_>,
-    asked: &Reassign,
+    requested: &Reassign,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let mut records = Vec::new();
     let mut results = Vec::new();
-    for (topic, partitions) in &asked.topics {
+    for (topic, partitions) in &requested.topics {
         let mut outcomes = Vec::new();
         for (partition, replicas) in partitions {
             let outcome = reassign_one(
@@ -35,7 +35,7 @@ pub(crate) fn reassign(
                 topic,
                 *partition,
                 replicas.as_deref(),
-                asked.replication_factor,
+                requested.replication_factor,
             )?;
             outcomes.push(PartitionOutcome {
                 partition: *partition,
@@ -47,7 +47,7 @@ pub(crate) fn reassign(
     Ok((
         ControllerResult::atomic(bounded(records)?),
         ControllerResponse::Reassigned {
-            replication_factor: asked.replication_factor,
+            replication_factor: requested.replication_factor,
             topics: results,
         },
     ))
@@ -67,19 +67,19 @@ fn reassign_one(
         let error = ApiError::new(ErrorCode::UnknownTopicOrPartition, text);
         return Ok(Err(error));
     };
-    let at = TopicPartition {
+    let tp = TopicPartition {
         topic: id,
         partition: number,
     };
     match replicas {
-        None => cancel_reassignment(view, topic, at, partition),
+        None => cancel_reassignment(view, topic, tp, partition),
         Some(replicas) => {
             let checked = check_replicas(view, replicas)
                 .and_then(|()| check_factor(partition, replicas, factor));
             if let Err(error) = checked {
                 return Ok(Err(error));
             }
-            begin_reassignment(view, at, partition, replicas).map(Ok)
+            begin_reassignment(view, tp, partition, replicas).map(Ok)
         }
     }
 }
@@ -87,7 +87,7 @@ fn reassign_one(
 fn cancel_reassignment(
     view: View<'_>,
     topic: &str,
-    at: TopicPartition,
+    tp: TopicPartition,
     partition: &PartitionRecord,
 ) -> Reassigned {
     let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
@@ -99,7 +99,7 @@ fn cancel_reassignment(
     match RevertedReassignment::of(partition) {
         Some(revert) if !revert.is_unclean || is_unclean => {
             let may_lead = |broker| view.is_in_service(broker);
-            let record = change_partition(view, at, &may_lead, |change| {
+            let record = change_partition(view, tp, &may_lead, |change| {
                 if is_unclean {
                     change.election = Election::Unclean;
                 }
@@ -119,13 +119,13 @@ fn cancel_reassignment(
 
 fn begin_reassignment(
     view: View<'_>,
-    at: TopicPartition,
+    tp: TopicPartition,
     partition: &PartitionRecord,
     replicas: &[i32],
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
-    let steps = Way::between(&partition.replicas, replicas);
+    let steps = ReassignmentPlan::between(&partition.replicas, replicas);
     let may_lead = |broker| view.is_in_service(broker);
-    change_partition(view, at, &may_lead, |change| {
+    change_partition(view, tp, &may_lead, |change| {
         change.replicas = steps.replicas;
         if !steps.removing.is_empty() {
             change.removing = steps.removing;

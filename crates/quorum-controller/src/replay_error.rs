@@ -3,7 +3,7 @@
 use image::ApplyError;
 use records::{NodeId, Uuid};
 
-use crate::broker_partitions::NotHeld;
+use crate::broker_partitions::MissingEntry;
 use crate::offset_control::OffsetError;
 use crate::timeline::TimelineError;
 
@@ -101,12 +101,12 @@ impl From<TimelineError> for ReplayError {
     }
 }
 
-impl From<NotHeld> for ReplayError {
-    fn from(error: NotHeld) -> Self {
+impl From<MissingEntry> for ReplayError {
+    fn from(error: MissingEntry) -> Self {
         ReplayError::NotHeld {
             broker: error.broker,
-            topic: error.at.topic,
-            partition: error.at.partition,
+            topic: error.tp.topic,
+            partition: error.tp.partition,
         }
     }
 }

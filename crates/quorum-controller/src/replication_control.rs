@@ -1,6 +1,7 @@
 //! Changes of leaders and in-sync replicas when the state of a broker changes
 //! (`4.4:…/controller/ReplicationControlManager.java`).
 
+use records::digest_text::Text as _;
 use records::feature::{Capability, MetadataVersion};
 use records::metadata::{
     BrokerRegistrationChangeRecord, FenceBrokerRecord, RecordKind, RegisterBrokerRecord,
@@ -10,7 +11,7 @@ use records::{NodeId, Uuid};
 use releases::replication::NewIncarnation;
 
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::{Ability, ChangeContext, Election, PartitionChange};
+use crate::partition_change::{ChangeContext, Election, PartitionChange, Support};
 use crate::result::WriteFailure;
 use crate::topic_config::{allows_unclean_elections, min_isr};
 use crate::view::View;
@@ -25,44 +26,44 @@ const LEADER_RECOVERY: MetadataVersion = MetadataVersion(3);
 
 /// A change of a broker that affects its replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum BrokerMove {
+pub(crate) enum BrokerTransition {
     /// The broker leaves the in-sync replicas, and leads no partition.
     Leaves(NodeId),
     /// The broker can lead again, although it still counts as fenced.
-    Comes(NodeId),
+    Joins(NodeId),
     /// The replicas of the broker may have lost data.
-    LostItsReplicas(NodeId),
+    UncleanShutdown(NodeId),
 }
 
-/// The record for a change of one partition; `say` sets the target values.
+/// The record for a change of one partition; `None` if nothing changes. `configure` sets the target values.
 pub(crate) fn change_partition(
     view: View<'_>,
-    at: TopicPartition,
+    tp: TopicPartition,
     may_lead: &dyn Fn(i32) -> bool,
     configure: impl FnOnce(&mut PartitionChange<'_>),
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
-    let missing = || WriteFailure::Unexpected(format!("there is no partition {at:?}"));
+    let missing = || WriteFailure::Unexpected(format!("there is no partition {}", tp.to_text()));
     let topic = view
         .image()
         .topics()
-        .with_id(at.topic)
+        .with_id(tp.topic)
         .ok_or_else(missing)?;
-    let partition = topic.partition(at.partition).ok_or_else(missing)?;
+    let partition = topic.partition(tp.partition).ok_or_else(missing)?;
     let has_directory = |broker: i32| {
         let place = partition.replicas.iter().position(|id| *id == broker);
         let directory = place.and_then(|place| partition.directories.get(place));
         directory.is_some_and(|directory| view.has_online_directory(broker, *directory))
     };
     let version = view.known_version()?;
-    let supports = |capability| Ability::from(view.rules.features.supports(version, capability));
+    let supports = |capability| Support::from(view.rules.features.supports(version, capability));
     let may_lead = |broker| may_lead(broker) && has_directory(broker);
     let default_directory = |broker| view.default_directory(broker);
     let setting = ChangeContext {
         rules: &view.rules.replication,
         eligible_leaders: view.has_eligible_leaders().into(),
         bump_on_isr_shrink: match supports(Capability::LeaderEpochKeptOnIsrShrink) {
-            Ability::Yes => Ability::No,
-            Ability::No => Ability::Yes,
+            Support::Yes => Support::No,
+            Support::No => Support::Yes,
         },
         leader_recovery: (version >= LEADER_RECOVERY).into(),
         directories: supports(Capability::DirectoryAssignment),
@@ -71,38 +72,38 @@ pub(crate) fn change_partition(
         may_lead: &may_lead,
         default_directory: &default_directory,
     };
-    let mut change = PartitionChange::new(at, partition, setting);
+    let mut change = PartitionChange::new(tp, partition, setting);
     configure(&mut change);
     Ok(change.build())
 }
 
 /// The partition changes that follow from a change of a broker.
-pub(crate) fn move_broker(
+pub(crate) fn apply_broker_transition(
     view: View<'_>,
-    broker_move: BrokerMove,
+    transition: BrokerTransition,
     partitions: &[TopicPartition],
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
-    let may_lead = |broker: i32| match broker_move {
-        BrokerMove::Leaves(NodeId(id)) | BrokerMove::LostItsReplicas(NodeId(id)) => {
+    let may_lead = |broker: i32| match transition {
+        BrokerTransition::Leaves(NodeId(id)) | BrokerTransition::UncleanShutdown(NodeId(id)) => {
             broker != id && view.is_in_service(broker)
         }
-        BrokerMove::Comes(NodeId(id)) => broker == id || view.is_in_service(broker),
+        BrokerTransition::Joins(NodeId(id)) => broker == id || view.is_in_service(broker),
     };
-    for at in partitions {
-        let topic = view.image().topics().with_id(at.topic);
+    for tp in partitions {
+        let topic = view.image().topics().with_id(tp.topic);
         let is_unclean = topic.is_some_and(|topic| allows_unclean_elections(view, topic.name()));
-        let record = change_partition(view, *at, &may_lead, |change| {
+        let record = change_partition(view, *tp, &may_lead, |change| {
             if is_unclean {
                 change.election = Election::Unclean;
             }
-            match broker_move {
-                BrokerMove::Leaves(NodeId(id)) => change.isr.retain(|replica| *replica != id),
-                BrokerMove::LostItsReplicas(NodeId(id)) => {
+            match transition {
+                BrokerTransition::Leaves(NodeId(id)) => change.isr.retain(|replica| *replica != id),
+                BrokerTransition::UncleanShutdown(NodeId(id)) => {
                     change.isr.retain(|replica| *replica != id);
                     change.unclean_shutdown = Some(id);
                 }
-                BrokerMove::Comes(_) => {}
+                BrokerTransition::Joins(_) => {}
             }
         })?;
         records.extend(record);
@@ -121,7 +122,7 @@ pub(crate) fn fence_broker(
     };
     if !releases::mutant!(view.rules, FencedBrokerLeads) {
         let in_sync = view.state.in_sync.of(broker.0);
-        move_broker(view, BrokerMove::Leaves(broker), &in_sync, records)?;
+        apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)?;
     }
     let epoch = known.broker_epoch;
     records.push(if view.can(Capability::BrokerRegistrationChangeRecord) {
@@ -162,7 +163,12 @@ pub(crate) fn unfence_broker(
         VersionedRecord::new(0, record)
     });
     let without_leader = view.state.in_sync.without_leader();
-    move_broker(view, BrokerMove::Comes(broker), &without_leader, records)
+    apply_broker_transition(
+        view,
+        BrokerTransition::Joins(broker),
+        &without_leader,
+        records,
+    )
 }
 
 pub(crate) fn begin_controlled_shutdown(
@@ -179,11 +185,11 @@ pub(crate) fn begin_controlled_shutdown(
         records.push(VersionedRecord::new(1, record));
     }
     let in_sync = view.state.in_sync.of(broker.0);
-    move_broker(view, BrokerMove::Leaves(broker), &in_sync, records)
+    apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)
 }
 
 /// Removes a broker from the in-sync and eligible replicas.
-pub(crate) fn take_broker_away(
+pub(crate) fn remove_from_isrs(
     view: View<'_>,
     broker: NodeId,
     epoch: i64,
@@ -191,7 +197,12 @@ pub(crate) fn take_broker_away(
     let mut records = Vec::new();
     let state = view.state;
     for partitions in [state.in_sync.of(broker.0), state.eligible.of(broker.0)] {
-        move_broker(view, BrokerMove::Leaves(broker), &partitions, &mut records)?;
+        apply_broker_transition(
+            view,
+            BrokerTransition::Leaves(broker),
+            &partitions,
+            &mut records,
+        )?;
     }
     let record = UnregisterBrokerRecord {
         broker_id: broker.0,
@@ -217,11 +228,11 @@ pub(crate) fn end_old_incarnation(
     };
     let in_sync = state.in_sync.of(broker.0);
     if !is_lost {
-        return move_broker(view, BrokerMove::Leaves(broker), &in_sync, records);
+        return apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records);
     }
-    let lost = BrokerMove::LostItsReplicas(broker);
-    move_broker(view, lost, &in_sync, records)?;
-    move_broker(view, lost, &state.eligible.of(broker.0), records)
+    let lost = BrokerTransition::UncleanShutdown(broker);
+    apply_broker_transition(view, lost, &in_sync, records)?;
+    apply_broker_transition(view, lost, &state.eligible.of(broker.0), records)
 }
 
 /// Handles log directories that have failed.
@@ -241,7 +252,7 @@ pub(crate) fn lose_directories(
     let broker = NodeId(known.broker_id);
     for directory in lost {
         let partitions = view.state.in_directory(directory);
-        move_broker(view, BrokerMove::Leaves(broker), &partitions, records)?;
+        apply_broker_transition(view, BrokerTransition::Leaves(broker), &partitions, records)?;
     }
     let record = BrokerRegistrationChangeRecord {
         log_dirs: left,

@@ -80,7 +80,7 @@ pub(crate) type RequestResult = Result<ControllerResponse, RequestError>;
 
 /// Whether a task should run again soon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum More {
+pub(crate) enum MoreWork {
     /// There may be more work.
     Maybe,
     /// There is no more work.

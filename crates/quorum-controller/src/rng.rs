@@ -57,9 +57,6 @@ impl Ids {
     }
 }
 
-#[deprecated = "use `ControllerRng`"]
-pub type Chance = ControllerRng;
-
 #[cfg(test)]
 mod tests {
     use super::*;

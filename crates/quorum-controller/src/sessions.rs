@@ -54,12 +54,12 @@ impl UnfencedList {
 
     /// The first time at which the first session has expired. Kafka begins to check just before this time, and
     /// repeats the check.
-    pub(crate) fn next_end(&self) -> Option<Time> {
+    pub(crate) fn next_expiry(&self) -> Option<Time> {
         let (_, touched) = self.list.first()?;
         Some(*touched + self.timeout + Time::from_micros(1))
     }
 
-    pub(crate) fn first_ended(&self, now: Time) -> Option<NodeId> {
+    pub(crate) fn first_expired(&self, now: Time) -> Option<NodeId> {
         let (id, touched) = self.list.first()?;
         (*touched + self.timeout < now).then_some(*id)
     }
@@ -89,19 +89,19 @@ impl HeartbeatTimes {
         }
     }
 
-    fn has_ended(&self, since: Time, now: Time) -> bool {
+    fn has_expired(&self, since: Time, now: Time) -> bool {
         since + self.timeout < now
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, broker: BrokerIdAndEpoch) -> bool {
         let found = self.times.iter().find(|(key, _)| *key == broker);
-        found.is_some_and(|(_, since)| !self.has_ended(*since, now))
+        found.is_some_and(|(_, since)| !self.has_expired(*since, now))
     }
 
     /// Removes and returns the first expired session in the order of the table.
-    pub(crate) fn take_ended(&mut self, now: Time) -> Option<BrokerIdAndEpoch> {
-        let has_ended = |(_, since): &&(_, Time)| self.has_ended(*since, now);
-        let ended = self.times.iter().find(has_ended)?.0;
+    pub(crate) fn take_expired(&mut self, now: Time) -> Option<BrokerIdAndEpoch> {
+        let has_expired = |(_, since): &&(_, Time)| self.has_expired(*since, now);
+        let ended = self.times.iter().find(has_expired)?.0;
         self.times.retain(|(broker, _)| *broker != ended);
         Some(ended)
     }
@@ -125,14 +125,20 @@ mod tests {
         times.note(Time::from_millis(1), broker(11, 5));
         assert!(times.has_valid_session(Time::from_millis(10), broker(11, 5)));
         assert!(!times.has_valid_session(Time::from_millis(10), broker(11, 6)));
-        assert_eq!(times.take_ended(Time::from_millis(10)), None);
-        assert_eq!(times.take_ended(Time::from_millis(11)), Some(broker(11, 5)));
+        assert_eq!(times.take_expired(Time::from_millis(10)), None);
+        assert_eq!(
+            times.take_expired(Time::from_millis(11)),
+            Some(broker(11, 5))
+        );
 
         let mut list = UnfencedList::new(timeout);
         list.push(Time::from_millis(1), NodeId(11));
         assert!(list.has_valid_session(Time::from_millis(10), NodeId(11)));
-        assert_eq!(list.first_ended(Time::from_millis(10)), None);
-        assert_eq!(list.first_ended(list.next_end().unwrap()), Some(NodeId(11)));
+        assert_eq!(list.first_expired(Time::from_millis(10)), None);
+        assert_eq!(
+            list.first_expired(list.next_expiry().unwrap()),
+            Some(NodeId(11))
+        );
     }
 
     /// The results of `Objects.hash(11, 5L)` and `new Pair(11, 5L).hashCode()` in Java 17.

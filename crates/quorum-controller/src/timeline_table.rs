@@ -25,7 +25,7 @@ pub(crate) struct TimelineTable<K: Ord, V> {
     slot_bits: u32,
     next_age: u64,
     /// Times at which values were removed, by the times at which they were inserted.
-    went: OrdMap<u64, u64>,
+    removals: OrdMap<u64, u64>,
 }
 
 #[derive(Clone, Debug)]
@@ -44,7 +44,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             entries: OrdMap::new(),
             slot_bits: 1,
             next_age: 0,
-            went: OrdMap::new(),
+            removals: OrdMap::new(),
         }
     }
 
@@ -74,7 +74,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             .get(&place)
             .map(|entry| (entry.age, entry.since));
         if let Some((_, since)) = known {
-            self.went.entry(since).or_insert(self.next_age);
+            self.removals.entry(since).or_insert(self.next_age);
         }
         let age = known.map_or(self.next_age, |(age, _)| age);
         self.next_age += 1;
@@ -88,7 +88,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     pub(crate) fn remove(&mut self, key: &K) {
         let place = self.place(key.clone());
         if let Some(entry) = self.entries.remove(&place) {
-            self.went.entry(entry.since).or_insert(self.next_age);
+            self.removals.entry(entry.since).or_insert(self.next_age);
             self.next_age += 1;
         }
     }
@@ -129,28 +129,30 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         table.entries = retained
             .map(|(place, entry)| (place.clone(), entry.clone()))
             .collect();
-        let mut gone: Vec<_> = earlier.entries.iter().collect();
-        gone.retain(|(place, entry)| !is_retained(place, entry.since, self));
-        gone.sort_by_key(|(_, entry)| self.went.get(&entry.since));
-        for ((_, key), entry) in gone {
+        let mut removed: Vec<_> = earlier.entries.iter().collect();
+        removed.retain(|(place, entry)| !is_retained(place, entry.since, self));
+        removed.sort_by_key(|(_, entry)| self.removals.get(&entry.since));
+        for ((_, key), entry) in removed {
             table.insert_since(key.clone(), entry.value.clone(), entry.since);
         }
         table
     }
 
     /// Whether values were removed that an earlier state may contain.
-    pub(crate) fn has_gone(&self) -> bool {
-        !self.went.is_empty()
+    pub(crate) fn has_removals(&self) -> bool {
+        !self.removals.is_empty()
     }
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
     pub(crate) fn forget(&mut self, earliest: &Self) {
-        if self.has_gone() {
-            let went = self
-                .went
+        if self.has_removals() {
+            let removals = self
+                .removals
                 .iter()
-                .filter(|(_, when)| **when >= earliest.next_age);
-            self.went = went.map(|(since, when)| (*since, *when)).collect();
+                .filter(|(_, removed_at)| **removed_at >= earliest.next_age);
+            self.removals = removals
+                .map(|(since, removed_at)| (*since, *removed_at))
+                .collect();
         }
     }
 }
@@ -219,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_revert_keeps_the_slots_and_puts_back_what_went() {
+    fn a_revert_keeps_the_slots_and_restores_removed_entries() {
         let mut table = TimelineTable::new(|number: &i32| *number);
         for key in [1, 2] {
             table.insert(key, 'a');
@@ -245,16 +247,16 @@ mod tests {
         );
     }
 
-    /// `SnapshottableHashTable.executeRevert` for the simple model; `gone` contains the removed entries in the order
+    /// `SnapshottableHashTable.executeRevert` for the simple model; `removed` contains the removed entries in the order
     /// of their removal.
-    fn naive_revert(naive: &mut Naive, earlier: &[(i32, u8)], gone: &[(i32, u8)]) {
+    fn naive_revert(naive: &mut Naive, earlier: &[(i32, u8)], removed: &[(i32, u8)]) {
         let retained: Vec<(i32, u8)> = naive.slots.iter().flatten().copied().collect();
         for (key, value) in &retained {
             if !earlier.contains(&(*key, *value)) {
                 naive.remove(*key);
             }
         }
-        for (key, value) in gone {
+        for (key, value) in removed {
             if !retained.contains(&(*key, *value)) {
                 naive.insert(*key, *value);
             }
@@ -278,10 +280,10 @@ mod tests {
                 }
             }
             let snapshot = table.clone();
-            let mut gone = Vec::new();
+            let mut removed = Vec::new();
             for ((key, is_kept), value) in after.into_iter().zip(1..) {
-                if earlier.contains(&(key, 0)) && !gone.contains(&(key, 0)) {
-                    gone.push((key, 0));
+                if earlier.contains(&(key, 0)) && !removed.contains(&(key, 0)) {
+                    removed.push((key, 0));
                 }
                 if is_kept {
                     table.insert(key, value);
@@ -291,7 +293,7 @@ mod tests {
                     naive.remove(key);
                 }
             }
-            naive_revert(&mut naive, &earlier, &gone);
+            naive_revert(&mut naive, &earlier, &removed);
             let reverted = table.reverted_to(&snapshot);
             let found: Vec<_> = reverted.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
             let wanted: Vec<_> =

@@ -12,7 +12,7 @@ use crate::timeline_table::TimelineTable;
 pub(crate) struct TimelineTables<K: Ord, I: Ord, V> {
     tables: OrdMap<K, Member<I, V>>,
     /// Removed tables, by the time at which they were inserted.
-    went: OrdMap<u64, Gone<I, V>>,
+    removals: OrdMap<u64, RemovedTable<I, V>>,
     next_age: u64,
 }
 
@@ -23,8 +23,8 @@ struct Member<I: Ord, V> {
 }
 
 #[derive(Clone, Debug)]
-struct Gone<I: Ord, V> {
-    when: u64,
+struct RemovedTable<I: Ord, V> {
+    removed_at: u64,
     table: TimelineTable<I, V>,
 }
 
@@ -32,7 +32,7 @@ impl<K: Ord, I: Ord, V> Default for TimelineTables<K, I, V> {
     fn default() -> Self {
         TimelineTables {
             tables: OrdMap::new(),
-            went: OrdMap::new(),
+            removals: OrdMap::new(),
             next_age: 0,
         }
     }
@@ -65,9 +65,10 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
 
     pub(crate) fn remove(&mut self, key: &K) {
         if let Some(Member { since, table }) = self.tables.remove(key) {
-            let when = self.next_age;
+            let removed_at = self.next_age;
             self.next_age += 1;
-            self.went.insert(since, Gone { when, table });
+            self.removals
+                .insert(since, RemovedTable { removed_at, table });
         }
     }
 
@@ -77,10 +78,15 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
             let member = self
                 .tables
                 .get(key)
-                .filter(|now| now.since == previous.since);
-            let went = self.went.get(&previous.since).map(|gone| &gone.table);
-            let now = member.map(|now| &now.table).or(went);
-            let table = now.unwrap_or(&previous.table).reverted_to(&previous.table);
+                .filter(|current| current.since == previous.since);
+            let removed = self
+                .removals
+                .get(&previous.since)
+                .map(|removed| &removed.table);
+            let current = member.map(|current| &current.table).or(removed);
+            let table = current
+                .unwrap_or(&previous.table)
+                .reverted_to(&previous.table);
             let since = previous.since;
             (key.clone(), Member { since, table })
         };
@@ -92,17 +98,19 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
 
     /// Removes data that is needed only for a revert to a state before `earliest`.
     pub(crate) fn forget(&mut self, earliest: &Self) {
-        if !self.went.is_empty() {
-            let went = self
-                .went
+        if !self.removals.is_empty() {
+            let removals = self
+                .removals
                 .iter()
-                .filter(|(_, gone)| gone.when >= earliest.next_age);
-            self.went = went.map(|(since, gone)| (*since, gone.clone())).collect();
+                .filter(|(_, removed)| removed.removed_at >= earliest.next_age);
+            self.removals = removals
+                .map(|(since, removed)| (*since, removed.clone()))
+                .collect();
         }
         let changed = self
             .tables
             .iter()
-            .filter(|(_, member)| member.table.has_gone());
+            .filter(|(_, member)| member.table.has_removals());
         let changed: Vec<K> = changed.map(|(key, _)| key.clone()).collect();
         for key in changed {
             let previous = earliest.tables.get(&key);
@@ -124,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn a_table_that_went_comes_back_and_one_that_came_goes() {
+    fn a_revert_restores_removed_tables_and_drops_new_ones() {
         let mut tables = TimelineTables::default();
         for key in 0..9 {
             tables.get_or_insert('a', new).insert(key, 'x');
@@ -150,7 +158,7 @@ mod tests {
     }
 
     #[test]
-    fn what_no_state_holds_any_more_is_forgotten() {
+    fn unreachable_history_is_dropped() {
         let mut tables = TimelineTables::default();
         tables.get_or_insert('a', new).insert(1, 'x');
         tables.get_or_insert('b', new).insert(1, 'x');
@@ -158,9 +166,9 @@ mod tests {
         tables.remove(&'a');
         let earliest = tables.clone();
         tables.forget(&earliest);
-        assert!(tables.went.is_empty());
+        assert!(tables.removals.is_empty());
         tables.remove(&'b');
         tables.forget(&earliest);
-        assert_eq!(tables.went.len(), 1, "the earliest state holds it");
+        assert_eq!(tables.removals.len(), 1, "the earliest state holds it");
     }
 }

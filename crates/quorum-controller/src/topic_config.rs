@@ -15,7 +15,8 @@ const MAX_NAME_LENGTH: usize = 249;
 /// Checks whether a name is allowed for a topic (`4.4:clients/…/common/internals/Topic.java`).
 pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
     let invalid = |reason: String| Err(ApiError::new(ErrorCode::InvalidTopic, reason));
-    let is_allowed = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
+    let is_allowed =
+        |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     match name {
         "" => invalid("the name is empty".to_owned()),
         "." | ".." => invalid(format!("the name cannot be `{name}`")),
@@ -115,7 +116,7 @@ fn converted(value: String, factor: Option<i64>) -> String {
 }
 
 /// Whether `value` is valid for this type of configuration.
-pub fn can_be(kind: ConfigKind, value: &str) -> bool {
+pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
     let value = value.trim();
     let number = value.strip_prefix('+').unwrap_or(value).parse::<i64>().ok();
     let items = || value.split(',').map(str::trim);
@@ -157,18 +158,21 @@ mod tests {
 
     #[test]
     fn values_that_a_configuration_can_have() {
-        assert!(can_be(ConfigKind::Number(-1, 9), " -1 "));
-        assert!(!can_be(ConfigKind::Number(0, 9), "10"));
-        assert!(can_be(ConfigKind::NumberOr(1, 9, -1), "-1"));
-        assert!(!can_be(ConfigKind::NumberOr(1, 9, -1), "0"));
-        assert!(can_be(ConfigKind::Boolean, "TRUE") && !can_be(ConfigKind::Boolean, "yes"));
+        assert!(is_valid_config(ConfigKind::Number(-1, 9), " -1 "));
+        assert!(!is_valid_config(ConfigKind::Number(0, 9), "10"));
+        assert!(is_valid_config(ConfigKind::NumberOr(1, 9, -1), "-1"));
+        assert!(!is_valid_config(ConfigKind::NumberOr(1, 9, -1), "0"));
+        assert!(
+            is_valid_config(ConfigKind::Boolean, "TRUE")
+                && !is_valid_config(ConfigKind::Boolean, "yes")
+        );
         let policies = ConfigKind::ListOf(&["compact", "delete"]);
-        assert!(can_be(policies, "compact, delete") && !can_be(policies, "keep"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,1:2"));
-        assert!(!can_be(ConfigKind::ThrottledReplicas, "0:1,x"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
-        assert!(can_be(ConfigKind::ThrottledReplicas, "*,"));
-        assert!(!can_be(ConfigKind::ThrottledReplicas, "*,0:1"));
+        assert!(is_valid_config(policies, "compact, delete") && !is_valid_config(policies, "keep"));
+        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "0:1,1:2"));
+        assert!(!is_valid_config(ConfigKind::ThrottledReplicas, "0:1,x"));
+        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "0:1,, 1:2,"));
+        assert!(is_valid_config(ConfigKind::ThrottledReplicas, "*,"));
+        assert!(!is_valid_config(ConfigKind::ThrottledReplicas, "*,0:1"));
     }
 
     #[test]

@@ -12,7 +12,6 @@ use releases::mutant;
 use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
-use crate::chance::ControllerRng;
 use crate::config_control::new_topic_records;
 use crate::control_state::{ControlState, unified_name};
 use crate::heartbeats::Heartbeats;
@@ -23,6 +22,7 @@ use crate::request::{
     NewTopic, TopicProperties,
 };
 use crate::result::{ControllerResult, WriteFailure, bounded, refused, without_duplicates};
+use crate::rng::ControllerRng;
 use crate::topic_config::{check_topic_name, effective_config};
 use crate::view::View;
 
@@ -36,7 +36,7 @@ const NO_LEADER: &str = "all its brokers are fenced or shutting down";
 pub(crate) fn create_topics(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
+    rng: &mut ControllerRng,
     request: &CreateTopics,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let (topics, duplicates) = without_duplicates(&request.topics, |new| &new.topic.name);
@@ -45,7 +45,7 @@ pub(crate) fn create_topics(
     }
     let (mut records, mut created) = (Vec::new(), Vec::new());
     for topic in topics {
-        let outcome = create_topic(view, heartbeats, chance, topic, &mut records);
+        let outcome = create_topic(view, heartbeats, rng, topic, &mut records);
         let outcome = if mutant!(view.rules, NewTopicCalledFailed) && outcome.is_ok() {
             let text = "the topic is not created";
             Err(ApiError::new(ErrorCode::InvalidReplicationFactor, text))
@@ -106,17 +106,19 @@ pub(crate) fn delete_topics(
     )
 }
 
-fn partition_count(view: View<'_>, asked: &ConfiguredTopic) -> i64 {
-    match asked.topic.partitions {
-        _ if !asked.assignments.is_empty() => asked.assignments.len() as i64,
+fn partition_count(view: View<'_>, requested: &ConfiguredTopic) -> i64 {
+    match requested.topic.partitions {
+        _ if !requested.assignments.is_empty() => requested.assignments.len() as i64,
         -1 => i64::from(view.config.default_partitions),
         count => i64::from(count.max(0)),
     }
 }
 
 /// Refuses a request whose topics get too many new partitions in all.
-pub(crate) fn check_partition_count(asked: impl Iterator<Item = i64>) -> Result<(), WriteFailure> {
-    if asked.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
+pub(crate) fn check_partition_count(
+    requested: impl Iterator<Item = i64>,
+) -> Result<(), WriteFailure> {
+    if requested.sum::<i64>() > MAX_PARTITIONS_PER_REQUEST {
         let text = format!("more than {MAX_PARTITIONS_PER_REQUEST} partitions at once");
         return Err(refused(ErrorCode::PolicyViolation, text));
     }
@@ -164,26 +166,26 @@ fn usable_brokers(view: View<'_>, heartbeats: &Heartbeats) -> Vec<UsableBroker> 
 fn create_topic(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
-    asked: &ConfiguredTopic,
+    rng: &mut ControllerRng,
+    requested: &ConfiguredTopic,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<TopicProperties, ApiError> {
-    let name = &asked.topic.name;
+    let name = &requested.topic.name;
     check_new_name(view, name)?;
-    let config_records = new_topic_records(view, name, &asked.configs)?;
-    let partitions = if asked.assignments.is_empty() {
-        automatic_partitions(view, heartbeats, chance, &asked.topic)?
+    let config_records = new_topic_records(view, name, &requested.configs)?;
+    let partitions = if requested.assignments.is_empty() {
+        automatic_partitions(view, heartbeats, rng, &requested.topic)?
     } else {
-        manual_partitions(view, asked)?
+        manual_partitions(view, requested)?
     };
-    let topic_id = chance.ids.next_id(view.rules.release);
+    let topic_id = rng.ids.next_id(view.rules.release);
     let properties = TopicProperties {
         id: topic_id,
         partitions: partitions.len(),
         replication_factor: partitions
             .first()
             .map_or(0, |partition| partition.replicas.len()),
-        configs: new_topic_configs(view, asked),
+        configs: new_topic_configs(view, requested),
     };
     let record = TopicRecord {
         name: name.clone(),
@@ -201,7 +203,7 @@ fn create_topic(
 fn automatic_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
+    rng: &mut ControllerRng,
     topic: &NewTopic,
 ) -> Result<Vec<PartitionRecord>, ApiError> {
     if topic.replication_factor < -1 || topic.replication_factor == 0 {
@@ -218,7 +220,7 @@ fn automatic_partitions(
         topic.replication_factor,
         view.config.default_replication_factor,
     );
-    let placed = placed_partitions(view, heartbeats, chance, count.max(0) as usize, factor)?;
+    let placed = placed_partitions(view, heartbeats, rng, count.max(0) as usize, factor)?;
     placed.into_iter().collect()
 }
 
@@ -226,7 +228,7 @@ fn automatic_partitions(
 pub(crate) fn placed_partitions(
     view: View<'_>,
     heartbeats: &Heartbeats,
-    chance: &mut ControllerRng,
+    rng: &mut ControllerRng,
     count: usize,
     factor: i32,
 ) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
@@ -235,7 +237,7 @@ pub(crate) fn placed_partitions(
         count.min(MAX_PLACED),
         factor,
         usable_brokers(view, heartbeats),
-        &mut chance.placer,
+        &mut rng.placer,
     );
     let placed = placed.map_err(|error| ApiError::new(code, error.to_string()))?;
     let partition =
@@ -245,25 +247,29 @@ pub(crate) fn placed_partitions(
 
 fn manual_partitions(
     view: View<'_>,
-    asked: &ConfiguredTopic,
+    requested: &ConfiguredTopic,
 ) -> Result<Vec<PartitionRecord>, ApiError> {
-    if (asked.topic.partitions, asked.topic.replication_factor) != (-1, -1) {
+    if (
+        requested.topic.partitions,
+        requested.topic.replication_factor,
+    ) != (-1, -1)
+    {
         let text =
             "with assignments, the number of partitions and the replication factor must be -1";
         return Err(ApiError::new(ErrorCode::InvalidRequest, text));
     }
-    let factor = asked
+    let factor = requested
         .assignments
         .first()
         .map_or(0, |(_, replicas)| replicas.len());
     let mut partitions = BTreeMap::new();
-    for (index, replicas) in &asked.assignments {
+    for (index, replicas) in &requested.assignments {
         partitions.insert(*index, assigned_partition(view, replicas, factor)?);
     }
     if !partitions
         .keys()
         .copied()
-        .eq(0..asked.assignments.len() as i32)
+        .eq(0..requested.assignments.len() as i32)
     {
         let text = "the partition indexes must count from 0, without gaps and repetitions";
         return Err(ApiError::new(ErrorCode::InvalidReplicaAssignment, text));
@@ -322,8 +328,8 @@ fn new_partition(view: View<'_>, replicas: Vec<i32>) -> Option<PartitionRecord> 
 }
 
 /// The effective configuration of a topic whose records are not replayed yet.
-fn new_topic_configs(view: View<'_>, asked: &ConfiguredTopic) -> Vec<EffectiveConfig> {
-    let effective = |config: &'static TopicConfig| match asked
+fn new_topic_configs(view: View<'_>, requested: &ConfiguredTopic) -> Vec<EffectiveConfig> {
+    let effective = |config: &'static TopicConfig| match requested
         .configs
         .iter()
         .rfind(|(name, _)| name == config.name)

@@ -36,7 +36,7 @@ pub(crate) fn first_state(config: ZkMigrationConfig) -> (i8, &'static str) {
 }
 
 /// The state of a cluster whose log is not empty.
-pub(crate) struct Standing {
+pub(crate) struct MigrationContext {
     pub(crate) config: ZkMigrationConfig,
     pub(crate) features: &'static FeatureTable,
     /// The current metadata.version.
@@ -48,14 +48,14 @@ pub(crate) struct Standing {
 /// The migration records and the log message of an activation with a log that is not empty; or the reason why the
 /// activation fails.
 pub(crate) fn continue_migration(
-    standing: &Standing,
+    context: &MigrationContext,
 ) -> Result<(Option<VersionedRecord>, Vec<String>), String> {
-    let Standing {
+    let MigrationContext {
         config,
         features,
         version,
         state,
-    } = *standing;
+    } = *context;
     let name = version_name(features, version);
     let mut message = Vec::new();
     if version == features.minimum_supported {

@@ -5,7 +5,7 @@ use disk::{Disk, DiskError};
 
 use crate::Corrupt;
 
-/// Whether a step is done.
+/// Whether an optional safety step, such as a sync, is performed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     Done,

@@ -130,7 +130,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names_say_what_a_file_is() {
+    fn files_are_recognized_by_name() {
         for (name, kind) in [
             ("00000000000000000000.log", FileKind::Segment),
             ("00000000000000000000.log.deleted", FileKind::Segment),
@@ -156,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn content_says_what_a_name_does_not() {
+    fn files_are_recognized_by_content() {
         assert_eq!(
             FileKind::of_content(b"{\"leaderEpoch\":1}"),
             FileKind::QuorumState

@@ -214,7 +214,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_and_placed() {
+    fn corruption_is_reported_with_its_position() {
         for (text, position) in [
             ("x", 0),
             ("1\n0\n", 0),
@@ -231,7 +231,7 @@ mod tests {
     }
 
     #[test]
-    fn a_contradicted_entry_goes() {
+    fn a_conflicting_entry_is_removed() {
         let mut epochs = LeaderEpochs::from_entries([entry(1, 0), entry(2, 10), entry(4, 20)]);
         assert_eq!(epochs.assign(4, 25), Changed::No);
         assert_eq!(epochs.assign(5, 20), Changed::Yes);
@@ -286,11 +286,11 @@ mod tests {
             for (offset, epoch) in log.iter().enumerate() {
                 prop_assert_eq!(epochs.epoch_at(offset as i64), Some(*epoch));
             }
-            for asked in 0..=epoch {
-                let end = log.iter().position(|epoch| *epoch > asked).unwrap_or(log.len());
-                let last = log[..end].last().copied().unwrap_or(asked);
+            for requested in 0..=epoch {
+                let end = log.iter().position(|epoch| *epoch > requested).unwrap_or(log.len());
+                let last = log[..end].last().copied().unwrap_or(requested);
                 let expected = Some(EpochEnd { epoch: last, end_offset: end as i64 });
-                prop_assert_eq!(epochs.end_offset_for(asked, log.len() as i64), expected);
+                prop_assert_eq!(epochs.end_offset_for(requested, log.len() as i64), expected);
             }
         }
     }

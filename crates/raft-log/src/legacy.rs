@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_written_is_read() {
+    fn the_file_round_trips() {
         let bytes = written();
         assert_eq!(bytes.len(), 249);
         let file = LegacyFile::parse("bootstrap.checkpoint", &bytes).unwrap();
@@ -201,16 +201,16 @@ mod tests {
     }
 
     #[test]
-    fn a_flipped_level_is_taken_at_its_word() {
+    fn a_corrupt_level_is_not_detected() {
         let mut bytes = written().to_vec();
-        let at = bytes.windows(2).position(|pair| pair == [0, 21]).unwrap();
-        bytes[at] = 0xff;
+        let index = bytes.windows(2).position(|pair| pair == [0, 21]).unwrap();
+        bytes[index] = 0xff;
         let file = LegacyFile::parse("f", &Bytes::from(bytes)).unwrap();
         assert_eq!(file.records().collect::<Vec<_>>(), [&feature(-235)]);
     }
 
     #[test]
-    fn an_empty_or_cut_file_holds_what_is_whole() {
+    fn a_truncated_file_yields_its_complete_batches() {
         let whole = written();
         for (cut, batches) in [(0, 0), (10, 0), (83, 1), (100, 1), (174, 2), (200, 2)] {
             let file = LegacyFile::parse("f", &whole.slice(..cut)).unwrap();
@@ -220,7 +220,7 @@ mod tests {
     }
 
     #[test]
-    fn it_replaces_the_one_that_stands_there() {
+    fn an_existing_file_is_replaced() {
         let mut disk = MemDisk::new();
         disk.create("bootstrap.checkpoint").unwrap();
         disk.create("bootstrap.checkpoint.tmp").unwrap();

@@ -106,7 +106,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_and_placed() {
+    fn corruption_is_reported_with_its_position() {
         for (text, position) in [
             ("", 0),
             ("version: 0", 10),

@@ -320,7 +320,7 @@ impl<'a> Fields<'a> {
 fn within_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
     const LIMIT: usize = 1000;
     let (mut depth, mut digits, mut in_string, mut escaped) = (1, 0, false, false);
-    for (at, byte) in value.bytes().enumerate() {
+    for (index, byte) in value.bytes().enumerate() {
         if in_string {
             in_string = escaped || byte != b'"';
             escaped = byte == b'\\' && !escaped;
@@ -334,9 +334,9 @@ fn within_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
         }
         digits = if byte.is_ascii_digit() { digits + 1 } else { 0 };
         if depth > LIMIT || digits > LIMIT {
-            let at = (position_in(line, value) + at) as u64;
+            let index = (position_in(line, value) + index) as u64;
             let expected = "at most 1000 levels, and 1000 digits of a number";
-            return Err(Corrupt::invalid(file, at, expected, "more"));
+            return Err(Corrupt::invalid(file, index, expected, "more"));
         }
     }
     Ok(())
@@ -393,7 +393,7 @@ mod tests {
     }
 
     #[test]
-    fn damage_is_named_and_placed() {
+    fn corruption_is_reported_with_its_position() {
         for (text, position) in [
             (String::new(), 0),
             ("[]".to_owned(), 0),

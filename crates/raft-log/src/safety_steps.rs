@@ -1,6 +1,6 @@
 use crate::file::Step;
 
-/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do planted bugs.
+/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do mutants.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SafetySteps {
     /// After a new segment was created, a flush syncs the directory (KAFKA-3968).
@@ -29,7 +29,7 @@ pub struct SafetySteps {
     pub note_epochs: Step,
     /// At the start, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
     pub complete_epochs: Step,
-    /// A follower whose log differs from this one is told where both are the same.
+    /// A follower with a diverging log receives the point of divergence.
     pub find_divergence: Step,
 }
 

@@ -12,7 +12,7 @@ pub struct SegmentOffsets {
     pub gaps: Vec<Range<i64>>,
     /// A later offset that an incomplete last batch, an index or a producer snapshot shows.
     pub torn_end: Option<i64>,
-    /// The files that [are misnamed](crate::FileKind::is_misnamed), or are no regular files.
+    /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,
     /// The segments with bytes behind their last whole batch: the name, the number of these bytes, and whether it is the last segment.
     pub excess: Vec<(String, u64, bool)>,

@@ -15,10 +15,10 @@ pub(crate) fn read_varlong(bytes: &[u8]) -> Option<(i64, usize)> {
 
 fn read_unsigned(bytes: &[u8], longest: usize) -> Option<(u64, usize)> {
     let mut value = 0_u64;
-    for (at, byte) in bytes.iter().take(longest).enumerate() {
-        value |= u64::from(byte & 0x7f) << (7 * at);
+    for (index, byte) in bytes.iter().take(longest).enumerate() {
+        value |= u64::from(byte & 0x7f) << (7 * index);
         if byte & 0x80 == 0 {
-            return Some((value, at + 1));
+            return Some((value, index + 1));
         }
     }
     None
@@ -70,7 +70,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn read_gives_what_was_written(value: i32, long: i64) {
+        fn varints_round_trip(value: i32, long: i64) {
             let mut out = Vec::new();
             write_varint(value, &mut out);
             prop_assert_eq!(out.len(), varint_len(value));

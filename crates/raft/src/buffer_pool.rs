@@ -47,7 +47,7 @@ impl BufferPool {
 
     /// Records the use of buffers by the batches of a checkpoint. A buffer that a checkpoint does not release is lost
     /// to the pool.
-    pub(crate) fn passed_through(&mut self, steps: &[BufferStep]) {
+    pub(crate) fn record_snapshot_use(&mut self, steps: &[BufferStep]) {
         let mut taken = BTreeMap::new();
         for step in steps {
             match step {
@@ -76,7 +76,7 @@ impl BufferPool {
     }
 
     /// Whether a batch can still be read from the buffer in which it was built.
-    pub(crate) fn still_reads(&self, buffer: BufferId, batch: &Batch) -> bool {
+    pub(crate) fn is_intact(&self, buffer: BufferId, batch: &Batch) -> bool {
         self.built_bytes[buffer.0] <= batch.size()
     }
 }
@@ -102,20 +102,20 @@ mod tests {
         pool.built(first, &batch(2));
         pool.release(first);
         assert_eq!(pool.take(), first);
-        assert!(pool.still_reads(first, &batch(2)));
+        assert!(pool.is_intact(first, &batch(2)));
         pool.built(first, &batch(1));
-        assert!(pool.still_reads(first, &batch(2)));
+        assert!(pool.is_intact(first, &batch(2)));
         pool.built(first, &batch(3));
-        assert!(!pool.still_reads(first, &batch(2)));
+        assert!(!pool.is_intact(first, &batch(2)));
         assert_ne!(pool.take(), first);
     }
 
     #[test]
-    fn a_checkpoint_turns_the_buffers_round() {
+    fn a_checkpoint_reorders_the_free_buffers() {
         use BufferStep::{Built, Released, Taken};
         let mut pool = BufferPool::new();
         let (header, data, footer) = (0, 1, 2);
-        pool.passed_through(&[
+        pool.record_snapshot_use(&[
             Taken(header),
             Built {
                 batch: header,
@@ -137,8 +137,8 @@ mod tests {
         ]);
         // The footer was built in the buffer that the header had used.
         let (first, second) = (pool.take(), pool.take());
-        assert!(!pool.still_reads(first, &batch(2)));
-        assert!(pool.still_reads(second, &batch(2)));
+        assert!(!pool.is_intact(first, &batch(2)));
+        assert!(pool.is_intact(second, &batch(2)));
         assert_eq!(pool.built_bytes.len(), 2);
     }
 }

@@ -89,12 +89,12 @@ pub enum AutoJoinSetting {
 pub struct WallClock {
     /// The time that the clock would have shown at the beginning of the run.
     at_start_ms: i64,
-    /// So many microseconds the clock gains in each second; if negative, it loses them.
+    /// The drift in microseconds per second; negative if the clock is slow.
     gain: i32,
 }
 
 impl WallClock {
-    /// A clock that keeps time, and shows this at the beginning of the run.
+    /// A clock without drift that shows this time at the beginning of the run.
     pub const fn starting_at(ms: i64) -> Self {
         WallClock {
             at_start_ms: ms,
@@ -135,7 +135,7 @@ impl WallClock {
         }
     }
 
-    /// This clock, which from `now` on gains so many microseconds in each second. A clock can lose half of its pace at most.
+    /// This clock with a drift of `gain` microseconds per second from `now` on. It runs at half speed at the slowest.
     #[must_use]
     pub fn gaining(self, gain: i32, now: Time) -> Self {
         let gain = gain.max(-(PER_SECOND as i32) / 2);
@@ -146,7 +146,7 @@ impl WallClock {
         }
     }
 
-    /// Whether the clock keeps the pace of the monotonic clock.
+    /// Whether the clock has no drift.
     pub fn keeps_pace(self) -> bool {
         self.gain == 0
     }
@@ -197,7 +197,7 @@ mod tests {
     use super::WallClock;
 
     #[test]
-    fn a_clock_that_gains_shows_each_time_once() {
+    fn a_drifting_clock_is_invertible() {
         let right = WallClock::starting_at(1_000);
         assert_eq!(right.millis(Time::from_secs(2)), 3_000);
         for gain in [-500_000, -50_000, -1, 1, 50_000, 300_000] {

@@ -19,7 +19,7 @@ pub(crate) fn append(builder: &mut BatchBuilder, record: &ControlRecord) {
     builder.append(Some(&key), Some(&value));
 }
 
-/// The first record of an epoch. It always has version 0, without directory ids (`disk_files` §4 of the facts).
+/// The first record of an epoch. It always has version 0, without directory ids.
 pub(crate) fn leader_change(
     leader: NodeId,
     voters: impl Iterator<Item = NodeId>,

@@ -10,11 +10,11 @@ use crate::quorum::majority;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EpochElection {
     /// In the order of Kafka's map.
-    voters: Vec<(ReplicaKey, VoteAnswer)>,
+    voters: Vec<(ReplicaKey, VoteState)>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum VoteAnswer {
+pub(crate) enum VoteState {
     Unrecorded,
     Granted,
     Rejected,
@@ -24,52 +24,52 @@ impl EpochElection {
     /// Begins an election in which this replica votes for itself. `voters` must be in the order of their set. `None`
     /// if this replica is not one of the voters.
     pub(crate) fn of(voters: Vec<ReplicaKey>, local: NodeId) -> Option<Self> {
-        let unrecorded = voters.into_iter().map(|key| (key, VoteAnswer::Unrecorded));
-        let mut voters: Vec<(ReplicaKey, VoteAnswer)> = unrecorded.collect();
+        let unrecorded = voters.into_iter().map(|key| (key, VoteState::Unrecorded));
+        let mut voters: Vec<(ReplicaKey, VoteState)> = unrecorded.collect();
         HashTable::new().sort(&mut voters, |(key, _)| key.id.0);
         let mut election = EpochElection { voters };
-        election.record(local, VoteAnswer::Granted)?;
+        election.record(local, VoteState::Granted)?;
         Some(election)
     }
 
     /// Records the response of a voter; `None` if the node is not a voter in this election.
-    pub(crate) fn record(&mut self, voter: NodeId, answer: VoteAnswer) -> Option<VoteAnswer> {
+    pub(crate) fn record(&mut self, voter: NodeId, answer: VoteState) -> Option<VoteState> {
         let mut voters = self.voters.iter_mut();
         let (_, recorded) = voters.find(|(key, _)| key.id == voter)?;
         Some(std::mem::replace(recorded, answer))
     }
 
-    pub(crate) fn answer(&self, voter: NodeId) -> Option<VoteAnswer> {
+    pub(crate) fn answer(&self, voter: NodeId) -> Option<VoteState> {
         let mut voters = self.voters.iter();
         let (_, answer) = voters.find(|(key, _)| key.id == voter)?;
         Some(*answer)
     }
 
-    fn voters_that(&self, wanted: VoteAnswer) -> impl Iterator<Item = ReplicaKey> {
+    fn voters_in_state(&self, wanted: VoteState) -> impl Iterator<Item = ReplicaKey> {
         let voters = self.voters.iter();
         voters
             .filter(move |(_, answer)| *answer == wanted)
             .map(|(key, _)| *key)
     }
 
-    fn count(&self, wanted: VoteAnswer) -> usize {
-        self.voters_that(wanted).count()
+    fn count(&self, wanted: VoteState) -> usize {
+        self.voters_in_state(wanted).count()
     }
 
     /// Whether a majority granted the vote.
     pub(crate) fn is_vote_granted(&self) -> bool {
-        self.count(VoteAnswer::Granted) >= majority(self.voters.len())
+        self.count(VoteState::Granted) >= majority(self.voters.len())
     }
 
     /// Whether a majority has become impossible.
     pub(crate) fn is_vote_rejected(&self) -> bool {
-        self.count(VoteAnswer::Granted) + self.count(VoteAnswer::Unrecorded)
+        self.count(VoteState::Granted) + self.count(VoteState::Unrecorded)
             < majority(self.voters.len())
     }
 
     /// Voters that did not answer yet, in the order in which Kafka asks them.
     pub(crate) fn unrecorded_voters(&self) -> Vec<ReplicaKey> {
-        let mut keys: Vec<ReplicaKey> = self.voters_that(VoteAnswer::Unrecorded).collect();
+        let mut keys: Vec<ReplicaKey> = self.voters_in_state(VoteState::Unrecorded).collect();
         HashTable::new().sort(&mut keys, ReplicaKey::hash_code);
         keys
     }
@@ -77,7 +77,7 @@ impl EpochElection {
     /// Voters that granted the vote, in the iteration order of Kafka's set.
     pub(crate) fn granting_voters(&self, order: SetOrder) -> Vec<NodeId> {
         let mut ids: Vec<NodeId> = self
-            .voters_that(VoteAnswer::Granted)
+            .voters_in_state(VoteState::Granted)
             .map(|key| key.id)
             .collect();
         HashTable::new().sort(&mut ids, |id| id.0);

@@ -77,9 +77,9 @@ mod tests {
     proptest! {
         /// Compares the history with a plain list of offsets and values.
         #[test]
-        fn equals_a_list(
+        fn matches_a_naive_model(
             steps in proptest::collection::vec((0..4_u8, -1..40_i64), 0..60),
-            asked in -2..45_i64,
+            requested in -2..45_i64,
         ) {
             let mut history = LogHistory::default();
             let mut list: Vec<(i64, usize)> = Vec::new();
@@ -103,8 +103,8 @@ mod tests {
                     }
                 }
                 prop_assert_eq!(history.last().map(|(at, v)| (at, *v)), list.last().copied());
-                let expected = list.iter().rev().find(|(at, _)| *at <= asked).map(|(_, v)| *v);
-                prop_assert_eq!(history.value_at_or_before(asked).copied(), expected);
+                let expected = list.iter().rev().find(|(at, _)| *at <= requested).map(|(_, v)| *v);
+                prop_assert_eq!(history.value_at_or_before(requested).copied(), expected);
             }
         }
     }

@@ -42,7 +42,7 @@
 //!     let now = replica.next_poll();
 //!     replica.poll(now, &mut disk, None)?;
 //! }
-//! // The leader's own batch stands before it.
+//! // The leader's own batch precedes it.
 //! assert_eq!((last_offset, replica.log_end_offset()), (1, 2));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

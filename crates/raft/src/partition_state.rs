@@ -445,7 +445,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_appended_where_the_log_was_cut_is_missed_by_kafka() {
+    fn kafka_misses_voters_appended_after_a_truncation() {
         for (rule, known) in [
             (VotersAfterTruncation::ReadFromTheOldEnd, 0b111),
             (VotersAfterTruncation::ReadFromTheCut, 0b011),

@@ -31,11 +31,11 @@ impl<T> Purgatory<T> {
     /// Adds an item that waits for an offset of `threshold` or more.
     pub(crate) fn wait(&mut self, threshold: i64, deadline_ms: i64, value: T) {
         self.last_id += 1;
-        let at = self
+        let index = self
             .waiting
             .partition_point(|other| other.threshold <= threshold);
         self.waiting.insert(
-            at,
+            index,
             Waiting {
                 threshold,
                 id: self.last_id,
@@ -70,7 +70,7 @@ impl<T> Purgatory<T> {
         self.waiting.remove(at).map(|waiting| waiting.value)
     }
 
-    /// All timeouts end so much later on the clock that counts them.
+    /// Shifts all deadlines, after a jump of the wall clock.
     pub(crate) fn move_deadlines(&mut self, by_ms: i64) {
         for waiting in &mut self.waiting {
             if waiting.deadline_ms != i64::MAX {

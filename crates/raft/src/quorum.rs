@@ -64,7 +64,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn equals_counting(ends in proptest::collection::vec(proptest::option::of(0..50_i64), 1..8)) {
+        fn matches_a_naive_count(ends in proptest::collection::vec(proptest::option::of(0..50_i64), 1..8)) {
             let expected = naive(&ends);
             let mut ends = ends;
             prop_assert_eq!(replicated_to_majority(&mut ends, |end| end), expected);
@@ -77,7 +77,7 @@ mod tests {
         }
 
         #[test]
-        fn never_goes_down_and_never_says_an_earlier_epoch(
+        fn the_high_watermark_is_monotonic_and_in_the_current_epoch(
             offsets in proptest::collection::vec(proptest::option::of(0..50_i64), 0..30), start in 0..20_i64,
         ) {
             let mut current = None;

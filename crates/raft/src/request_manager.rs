@@ -16,7 +16,7 @@ pub(crate) struct RequestManager {
     retry_backoff_ms: i64,
     request_timeout_ms: i64,
     /// Maximum number of connections so far. It decides the number of buckets in Kafka's table.
-    most_connections: usize,
+    peak_connections: usize,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +68,7 @@ impl RequestManager {
             bootstrap_servers,
             retry_backoff_ms: i64::from(retry_backoff_ms),
             request_timeout_ms: i64::from(request_timeout_ms),
-            most_connections: 0,
+            peak_connections: 0,
         }
     }
 
@@ -266,8 +266,8 @@ impl RequestManager {
                 last_fail_ms: 0,
                 in_flight: None,
             });
-            self.most_connections = self.most_connections.max(self.connections.len());
-            let table = HashTable::new().holding(self.most_connections);
+            self.peak_connections = self.peak_connections.max(self.connections.len());
+            let table = HashTable::new().holding(self.peak_connections);
             table.sort(&mut self.connections, |connection| connection.name_hash);
         }
         let connection = self

@@ -1,4 +1,4 @@
-//! The election state on disk: which part of a role is stored, and which role a replica takes up after its start.
+//! The election state on disk: which part of a role is stored, and which role a replica assumes after its start.
 //!
 //! Source: `4.4:raft/…/{QuorumState,ElectionState}.java`.
 

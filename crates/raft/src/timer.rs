@@ -45,7 +45,7 @@ mod tests {
     use super::Timer;
 
     #[test]
-    fn time_never_goes_back_and_never_comes() {
+    fn time_is_monotonic_and_an_infinite_timeout_never_expires() {
         let mut timer = Timer::new(100, 50);
         assert_eq!(timer.remaining_ms(120), 30);
         assert_eq!(timer.remaining_ms(90), 30);

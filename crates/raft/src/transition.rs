@@ -95,10 +95,10 @@ impl Replica {
         })
     }
 
-    fn wrong(&self, to: &str, why: &str) -> RaftFault {
+    fn wrong(&self, to: &str, reason: &str) -> RaftFault {
         let (role, epoch) = (self.role.role(), self.role.epoch());
         RaftFault::illegal(format!(
-            "no transition to {to} from {role} of epoch {epoch}: {why}"
+            "no transition to {to} from {role} of epoch {epoch}: {reason}"
         ))
     }
 

@@ -185,7 +185,7 @@ mod tests {
     }
 
     #[test]
-    fn other_texts_are_refused_for_what_they_are() {
+    fn invalid_text_gives_a_specific_error() {
         let refusal = |text: &str| text.parse::<Uuid>().expect_err("not an id");
         assert!(matches!(
             refusal("AAAAAAAAAAAAAAAAAAAAAAAAA"),
@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn generated_ids_are_random_ids_that_read_well() {
+    fn generated_ids_are_version_4_without_a_leading_dash() {
         let drawn = Uuid::generate_from([0xff; 16]).expect("does not start with a dash");
         assert_eq!(drawn.as_bytes()[6], 0x4f);
         assert_eq!(drawn.as_bytes()[8], 0xbf);

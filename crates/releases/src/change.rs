@@ -6,7 +6,7 @@ use std::fmt;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct RuleChange {
-    /// The component, as in [`crate::RuleRow::room`].
+    /// The name of the component, such as `controller`.
     pub room: &'static str,
     pub name: &'static str,
     pub behaviour: &'static str,
@@ -19,7 +19,7 @@ impl RuleChange {
         IDS.get(self.to_string())
     }
 
-    /// Whether it is about this `room.name`.
+    /// Whether it changes the rule `component.name`.
     pub(crate) fn is_of(self, field: &str) -> bool {
         field.split_once('.') == Some((self.room, self.name))
     }

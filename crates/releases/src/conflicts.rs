@@ -98,7 +98,7 @@ impl Rules {
                     .any(|other| other.is_of_same_rule(**change))
             };
             if let Some(change) = own.iter().find(is_involved)
-                && let Some(change) = dependents
+                && let Some(unmet) = dependents
                     .iter()
                     .find(|dependent| dependent.is_in_force(self))
                 && !needed.iter().any(|choice| choice.is_in_force(self))
@@ -106,7 +106,7 @@ impl Rules {
                 let mut choices: Vec<String> = needed.iter().map(ToString::to_string).collect();
                 choices.push(format!(
                     "another behaviour of {}.{}",
-                    change.room, change.name
+                    unmet.room, unmet.name
                 ));
                 return Err(RuleError::Conflict {
                     change: *change,

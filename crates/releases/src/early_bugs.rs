@@ -1,12 +1,12 @@
 //! Bugs of releases before 3.9.1. A few simulated releases have some of them, and every release can get them.
 
-use crate::{Quirk, Release, Rules, Safeguard};
+use crate::{KnownBug, Release, Rules, Safeguard};
 
 const BEFORE_3_9: &[Release] = &[Release::V3_7_2, Release::V3_8_1];
 
-impl Quirk {
-    const fn affecting(self, affects: &'static [Release]) -> Quirk {
-        Quirk { affects, ..self }
+impl KnownBug {
+    const fn affecting(self, affects: &'static [Release]) -> KnownBug {
+        KnownBug { affects, ..self }
     }
 }
 
@@ -15,9 +15,9 @@ macro_rules! missing {
     ($id:literal, $step:ident, $summary:literal, $source:literal) => {
         missing!($id, $step, $summary, $source, "")
     };
-    // The scenario without the suffix shows how it should be.
+    // The scenario without the suffix shows the correct behaviour.
     ($id:literal, $step:ident, $summary:literal, $source:literal, $suffix:literal) => {
-        Quirk {
+        KnownBug {
             id: $id,
             affects: &[],
             field: concat!("safeguards.", stringify!($step)),
@@ -30,7 +30,7 @@ macro_rules! missing {
 }
 
 /// The bugs, ordered by number.
-pub(crate) const EARLY_BUGS: &[Quirk] = &[
+pub(crate) const EARLY_BUGS: &[KnownBug] = &[
     missing!(
         "KAFKA-3968",
         new_segment_names_synced,

@@ -4,15 +4,15 @@ use crate::controller::{CheckpointState, OpenTransactionRecords, TransactionAfte
 use crate::loader::AbortedRecords;
 use crate::raft::{OwnVoteAtStart, VotersAfterCheckpoint, VotersAfterTruncation};
 use crate::release::between;
-use crate::{Quirk, Release, Safeguard};
+use crate::{KnownBug, Release, Safeguard};
 
 /// The releases in which a controller can add itself to the voters.
 const SINCE_AUTO_JOIN: &[Release] = between(Release::V4_2_0, Release::Kip1170);
 /// The releases in which the log contains voter sets.
 const SINCE_KIP_853: &[Release] = between(Release::V3_9_0, Release::Kip1170);
 
-pub(crate) const FOUND_BUGS: &[Quirk] = &[
-    Quirk {
+pub(crate) const FOUND_BUGS: &[KnownBug] = &[
+    KnownBug {
         id: "ABORTED-RECORDS",
         affects: &Release::ALL,
         field: "loader.aborted_records",
@@ -23,7 +23,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/ABORTED-RECORDS.scenario"),
         apply: |rules| rules.loader.aborted_records = AbortedRecords::ForgottenAtFlush,
     },
-    Quirk {
+    KnownBug {
         id: "MISSING-EPOCHS",
         affects: &Release::ALL,
         field: "safeguards.epochs_are_complete",
@@ -34,7 +34,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/MISSING-EPOCHS.scenario"),
         apply: |rules| rules.safeguards.epochs_are_complete = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "OWN-VOTE-OF-NO-VOTER",
         affects: &Release::ALL,
         field: "raft.own_vote_at_start",
@@ -45,7 +45,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/removed-voter-voted-for-itself.scenario"),
         apply: |rules| rules.raft.own_vote_at_start = OwnVoteAtStart::AlwaysCandidate,
     },
-    Quirk {
+    KnownBug {
         id: "PARTIAL-BOOTSTRAP",
         affects: &Release::ALL,
         field: "controller.open_transaction_records",
@@ -58,7 +58,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
             rules.controller.open_transaction_records = OpenTransactionRecords::Counted;
         },
     },
-    Quirk {
+    KnownBug {
         id: "FORGOTTEN-TRANSACTION",
         affects: &Release::ALL,
         field: "controller.transaction_after_leadership",
@@ -71,7 +71,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
             rules.controller.transaction_after_leadership = TransactionAfterLeadership::AsWritten;
         },
     },
-    Quirk {
+    KnownBug {
         id: "RECORD-AFTER-CHECKPOINT",
         affects: &Release::ALL,
         field: "controller.checkpoint_state",
@@ -84,7 +84,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/record-after-a-checkpoint.scenario"),
         apply: |rules| rules.controller.checkpoint_state = CheckpointState::AtNextRecord,
     },
-    Quirk {
+    KnownBug {
         id: "VOTERS-AFTER-CHECKPOINT",
         affects: SINCE_KIP_853,
         field: "raft.voters_after_checkpoint",
@@ -97,7 +97,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
             rules.raft.voters_after_checkpoint = VotersAfterCheckpoint::LastUpToEndOffset;
         },
     },
-    Quirk {
+    KnownBug {
         id: "VOTERS-AFTER-TRUNCATION",
         affects: SINCE_KIP_853,
         field: "raft.voters_after_truncation",
@@ -112,7 +112,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
             rules.raft.voters_after_truncation = VotersAfterTruncation::ReadFromTheOldEnd;
         },
     },
-    Quirk {
+    KnownBug {
         id: "LEADER-WITHOUT-ADDRESS",
         affects: SINCE_KIP_853,
         field: "safeguards.responding_leader_is_followed",
@@ -123,7 +123,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/new-controller-killed-early.scenario"),
         apply: |rules| rules.safeguards.responding_leader_is_followed = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "TIMED-OUT-REMOVAL",
         affects: SINCE_KIP_853,
         field: "safeguards.late_removal_resigns",
@@ -134,7 +134,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/removed-leader-stays.scenario"),
         apply: |rules| rules.safeguards.late_removal_resigns = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "OLD-LEADER-ADDRESS",
         affects: SINCE_KIP_853,
         field: "safeguards.new_leader_address_is_adopted",
@@ -145,7 +145,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/old-address-of-a-leader.scenario"),
         apply: |rules| rules.safeguards.new_leader_address_is_adopted = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "REFUSED-UPGRADE",
         affects: between(Release::V4_1_0, Release::Kip1170),
         field: "safeguards.update_is_checked_first",
@@ -155,7 +155,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/refused-upgrade.scenario"),
         apply: |rules| rules.safeguards.update_is_checked_first = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "STALE-ELR-INDEX",
         affects: between(Release::V4_0_0, Release::Kip1170),
         field: "safeguards.cleared_elr_leaves_index",
@@ -166,7 +166,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/stale-elr-index.scenario"),
         apply: |rules| rules.safeguards.cleared_elr_leaves_index = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "STALE-DIRECTORY-INDEX",
         affects: between(Release::V4_0_0, Release::Kip1170),
         field: "safeguards.deleted_partition_leaves_index",
@@ -177,7 +177,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/stale-directory-index.scenario"),
         apply: |rules| rules.safeguards.deleted_partition_leaves_index = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "ELR-NOT-IN-SNAPSHOT",
         affects: between(Release::V4_0_0, Release::Kip1170),
         field: "safeguards.snapshot_keeps_elr",
@@ -188,7 +188,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/elr-not-in-snapshot.scenario"),
         apply: |rules| rules.safeguards.snapshot_keeps_elr = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "LATE-REGISTRATION",
         affects: &Release::ALL,
         field: "safeguards.replaced_broker_registers_again",
@@ -199,7 +199,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/late-registration.scenario"),
         apply: |rules| rules.safeguards.replaced_broker_registers_again = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "CLOCK-GOES-BACK",
         affects: &Release::ALL,
         field: "safeguards.raft_time_is_monotonic",
@@ -210,7 +210,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/clock-goes-back.scenario"),
         apply: |rules| rules.safeguards.raft_time_is_monotonic = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "SILENT-LEADER",
         affects: SINCE_AUTO_JOIN,
         field: "safeguards.joins_only_a_live_leader",
@@ -221,7 +221,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/observer-of-a-silent-leader.scenario"),
         apply: |rules| rules.safeguards.joins_only_a_live_leader = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "UNSYNCED-TAIL",
         affects: &Release::ALL,
         field: "safeguards.log_is_synced_at_start",
@@ -232,7 +232,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/findings/unsynced-tail.scenario"),
         apply: |rules| rules.safeguards.log_is_synced_at_start = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "CONFIG-OF-A-DELETED-TOPIC",
         affects: between(Release::V3_8_1, Release::Kip1170),
         field: "safeguards.deletion_clears_new_configs",
@@ -243,7 +243,7 @@ pub(crate) const FOUND_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/CONFIG-OF-A-DELETED-TOPIC.scenario"),
         apply: |rules| rules.safeguards.deletion_clears_new_configs = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "LOST-SCRAM-USERS",
         affects: &Release::ALL,
         field: "safeguards.deletion_keeps_other_users",

@@ -79,7 +79,8 @@ pub fn may_be_secret(key: &str) -> bool {
 /// an unknown key is shown only if it looks like one, and if the file has no secret.
 #[doc(hidden)]
 pub fn may_name(key: &str, is_beside_secret: bool) -> bool {
-    let is_in_name = |letter: char| letter.is_ascii_alphanumeric() || "._-".contains(letter);
+    let is_in_name =
+        |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
     is_known_key(key) || (!is_beside_secret && key.contains('.') && key.chars().all(is_in_name))
 }
 
@@ -114,7 +115,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_no_password_of_any_release_may_be_shown() {
+    fn keys_that_are_never_passwords_may_be_shown() {
         for key in [
             "ssl.keystore.password",
             "ssl.keystore.passwrod",
@@ -143,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slip_behind_a_prefix_is_one() {
+    fn a_typo_after_a_prefix_is_an_unknown_key() {
         for key in [
             "listener.name.controller.ssl.keystore.type",
             "listener.name.x.scram-sha-256.sasl.jaas.config",

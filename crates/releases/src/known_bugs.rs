@@ -10,11 +10,11 @@ use crate::found_bugs::FOUND_BUGS;
 use crate::published_bugs::PUBLISHED_BUGS;
 use crate::{Mutant, Release, Rules, mutant};
 
-pub use crate::rules::Quirk;
+pub use crate::rules::KnownBug;
 pub use patches::{PATCHES, Patch};
 
-/// All quirks: those of the simulated releases, those that kraftsim found, and those of early releases.
-pub const QUIRKS: &[Quirk] = &{
+/// All known bugs: those of the simulated releases, those that kraftsim found, and those of early releases.
+pub const KNOWN_BUGS: &[KnownBug] = &{
     let mut all = [PUBLISHED_BUGS[0]; PUBLISHED_BUGS.len() + FOUND_BUGS.len() + EARLY_BUGS.len()];
     let (published, rest) = all.split_at_mut(PUBLISHED_BUGS.len());
     let (found, early) = rest.split_at_mut(FOUND_BUGS.len());
@@ -24,17 +24,17 @@ pub const QUIRKS: &[Quirk] = &{
     all
 };
 
-/// There is no quirk with this name.
+/// There is no known bug with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.text())]
-pub struct UnknownQuirk {
+pub struct UnknownBug {
     /// The given name.
     pub given: String,
-    /// The quirk with the most similar name.
+    /// The known bug with the most similar name.
     pub nearest: &'static str,
 }
 
-impl UnknownQuirk {
+impl UnknownBug {
     /// The reason, if the name may be right and only this build lacks it.
     pub fn hint(&self) -> Option<&'static str> {
         (!mutant::ENABLED && self.given.to_uppercase().starts_with("MUTANT-"))
@@ -59,7 +59,7 @@ impl UnknownQuirk {
     }
 
     fn alternatives(&self) -> String {
-        let known: Vec<&str> = QUIRKS.iter().map(|quirk| quirk.id).collect();
+        let known: Vec<&str> = KNOWN_BUGS.iter().map(|bug| bug.id).collect();
         format!(
             "did you mean {}? Known bugs are {}",
             self.nearest,
@@ -77,14 +77,14 @@ const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UN
 /// Bugs that only the pedantic checks report.
 const PEDANTIC: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
-impl Quirk {
+impl KnownBug {
     /// Whether the bug fails only a run that declares `pedantic`. Other searches do not remove it, which would change their seeds.
     pub fn is_pedantic(&self) -> bool {
         PEDANTIC.contains(&self.id)
     }
 
-    /// Whether the bug harms only runs that leave the fault contract. Its fix changes the timing of many other runs, too. Searches
-    /// therefore do not remove such a bug: a run that then holds would mostly hold by luck.
+    /// Whether the bug affects only runs that violate the fault contract. Searches do not try removing such a bug: its fix
+    /// changes the timing of many runs, so a failure would mostly disappear by chance.
     pub fn is_outside_the_contract(&self) -> bool {
         OUTSIDE_THE_CONTRACT.contains(&self.id)
     }
@@ -95,15 +95,15 @@ impl Quirk {
         DELAYS.contains(&self.id)
     }
 
-    /// Finds a quirk by its name. `kafka-20839` and `20839` are also accepted.
-    pub fn named(given: &str) -> Result<&'static Quirk, UnknownQuirk> {
+    /// Finds a known bug by its name. `kafka-20839` and `20839` are also accepted.
+    pub fn named(given: &str) -> Result<&'static KnownBug, UnknownBug> {
         let wanted = given.to_ascii_uppercase();
-        let found = QUIRKS
+        let found = KNOWN_BUGS
             .iter()
-            .find(|quirk| quirk.id == wanted || quirk.id.strip_prefix("KAFKA-") == Some(&wanted));
-        found.ok_or_else(|| UnknownQuirk {
+            .find(|bug| bug.id == wanted || bug.id.strip_prefix("KAFKA-") == Some(&wanted));
+        found.ok_or_else(|| UnknownBug {
             given: given.to_owned(),
-            nearest: crate::release::nearest(&wanted, QUIRKS.iter().map(|quirk| quirk.id)),
+            nearest: crate::release::nearest(&wanted, KNOWN_BUGS.iter().map(|bug| bug.id)),
         })
     }
 
@@ -125,24 +125,24 @@ impl Release {
 }
 
 impl Rules {
-    /// The rules of a release with its own quirks.
+    /// The rules of a release with its own known bugs.
     pub fn of(release: Release) -> Self {
-        let own = QUIRKS
+        let own = KNOWN_BUGS
             .iter()
-            .filter(|quirk| quirk.is_in(release))
-            .map(|quirk| (quirk.id, quirk))
+            .filter(|bug| bug.is_in(release))
+            .map(|bug| (bug.id, bug))
             .collect();
-        Self::plain(release, release.rule_set()).with_quirks(own)
+        Self::plain(release, release.rule_set()).with_bugs(own)
     }
 
-    /// The rules of the same release with its patches and these quirks. A quirk overrules a patch.
-    fn with_quirks(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
-        let mut rules = self.rebuilt(quirks);
+    /// The rules of the same release with its patches and these known bugs. A known bug overrules a patch.
+    fn with_bugs(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
+        let mut rules = self.rebuilt(active_bugs);
         for patch in PATCHES
             .iter()
             .filter(|patch| patch.release == self.release.base())
         {
-            if rules.quirks().all(|quirk| quirk.field != patch.field) {
+            if rules.active_bugs().all(|bug| bug.field != patch.field) {
                 (patch.apply)(&mut rules);
             }
         }
@@ -161,69 +161,69 @@ impl Rules {
         } else {
             return rules;
         }
-        let (mut quirks, holder) = (
-            self.quirks.clone(),
+        let (mut active_bugs, holder) = (
+            self.active_bugs.clone(),
             if is_on {
                 rules.release
             } else {
                 rules.release.base()
             },
         );
-        quirks.retain(|_, bug| !is_on || !change.is_of(bug.field) || bug.is_in(holder));
-        let own = QUIRKS
+        active_bugs.retain(|_, bug| !is_on || !change.is_of(bug.field) || bug.is_in(holder));
+        let own = KNOWN_BUGS
             .iter()
             .filter(|bug| !is_on && change.is_of(bug.field) && bug.is_in(holder));
-        quirks.extend(own.map(|bug| (bug.id, bug)));
-        rules.with_quirks(quirks)
+        active_bugs.extend(own.map(|bug| (bug.id, bug)));
+        rules.with_bugs(active_bugs)
     }
 
-    /// The same rules with an additional quirk, mutant or [`RuleChange`]. If it is already active, nothing changes.
+    /// The same rules with an additional known bug, mutant or [`RuleChange`]. If it is already active, nothing changes.
     /// The name of a custom release adds its changes, but only to the rules of its base.
-    pub fn with(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
-        if let Ok(change) = quirk.parse() {
+    pub fn with(&self, bug: &str) -> Result<Self, UnknownBug> {
+        if let Ok(change) = bug.parse() {
             return Ok(self.switched(change, true));
         }
-        if let Some(custom) = custom(quirk) {
+        if let Some(custom) = custom(bug) {
             let changes = custom
                 .changes()
                 .iter()
                 .filter(|_| custom.base() == self.release.base());
             return Ok(changes.fold(self.clone(), |rules, change| rules.switched(*change, true)));
         }
-        if let Some(mutant) = Mutant::named(quirk) {
+        if let Some(mutant) = Mutant::named(bug) {
             let mut rules = self.clone();
-            rules.mutants.plant(mutant);
+            rules.mutants.inject(mutant);
             return Ok(rules);
         }
-        let quirk = Quirk::named(quirk)?;
-        let mut quirks = self.quirks.clone();
-        quirks.insert(quirk.id, quirk);
-        Ok(self.with_quirks(quirks))
+        let bug = KnownBug::named(bug)?;
+        let mut active_bugs = self.active_bugs.clone();
+        active_bugs.insert(bug.id, bug);
+        Ok(self.with_bugs(active_bugs))
     }
 
-    /// The same rules without this quirk, mutant or [`RuleChange`]. If it is not active, nothing changes.
-    pub fn without(&self, quirk: &str) -> Result<Self, UnknownQuirk> {
-        if let Ok(change) = quirk.parse() {
+    /// The same rules without this known bug, mutant or [`RuleChange`]. If it is not active, nothing changes.
+    pub fn without(&self, bug: &str) -> Result<Self, UnknownBug> {
+        if let Ok(change) = bug.parse() {
             return Ok(self.switched(change, false));
         }
-        if let Some(custom) = custom(quirk) {
+        if let Some(custom) = custom(bug) {
             return Ok(custom
                 .changes()
                 .iter()
                 .fold(self.clone(), |rules, change| rules.switched(*change, false)));
         }
-        if let Some(mutant) = Mutant::named(quirk) {
+        if let Some(mutant) = Mutant::named(bug) {
             let mut rules = self.clone();
             rules.mutants.remove(mutant);
             return Ok(rules);
         }
-        let mut quirks = self.quirks.clone();
-        quirks.remove(Quirk::named(quirk)?.id);
-        Ok(self.with_quirks(quirks))
+        let mut active_bugs = self.active_bugs.clone();
+        active_bugs.remove(KnownBug::named(bug)?.id);
+        Ok(self.with_bugs(active_bugs))
     }
 
-    /// The id of a quirk, a mutant or a change that [`Self::with`] accepts.
-    pub fn known_bug(given: &str) -> Result<&'static str, UnknownQuirk> {
+    /// The id of a known bug, a mutant or a change that [`Self::with`] accepts.
+    pub fn known_bug(given: &str) -> Result<&'static str, UnknownBug> {
         if let Ok(change) = given.parse::<RuleChange>() {
             return Ok(change.id());
         }
@@ -232,7 +232,7 @@ impl Rules {
         }
         match Mutant::named(given) {
             Some(mutant) => Ok(mutant.name()),
-            None => Quirk::named(given).map(|quirk| quirk.id),
+            None => KnownBug::named(given).map(|bug| bug.id),
         }
     }
 }
@@ -242,7 +242,7 @@ fn custom(name: &str) -> Option<Release> {
 }
 
 impl Release {
-    /// The rules of this release with its own quirks.
+    /// The rules of this release with its own known bugs.
     pub fn rules(self) -> Rules {
         Rules::of(self)
     }

@@ -1,14 +1,14 @@
 //! The differences between releases as data: [`Release`] -> [`Rules`], and known bugs.
 //!
 //! Every field of [`Rules`] is a small enum with the existing behaviours. The code that follows a rule matches on it
-//! at one place. A known bug is a [`Quirk`]. It sets one field to its deviant behaviour, in the releases that have
+//! at one place. A [`KnownBug`] sets one field to its deviant behaviour, in the releases that have
 //! the bug and in those to which it is added. No other crate compares releases.
 //!
 //! This crate does not know logs, disks, messages or time, and does not carry out any rule.
 //!
 //! Reading order: [`release`] (the releases that can be simulated), [`rule`] (the structure of a rule), the rules of
 //! each crate ([`config`], [`storage`], [`bootstrap`], [`raft`], [`listener`], [`controller`], [`replication`],
-//! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`quirk`], [`mod@mutant`] (injected
+//! [`loader`]), [`safeguards`] (steps that Kafka once lacked), [`rules`] (all rules of one release), [`known_bugs`], [`mod@mutant`] (injected
 //! bugs that Kafka never had), [`variation`] (rules that are changed on purpose), [`RuleChange`] (rules that a user chooses).
 //! There are also some tables: [`definitions`] (keys of
 //! `server.properties`), [`keys`] (their names, and which of them are secret), [`topic_configs`],
@@ -30,6 +30,7 @@ pub mod bootstrap;
 mod change;
 pub mod classes;
 pub mod client;
+mod compat;
 pub mod config;
 mod conflicts;
 pub mod controller;
@@ -38,12 +39,12 @@ mod early_bugs;
 mod found_bugs;
 mod interned;
 pub mod keys;
+pub mod known_bugs;
 pub mod listener;
 pub mod loader;
 pub mod mutant;
 mod names;
 mod published_bugs;
-pub mod quirk;
 pub mod raft;
 pub mod release;
 pub mod replication;
@@ -64,11 +65,11 @@ pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
 pub use keys::{is_known_key, known_keys, may_be_secret, may_name, of_listener};
+pub use known_bugs::{KNOWN_BUGS, KnownBug, UnknownBug};
 pub use listener::ListenerRules;
 pub use loader::LoaderRules;
 pub use mutant::{Mutant, Mutants};
 pub use names::RuleError;
-pub use quirk::{QUIRKS, Quirk, UnknownQuirk};
 pub use raft::RaftRules;
 pub use release::{CustomRelease, Release, RuleSet, UnknownRelease, nearest};
 pub use replication::ReplicationRules;
@@ -78,3 +79,6 @@ pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
 pub use supported_configs::SupportedConfigs;
 pub use variation::{RuleInForce, Variation};
+
+#[doc(hidden)]
+pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};

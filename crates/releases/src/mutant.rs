@@ -1,4 +1,4 @@
-//! Planted bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
+//! Injected bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
 //!
 //! No release has a mutant. `--with MUTANT-…` adds one to every release, in a scenario `with MUTANT-…`. The model asks
 //! [`mutant!`](crate::mutant!) at one place: where the bug is.
@@ -18,7 +18,7 @@ macro_rules! mutant {
 /// What a mutant damages. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
-    /// The process believes something that its files do not say.
+    /// The state in memory differs from the state on disk.
     Memory,
     /// A metadata transaction that stays open, or is aborted.
     Transactions,
@@ -78,7 +78,7 @@ impl Damage {
 
 macro_rules! mutants {
     ($($damage:ident { $($variant:ident $name:literal in $place:literal: $summary:literal;)* })*) => {
-        /// A planted bug.
+        /// A bug that Kafka never had, injected to test the invariants.
         #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
         pub enum Mutant {
             $($(#[doc = $summary] $variant,)*)*
@@ -322,18 +322,18 @@ mutants! {
     }
 }
 
-/// The planted mutants of a process.
+/// The injected mutants of a process.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Mutants(u128);
 
 impl Mutants {
-    /// Whether this mutant is planted.
+    /// Whether this mutant is injected.
     #[inline]
     pub fn has(self, mutant: Mutant) -> bool {
         self.0 & mutant.bit() != 0
     }
 
-    pub(crate) fn plant(&mut self, mutant: Mutant) {
+    pub(crate) fn inject(&mut self, mutant: Mutant) {
         self.0 |= mutant.bit();
     }
 

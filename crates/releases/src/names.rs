@@ -15,8 +15,9 @@ pub enum RuleError {
         "`{0}` is not RULE=BEHAVIOUR, as in both_files=LegacyFile; `kraftsim explain activation` lists the rules of activation"
     )]
     Syntax(String),
-    /// `choices` are some rules of the component that has the most similar one, which is the first.
-    #[error("there is no rule `{given}`: did you mean {}? Among the rules of its component are {}; `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
+    /// `choices` are rules of one component, beginning with the most similar name.
+    #[error("there is no rule `{given}`: did you mean {}? Among the rules of its component are {}; \
+         `kraftsim explain` lists all rules", choices[0], choices.join(", "))]
     UnknownRule { given: String, choices: Vec<String> },
     #[error("several rules are named `{given}`: choose one of {}", choices.join(", "))]
     AmbiguousRule { given: String, choices: Vec<String> },
@@ -89,9 +90,11 @@ impl RuleChange {
                     rule.rsplit('.').next().unwrap_or(rule),
                     rows.iter().map(|row| row.name),
                 );
-                let room = rows.iter().find(|row| row.name == near).map(|row| row.room);
-                let mut choices: Vec<&RuleRow> =
-                    rows.iter().filter(|row| Some(row.room) == room).collect();
+                let component = rows.iter().find(|row| row.name == near).map(|row| row.room);
+                let mut choices: Vec<&RuleRow> = rows
+                    .iter()
+                    .filter(|row| Some(row.room) == component)
+                    .collect();
                 choices.sort_by_key(|row| row.name != near);
                 let choices = choices
                     .into_iter()
@@ -151,10 +154,10 @@ impl Release {
     ///
     /// If a rule gets two behaviours, or if the model cannot run the combination.
     pub fn with_rules(self, changes: &[RuleChange]) -> Result<Release, RuleError> {
-        for (at, change) in changes.iter().enumerate() {
+        for (index, change) in changes.iter().enumerate() {
             let contradicts =
                 |other: &&RuleChange| other.is_of_same_rule(*change) && *other != change;
-            if let Some(other) = changes[..at].iter().find(contradicts) {
+            if let Some(other) = changes[..index].iter().find(contradicts) {
                 return Err(RuleError::Twice(*other, *change));
             }
         }
@@ -269,7 +272,7 @@ mod tests {
         let own: Release = "3.9.2+empty-log-test=metadata-version-unknown"
             .parse()
             .unwrap();
-        assert!(own.rules().quirks().all(|bug| bug.id != "KAFKA-20839"));
+        assert!(own.rules().active_bugs().all(|bug| bug.id != "KAFKA-20839"));
         assert_eq!(
             own.rules().with("KAFKA-20839").unwrap().rows(),
             Release::V3_9_2.rules().rows()

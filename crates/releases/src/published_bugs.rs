@@ -10,10 +10,10 @@ use crate::raft::{
 };
 use crate::release::between;
 use crate::storage::{FormatKRaftVersion, StaticVotersWithDynamicFlag};
-use crate::{Quirk, Release, Safeguard};
+use crate::{KnownBug, Release, Safeguard};
 
-pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
-    Quirk {
+pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
+    KnownBug {
         id: "KAFKA-12619",
         affects: &[],
         field: "raft.commit_epoch",
@@ -24,7 +24,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-12619.scenario"),
         apply: |rules| rules.raft.commit_epoch = CommitEpoch::AnyEpoch,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-14145",
         affects: between(Release::V3_7_2, Release::V4_0_2),
         field: "raft.high_watermark_news",
@@ -34,7 +34,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-14145-not-on-4.1.2.scenario"),
         apply: |rules| rules.raft.high_watermark_news = HighWatermarkNews::WithNextData,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-15489",
         affects: &[],
         field: "raft.check_quorum",
@@ -44,7 +44,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-15489.scenario"),
         apply: |rules| rules.raft.check_quorum = CheckQuorum::Unchecked,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-16144",
         affects: &[],
         field: "raft.check_quorum",
@@ -53,7 +53,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-16144.scenario"),
         apply: |rules| rules.raft.check_quorum = CheckQuorum::CheckedByOneVoterToo,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-16530",
         affects: &[],
         field: "raft.leader_outside_voters",
@@ -62,7 +62,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-16530.scenario"),
         apply: |rules| rules.raft.leader_outside_voters = LeaderOutsideVoters::Counted,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-18281",
         affects: &[Release::V3_9_0],
         field: "config.wildcard_controller_listener",
@@ -74,7 +74,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
             rules.config.wildcard_controller_listener = WildcardControllerListener::Refused;
         },
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-18345",
         affects: &[
             Release::V3_7_2,
@@ -90,7 +90,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-18345.scenario"),
         apply: |rules| rules.raft.election_backoff = ElectionBackoff::SoonTheSame,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-18979",
         affects: between(Release::V3_7_2, Release::V3_9_2),
         field: "controller.kraft_version_feature_record",
@@ -103,7 +103,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
             rules.controller.kraft_version_feature_record = KRaftVersionFeatureRecord::Stored;
         },
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19192",
         affects: &[Release::V4_0_0],
         field: "bootstrap.legacy_file_level",
@@ -113,7 +113,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-19192.scenario"),
         apply: |rules| rules.bootstrap.legacy_file_level = LegacyFileLevel::CheckedAtStart,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19354",
         affects: between(Release::V3_7_2, Release::V4_1_2),
         field: "raft.observer_fetch_timeout",
@@ -125,7 +125,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
             rules.raft.observer_fetch_timeout = ObserverFetchTimeout::AsksBootstrapServers;
         },
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19489",
         affects: &[
             Release::V3_9_0,
@@ -145,7 +145,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
             rules.storage.static_voters_with_dynamic_flag = StaticVotersWithDynamicFlag::Accepted;
         },
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19719",
         affects: &[
             Release::V3_9_1,
@@ -161,7 +161,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-19719.scenario"),
         apply: |rules| rules.storage.kraft_version = FormatKRaftVersion::WithQuorumFlag,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19964",
         affects: between(Release::V3_7_2, Release::V4_3_2),
         field: "loader.unknown_features",
@@ -173,7 +173,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         apply: |rules| rules.loader.unknown_features = UnknownFeatures::CalledOldest,
     },
     // The releases up to 4.2.0 have this bug. Their models get it only on request, because stored scenarios wait for such a registration.
-    Quirk {
+    KnownBug {
         id: "KAFKA-20247",
         affects: &[],
         field: "safeguards.registration_is_retried",
@@ -185,7 +185,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20247.scenario"),
         apply: |rules| rules.safeguards.registration_is_retried = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-20380",
         affects: between(Release::V3_9_0, Release::V4_2_0),
         field: "config.unadvertised_controller",
@@ -196,7 +196,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20380.scenario"),
         apply: |rules| rules.config.unadvertised_controller = UnadvertisedController::AtMachineName,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-20839",
         affects: between(Release::V3_7_2, Release::V4_0_2),
         field: "controller.empty_log_test",
@@ -207,7 +207,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20839.scenario"),
         apply: |rules| rules.controller.empty_log_test = EmptyLogTest::NoRecordEverReplayed,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-19497",
         affects: between(Release::V4_0_0, Release::V4_1_2),
         field: "safeguards.deleted_topic_leaves_delta",
@@ -218,7 +218,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-19497.scenario"),
         apply: |rules| rules.safeguards.deleted_topic_leaves_delta = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-20895",
         affects: between(Release::V4_0_0, Release::Kip1170),
         field: "safeguards.resignation_frees_pre_vote",
@@ -228,7 +228,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20895.scenario"),
         apply: |rules| rules.safeguards.resignation_frees_pre_vote = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-20914",
         affects: &Release::ALL,
         field: "safeguards.deposed_leader_ends_fetches",
@@ -238,7 +238,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20914.scenario"),
         apply: |rules| rules.safeguards.deposed_leader_ends_fetches = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-21252",
         affects: &Release::ALL,
         field: "safeguards.factor_is_of_partition_zero",
@@ -247,7 +247,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-21252.scenario"),
         apply: |rules| rules.safeguards.factor_is_of_partition_zero = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-21657",
         affects: &Release::ALL,
         field: "safeguards.observer_ignores_expired_timer",
@@ -256,7 +256,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-21657.scenario"),
         apply: |rules| rules.safeguards.observer_ignores_expired_timer = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-13503",
         affects: &Release::ALL,
         field: "safeguards.min_isr_of_brokers_is_validated",
@@ -266,7 +266,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-13503.scenario"),
         apply: |rules| rules.safeguards.min_isr_of_brokers_is_validated = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-18907",
         affects: &Release::ALL,
         field: "safeguards.config_bytes_are_limited",
@@ -276,7 +276,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-18907.scenario"),
         apply: |rules| rules.safeguards.config_bytes_are_limited = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-20532",
         affects: &Release::ALL,
         field: "safeguards.config_values_are_trimmed",
@@ -286,7 +286,7 @@ pub(crate) const PUBLISHED_BUGS: &[Quirk] = &[
         scenario: Some("simulations/museum/KAFKA-20532.scenario"),
         apply: |rules| rules.safeguards.config_values_are_trimmed = Safeguard::Missing,
     },
-    Quirk {
+    KnownBug {
         id: "KAFKA-21129",
         affects: &Release::ALL,
         field: "safeguards.last_append_has_records",

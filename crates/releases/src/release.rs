@@ -12,7 +12,7 @@ mod unknown;
 pub use custom::CustomRelease;
 pub use unknown::{UnknownRelease, nearest};
 
-/// Rules that several patch releases share. Quirks and [patches](crate::quirk::PATCHES) describe the differences between them.
+/// Rules that several patch releases share. Known bugs and [patches](crate::known_bugs::PATCHES) describe the differences between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RuleSet {
     /// Kafka 3.7.x.
@@ -248,7 +248,7 @@ impl Release {
         }
     }
 
-    /// The rules of this release without its quirks.
+    /// The rules of this release without its known bugs.
     pub fn rule_set(self) -> RuleSet {
         match self {
             Release::V3_7_2 => RuleSet::V3_7,

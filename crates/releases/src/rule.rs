@@ -83,7 +83,7 @@ macro_rules! behaviours {
 macro_rules! rules {
     (
         $(#[doc = $about:literal])+
-        $name:ident, $room:literal {
+        $name:ident, $component:literal {
             $(
                 $(#[doc = $question:literal])+
                 $field:ident: $kind:ident = $oldest:ident $(, since $since:ident $newer:ident)*;
@@ -96,7 +96,7 @@ macro_rules! rules {
         pub struct $name { $( $(#[doc = $question])+ pub $field: $kind, )+ }
 
         impl $name {
-            /// The rules of this component in a rule set, without any quirk.
+            /// The rules of this component in a rule set, without any known bug.
             pub(crate) fn of(rule_set: $crate::RuleSet) -> Self {
                 $name { $(
                     $field: $crate::rule::in_force(
@@ -107,10 +107,10 @@ macro_rules! rules {
                 )+ }
             }
 
-            /// Gives another behaviour to each rule for which `is_varied` accepts the room, the name and the behaviour.
+            /// Gives another behaviour to each rule for which `is_varied` accepts the component, the name and the behaviour.
             pub(crate) fn vary(&mut self, is_varied: &dyn Fn([&'static str; 3]) -> bool, choice: u64) {
                 use $crate::rule::Behaviours as _;
-                $( if is_varied([$room, stringify!($field), self.$field.behaviour().name]) {
+                $( if is_varied([$component, stringify!($field), self.$field.behaviour().name]) {
                     self.$field = self.$field.other(choice);
                 } )+
             }
@@ -118,7 +118,7 @@ macro_rules! rules {
             /// Applies a change, if it is about a rule of this component.
             pub(crate) fn apply(&mut self, change: $crate::RuleChange) {
                 use $crate::rule::Behaviours as _;
-                $( if (change.room, change.name) == ($room, stringify!($field)) {
+                $( if (change.room, change.name) == ($component, stringify!($field)) {
                     let mut all = (0..<$kind>::ALL.len() as u64).map(|choice| self.$field.other(choice));
                     self.$field = all.find(|value| value.behaviour().name == change.behaviour).unwrap_or(self.$field);
                 } )+
@@ -129,7 +129,7 @@ macro_rules! rules {
                 use $crate::rule::Behaviours as _;
                 vec![ $(
                     $crate::RuleRow {
-                        room: $room,
+                        room: $component,
                         name: stringify!($field),
                         question: concat!($($question),+).trim_ascii(),
                         source: $source,

@@ -1,4 +1,4 @@
-//! All rules of one release, including its active quirks.
+//! All rules of one release, including its active known bugs.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,9 @@ use crate::{
     RaftRules, Release, ReplicationRules, RuleChange, RuleRow, RuleSet, SafeguardRules,
     StorageRules,
 };
+
+#[doc(hidden)]
+pub use crate::compat::quirk::Quirk;
 
 /// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
 /// during its life.
@@ -36,10 +39,10 @@ pub struct Rules {
     pub loader: LoaderRules,
     /// Steps and checks that Kafka once lacked.
     pub safeguards: SafeguardRules,
-    pub(crate) quirks: BTreeMap<&'static str, &'static Quirk>,
+    pub(crate) active_bugs: BTreeMap<&'static str, &'static KnownBug>,
     /// The changes of a custom release that [`Self::without`] has switched off.
     pub(crate) suspended: Vec<RuleChange>,
-    /// Planted bugs, which no release has.
+    /// Injected bugs, which no release has.
     pub mutants: Mutants,
     /// How long a leader may delay the response to a fetch, in ms. Every server has 500; only Kafka's tests choose another time
     /// (`4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
@@ -47,7 +50,7 @@ pub struct Rules {
 }
 
 impl Rules {
-    /// The rules of a rule set without any quirk. `release` is the name for them.
+    /// The rules of a rule set without any known bug. `release` is the name for them.
     pub(crate) fn plain(release: Release, rule_set: RuleSet) -> Self {
         Rules {
             release,
@@ -65,19 +68,19 @@ impl Rules {
             replication: ReplicationRules::of(rule_set),
             loader: LoaderRules::of(rule_set),
             safeguards: SafeguardRules::of(rule_set),
-            quirks: BTreeMap::new(),
+            active_bugs: BTreeMap::new(),
             suspended: Vec::new(),
             mutants: Mutants::default(),
             max_fetch_wait_ms: 500,
         }
     }
 
-    pub(crate) fn rebuilt(&self, quirks: BTreeMap<&'static str, &'static Quirk>) -> Self {
+    pub(crate) fn rebuilt(&self, active_bugs: BTreeMap<&'static str, &'static KnownBug>) -> Self {
         let mut rules = Self::plain(self.release, self.release.rule_set());
-        for quirk in quirks.values() {
-            (quirk.apply)(&mut rules);
+        for bug in active_bugs.values() {
+            (bug.apply)(&mut rules);
         }
-        rules.quirks = quirks;
+        rules.active_bugs = active_bugs;
         rules.mutants = self.mutants;
         rules.suspended.clone_from(&self.suspended);
         rules.max_fetch_wait_ms = self.max_fetch_wait_ms;
@@ -88,7 +91,8 @@ impl Rules {
     pub(crate) fn apply_changes(&mut self) {
         let mut changes = self.release.changes().to_vec();
         changes.retain(|change| {
-            !self.suspended.contains(change) && self.quirks().all(|bug| !change.is_of(bug.field))
+            !self.suspended.contains(change)
+                && self.active_bugs().all(|bug| !change.is_of(bug.field))
         });
         if changes.is_empty() {
             return;
@@ -108,15 +112,15 @@ impl Rules {
         self.align_deletion(&before);
     }
 
-    /// Whether this mutant is planted.
+    /// Whether this mutant is injected.
     #[inline]
     pub fn has(&self, mutant: Mutant) -> bool {
         self.mutants.has(mutant)
     }
 
-    /// The active quirks, ordered by number.
-    pub fn quirks(&self) -> impl Iterator<Item = &'static Quirk> + '_ {
-        self.quirks.values().copied()
+    /// The active known bugs, ordered by number.
+    pub fn active_bugs(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
+        self.active_bugs.values().copied()
     }
 
     /// All rules with the behaviour that applies, grouped by component.
@@ -138,12 +142,12 @@ impl Rules {
 
 /// A known bug of some releases. It sets one field of the rules to its deviant behaviour.
 #[derive(Clone, Copy)]
-pub struct Quirk {
+pub struct KnownBug {
     /// Kafka's number of the bug, such as `KAFKA-20839`, or a name if there is no number.
     pub id: &'static str,
     /// The releases with this bug.
     pub affects: &'static [Release],
-    /// The affected rule, as `room.field`.
+    /// The affected rule, as `component.field`.
     pub field: &'static str,
     /// Description of the bug and of the events that lead to it.
     pub summary: &'static str,
@@ -154,7 +158,7 @@ pub struct Quirk {
     pub(crate) apply: fn(&mut Rules),
 }
 
-impl std::fmt::Debug for Quirk {
+impl std::fmt::Debug for KnownBug {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(self.id)
     }

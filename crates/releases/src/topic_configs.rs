@@ -186,7 +186,8 @@ const TOPIC_CONFIGS: &[TopicConfig] = &[
     config("local.retention.bytes", long(-2), "-2", &[same("log.local.retention.bytes")]),
     config("local.retention.ms", long(-2), "-2", &[same("log.local.retention.ms")]),
     config("max.compaction.lag.ms", long(1), "9223372036854775807", &[same("log.cleaner.max.compaction.lag.ms")]),
-    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[same("max.decompressed.message.bytes")]).since(V4_4).also_in(&[Release::V4_2_2, Release::V4_3_2]),
+    config("max.decompressed.message.bytes", Number(1, 2_147_483_639), "2147483639", &[same("max.decompressed.message.bytes")])
+        .since(V4_4).also_in(&[Release::V4_2_2, Release::V4_3_2]),
     config("max.message.bytes", int(0), "1048588", &[same("message.max.bytes")]),
     config("message.downconversion.enable", Boolean, "true", &[same("log.message.downconversion.enable")]).until(V3_9),
     config("message.format.version", Text, "3.0-IV1", &[same("log.message.format.version")]).until(V3_9),
@@ -236,7 +237,7 @@ mod tests {
     }
 
     #[test]
-    fn what_changed_between_lines() {
+    fn configs_differ_between_lines() {
         let default = |line| {
             TopicConfig::named(line, "message.timestamp.after.max.ms")
                 .unwrap()

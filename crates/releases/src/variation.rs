@@ -4,10 +4,10 @@ use std::fmt;
 
 use crate::{RuleRow, Rules};
 
-/// One of the things that make up the behaviour of a release.
+/// A rule or a known bug that is active in a release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RuleInForce {
-    /// The room and the name of a rule, and the name of the behaviour that applies.
+    /// The component, the rule's name, and the name of its current behaviour.
     Rule([&'static str; 3]),
     /// The id of an active known bug.
     Quirk(&'static str),
@@ -16,7 +16,9 @@ pub enum RuleInForce {
 impl fmt::Display for RuleInForce {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            RuleInForce::Rule([room, name, behaviour]) => write!(f, "{room}.{name} = {behaviour}"),
+            RuleInForce::Rule([component, name, behaviour]) => {
+                write!(f, "{component}.{name} = {behaviour}")
+            }
             RuleInForce::Quirk(id) => f.write_str(id),
         }
     }
@@ -35,12 +37,15 @@ impl Rules {
     pub fn in_force(&self) -> Vec<RuleInForce> {
         let is_free = |row: &RuleRow| {
             let field = Some((row.room, row.name));
-            row.behaviours.len() > 1 && self.quirks().all(|bug| bug.field.split_once('.') != field)
+            row.behaviours.len() > 1
+                && self
+                    .active_bugs()
+                    .all(|bug| bug.field.split_once('.') != field)
         };
         let rules = self.rows().into_iter().filter(is_free);
         let rules = rules.map(|row| RuleInForce::Rule([row.room, row.name, row.behaviour.name]));
         rules
-            .chain(self.quirks().map(|bug| RuleInForce::Quirk(bug.id)))
+            .chain(self.active_bugs().map(|bug| RuleInForce::Quirk(bug.id)))
             .collect()
     }
 

@@ -6,7 +6,7 @@ use releases::raft::RaftApiVersions;
 const FACTS: &str = include_str!("../../../tests/facts/kraft_rpcs.tsv");
 
 #[test]
-fn every_release_speaks_what_its_jars_say() {
+fn rpc_versions_match_the_jars() {
     let header: Vec<&str> = FACTS
         .lines()
         .next()

@@ -18,7 +18,7 @@ use crate::{cluster, envelope, lenient};
 
 message! {
     /// The request of `API_VERSIONS`.
-    pub struct Greeting {
+    pub struct ApiVersionsRequest {
         software_name: String = "clientSoftwareName", since 3;
         software_version: String = "clientSoftwareVersion", since 3;
         cluster_id: Option<String> = "clusterId", since 5;
@@ -26,7 +26,7 @@ message! {
     }
 }
 
-impl Greeting {
+impl ApiVersionsRequest {
     /// Source: `isValid` in `4.4:clients/…/ApiVersionsRequest.java`.
     fn is_valid(&self, version: i16) -> bool {
         let is_plain = |c: char| c.is_ascii_alphanumeric();
@@ -96,7 +96,7 @@ pub(crate) fn api_versions(
         let form = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, own);
         return Ok(prefix.response(&form, api_versions_layout(0))?);
     }
-    let greeting: Greeting = RequestPrefix::request(frame, layout)?;
+    let greeting: ApiVersionsRequest = RequestPrefix::request(frame, layout)?;
     if mode == Mode::Kafka && !greeting.is_valid(prefix.version) {
         return Ok(prefix.response(
             &ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []),
@@ -109,7 +109,7 @@ pub(crate) fn api_versions(
     let supported = supported
         .iter()
         .map(|(name, range)| (*name, range.min..=range.max));
-    let mut finalized = node.told_features();
+    let mut finalized = node.finalized_features();
     if rules.controller.kraft_version_feature_record != KRaftVersionFeatureRecord::Stored {
         finalized
             .levels

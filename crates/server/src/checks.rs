@@ -21,18 +21,18 @@ const SECURITY_PROTOCOLS: std::ops::RangeInclusive<i16> = 0..=3;
 
 message! {
     /// The request of `DESCRIBE_QUORUM`, for any partitions.
-    pub struct AskedQuorums {
-        topics: Vec<AskedTopic> = "topics", since 0;
+    pub struct RequestedQuorums {
+        topics: Vec<RequestedTopic> = "topics", since 0;
     }
 
     /// A topic of that request.
-    pub struct AskedTopic {
+    pub struct RequestedTopic {
         name: String = "topicName", since 0;
-        partitions: Vec<AskedPartition> = "partitions", since 0;
+        partitions: Vec<RequestedPartition> = "partitions", since 0;
     }
 
     /// A partition of that request.
-    pub struct AskedPartition {
+    pub struct RequestedPartition {
         index: i32 = "partitionIndex", since 0;
     }
 
@@ -101,14 +101,14 @@ pub(crate) fn other_partition(
 
 fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Rejection> {
     let layout = Layout::flexible(prefix.version);
-    let asked: AskedQuorums = RequestPrefix::request(frame, layout)?;
-    let unknown = |asked: &AskedPartition| UnknownPartition {
-        index: asked.index,
+    let requested: RequestedQuorums = RequestPrefix::request(frame, layout)?;
+    let unknown = |requested: &RequestedPartition| UnknownPartition {
+        index: requested.index,
         error_code: Errors::UNKNOWN_TOPIC_OR_PARTITION,
         error_message: Some("only the metadata partition has a quorum".to_owned()),
         ..UnknownPartition::default()
     };
-    let topics = asked.topics.into_iter().map(|topic| UnknownTopic {
+    let topics = requested.topics.into_iter().map(|topic| UnknownTopic {
         partitions: topic.partitions.iter().map(unknown).collect(),
         name: topic.name,
         ..UnknownTopic::default()

@@ -26,7 +26,7 @@ pub(crate) struct Client {
     opened: u64,
 }
 
-/// Requests share a connection if this is the same. A registration has its own, so that it never delays a fetch.
+/// The key of a connection. Registrations have their own connection, so that they never delay a fetch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Target {
     address: Address,
@@ -37,7 +37,7 @@ struct Target {
 #[derive(Debug)]
 struct Link {
     target: Target,
-    /// What the other side serves; `None` until it has said so.
+    /// The API versions that the peer serves; `None` until the handshake is complete.
     versions: Option<Vec<ApiVersionForm>>,
     /// In the order of their responses.
     requests: VecDeque<OpenRequest>,

@@ -7,7 +7,7 @@ use protocol::Address;
 use protocol::wire::{DecodeError, EncodeError};
 use records::NodeId;
 
-/// Everything that can change a server. Frames come without their size.
+/// Everything that can change a server. Frames come without their size prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Input {

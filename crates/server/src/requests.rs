@@ -44,7 +44,7 @@ struct Pending {
     peer: Option<NodeId>,
 }
 
-/// What becomes of a request.
+/// Whether a request was answered at once or passed to the node.
 enum Routed {
     Answered(Bytes),
     ToNode(Box<(Pending, Payload)>),

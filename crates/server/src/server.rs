@@ -27,7 +27,7 @@ impl Server {
         }
     }
 
-    /// The next input that only time causes, and its time. Threads that are due take turns, so that none starves.
+    /// The next timer-driven input, and when it is due. Threads that are due take turns, so that none starves.
     pub fn next_due(&self, node: &Node, now: Time) -> (Time, Input) {
         let threads = Thread::ALL
             .into_iter()

@@ -8,12 +8,20 @@ impl FormatError {
     pub fn frozen_text(&self) -> String {
         match self {
             Self::Refused(Refusal::NoQuorumFlag) => no_quorum_flag("be told of"),
-            Self::Refused(Refusal::KRaftVersionOfDynamicQuorum) => format!("kraft.version 0 was asked for, but {DYNAMIC_NEEDS_1}"),
-            Self::Refused(Refusal::KRaftVersionOfStaticQuorum { level }) => format!("kraft.version {level} was asked for, but {STATIC_NEEDS_0}"),
+            Self::Refused(Refusal::KRaftVersionOfDynamicQuorum) => {
+                format!("kraft.version 0 was asked for, but {DYNAMIC_NEEDS_1}")
+            }
+            Self::Refused(Refusal::KRaftVersionOfStaticQuorum { level }) => {
+                format!("kraft.version {level} was asked for, but {STATIC_NEEDS_0}")
+            }
             Self::Refused(Refusal::InitialControllers(Twice { id })) => format!(
                 "--initial-controllers: node {id} stands twice among the voters: give each id once"
             ),
-            Self::Refused(Refusal::InitialControllers(Number { found, field, value })) => format!(
+            Self::Refused(Refusal::InitialControllers(Number {
+                found,
+                field,
+                value,
+            })) => format!(
                 "--initial-controllers: voter `{found}`: `{value}` is no {field}; expected ID@HOST:PORT:DIRECTORY-ID"
             ),
             _ => self.to_string(),

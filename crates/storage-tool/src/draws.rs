@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn what_is_prescribed_comes_first() {
+    fn prescribed_values_come_first() {
         let id = |byte: u8| Uuid::from_bytes([byte; 16]);
         let mut draws = Prescribed::over(SeededDraws::new(Rng::from_seed(1), 7));
         assert_eq!(draws.now_ms(), 7);

@@ -25,7 +25,7 @@ impl DynamicVoter {
     pub fn new(id: NodeId, host: &str, port: u16, directory_id: Uuid) -> Self {
         DynamicVoter {
             id,
-            host: as_java_shows(host),
+            host: normalize_host(host),
             port,
             directory_id,
         }
@@ -47,7 +47,11 @@ pub enum DynamicVotersError {
     Twice { id: NodeId },
     /// The `field` of an item, its node id or its port, has an invalid value.
     #[error("voter `{found}`: `{value}` is not a {field}; expected ID@HOST:PORT:DIRECTORY-ID")]
-    Number { found: String, field: &'static str, value: String },
+    Number {
+        found: String,
+        field: &'static str,
+        value: String,
+    },
     /// An item is malformed in another way.
     #[error("voter `{found}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
     Item {
@@ -90,9 +94,18 @@ impl FromStr for DynamicVoters {
 }
 
 fn voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
-    let malformed = |problem: &str| DynamicVotersError::Item { found: text.to_owned(), problem: problem.to_owned() };
-    let invalid = |field, value: &str| DynamicVotersError::Number { found: text.to_owned(), field, value: value.to_owned() };
-    let (id, rest) = text.split_once('@').ok_or_else(|| malformed("it has no `@` after the id"))?;
+    let malformed = |problem: &str| DynamicVotersError::Item {
+        found: text.to_owned(),
+        problem: problem.to_owned(),
+    };
+    let invalid = |field, value: &str| DynamicVotersError::Number {
+        found: text.to_owned(),
+        field,
+        value: value.to_owned(),
+    };
+    let (id, rest) = text
+        .split_once('@')
+        .ok_or_else(|| malformed("it has no `@` after the id"))?;
     let id: i32 = whole_number(id).ok_or_else(|| invalid("node id", id))?;
     if id < 0 {
         return Err(malformed(&format!("the node id {id} is negative")));
@@ -101,12 +114,17 @@ fn voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
         Some(rest) => rest
             .split_once(']')
             .ok_or_else(|| malformed("its host begins with `[` but no `]` follows"))?,
-        None => rest.split_at(rest.find(':').ok_or_else(|| malformed("it has no `:` after the host"))?),
+        None => rest.split_at(
+            rest.find(':')
+                .ok_or_else(|| malformed("it has no `:` after the host"))?,
+        ),
     };
     let rest = rest
         .strip_prefix(':')
         .ok_or_else(|| malformed("it has no `:` after the host"))?;
-    let (port, directory_id) = rest.split_once(':').ok_or_else(|| malformed("it has no `:` after the port"))?;
+    let (port, directory_id) = rest
+        .split_once(':')
+        .ok_or_else(|| malformed("it has no `:` after the port"))?;
     let port = whole_number::<i32>(port)
         .and_then(|number| u16::try_from(number).ok())
         .ok_or_else(|| invalid("port", port))?;
@@ -118,7 +136,7 @@ fn voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
 
 /// Java keeps a host name as it is, and replaces an empty one by `localhost`. It converts a numeric address to its
 /// own form. For an IPv6 address, this form has all eight groups, and the number of the zone.
-fn as_java_shows(host: &str) -> String {
+fn normalize_host(host: &str) -> String {
     if host.is_empty() {
         return "localhost".to_owned();
     }
@@ -190,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_wrong_is_said() {
+    fn errors_name_the_problem() {
         let problem = |text: &str| text.parse::<DynamicVoters>().unwrap_err().to_string();
         assert!(problem("").contains("no voter given"));
         assert!(problem("1:host:9093:x").contains("no `@`"));

@@ -60,7 +60,7 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
     }
     if let Some(meta) = first {
         info.problems
-            .extend(wrong_days(config, &meta).map(str::to_owned));
+            .extend(mode_mismatch(config, &meta).map(str::to_owned));
         info.metadata = Some(by_key(&meta));
     }
     Ok(info)
@@ -96,7 +96,7 @@ fn mismatch(earlier: &MetaProperties, meta: &MetaProperties) -> Option<&'static 
 }
 
 /// The problem if a configuration for `KRaft` is used with a directory for `ZooKeeper`, or the other way round.
-fn wrong_days(config: &ServerConfig, meta: &MetaProperties) -> Option<&'static str> {
+fn mode_mismatch(config: &ServerConfig, meta: &MetaProperties) -> Option<&'static str> {
     match (config.process_roles.is_empty(), meta.version) {
         (false, MetaPropertiesVersion::V0) => {
             Some("the configuration is for KRaft, but the directories are formatted for ZooKeeper")

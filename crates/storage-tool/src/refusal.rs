@@ -198,7 +198,8 @@ pub enum FormatError {
     Disk(#[from] DiskError),
 }
 
-pub(crate) const DYNAMIC_NEEDS_1: &str = "a dynamic quorum needs 1: leave --feature kraft.version out";
+pub(crate) const DYNAMIC_NEEDS_1: &str =
+    "a dynamic quorum needs 1: leave --feature kraft.version out";
 pub(crate) const STATIC_NEEDS_0: &str = "static voters need 0: leave --feature kraft.version out, or make the \
     quorum dynamic by removing controller.quorum.voters and adding --standalone, --initial-controllers or \
     --no-initial-controllers";

@@ -330,7 +330,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_not_given_is_drawn_or_default() {
+    fn missing_parts_are_generated_or_defaulted() {
         let record = record("SCRAM-SHA-512=[name=bob,password=p]");
         assert_eq!(record.salt, &b"drawn"[..]);
         assert_eq!(

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn what_is_unknown_is_said() {
+    fn unknown_names_are_reported() {
         let rules = Release::V4_1_2.rules();
         let refusal = |feature: &str| {
             feature_dependencies(&rules, feature)

@@ -32,10 +32,10 @@ pub(crate) fn by_name(
         }
         DefaultReleaseVersion::Newest => None,
     };
-    let asked = release_version
+    let requested = release_version
         .map(|name| ("--release-version", name))
         .or(configured.map(|name| ("inter.broker.protocol.version", name)));
-    let Some((option, name)) = asked else {
+    let Some((option, name)) = requested else {
         return Ok(None);
     };
     let version = parse(rules, option, name, config.unstable_feature_versions)?;

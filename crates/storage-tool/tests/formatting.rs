@@ -52,19 +52,19 @@ fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Resul
 }
 
 /// A disk whose process dies at the `left`-th operation that changes something.
-struct Dying<'a> {
+struct CrashingDisk<'a> {
     inner: &'a mut MemDisk,
     left: usize,
 }
 
-impl Dying<'_> {
+impl CrashingDisk<'_> {
     fn step(&mut self) -> Result<&mut MemDisk, DiskError> {
         self.left = self.left.checked_sub(1).ok_or(DiskError::Crash)?;
         Ok(self.inner)
     }
 }
 
-impl Disk for Dying<'_> {
+impl Disk for CrashingDisk<'_> {
     fn list(&mut self, dir: &str) -> disk::Result<Vec<Entry>> {
         self.inner.list(dir)
     }
@@ -146,7 +146,7 @@ fn a_crash_at_any_operation_leaves_directories_formatted_or_not() {
             let mut disk = MemDisk::new();
             let died = format(
                 &rules,
-                &mut Dying {
+                &mut CrashingDisk {
                     inner: &mut disk,
                     left,
                 },
@@ -318,7 +318,7 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
 }
 
 #[test]
-fn info_tells_what_is_there() {
+fn info_describes_the_directories() {
     let mut disk = MemDisk::new();
     let config = config(CONFIG);
     let missing = info(&config, &mut disk).unwrap();

@@ -5,7 +5,7 @@ use releases::{Release, classes};
 
 use crate::HostAndPort;
 
-/// How a problem shows.
+/// The symptom of a problem.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Effect {
@@ -112,7 +112,8 @@ pub enum Cause {
     )]
     ListenerStartsLate { listener: String },
     /// The sender is not a super user. Its principal is `None` if it is unknown and there are no super users at all.
-    #[error("{}, and the authorizer is not ready before an election, so votes fail whatever the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
+    #[error("{}, and the authorizer is not ready before an election, so votes fail whatever \
+         the ACLs and allow.everyone.if.no.acl.found say", not_super_user(principal.as_deref()))]
     AuthorizerBlocksVotes { principal: Option<String> },
     /// The loaded ACLs do not let the sender act as a node of the cluster.
     #[error(
@@ -128,12 +129,12 @@ pub enum Cause {
 }
 
 impl Cause {
-    /// A stable name for programs.
+    /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
         self.kind().0
     }
 
-    /// How the cause shows.
+    /// The symptom that an operator sees.
     pub fn effect(&self) -> Effect {
         self.kind().1
     }

@@ -139,22 +139,33 @@ fn super_users_with_controllers(config: &ServerConfig, all: &[ServerConfig]) -> 
 
 fn advice(cause: &Cause) -> String {
     match cause {
-        Cause::MissingClass { key, release, .. } => format!("remove the class from {key}, or name one that Kafka {release} contains"),
+        Cause::MissingClass { key, release, .. } => {
+            format!("remove the class from {key}, or name one that Kafka {release} contains")
+        }
         Cause::AuthorizerNeedsZooKeeper => format!("set {AUTHORIZER}={STANDARD_AUTHORIZER}"),
-        Cause::RemoteStorageWithoutPlugin => "name the class of your RemoteStorageManager, or disable tiered storage".to_owned(),
+        Cause::RemoteStorageWithoutPlugin => {
+            "name the class of your RemoteStorageManager, or disable tiered storage".to_owned()
+        }
         Cause::InvalidAtStart { key, expected } => format!("remove {key}, or make it {expected}"),
         Cause::VoterSetsDiffer { .. } => "list the same voters on every node".to_owned(),
         Cause::UnterminatedJaasConfig { key } => format!("add a semicolon at the end of {key}"),
-        Cause::OAuthClaimNotVerified { claim, .. } => format!("set sasl.oauthbearer.expected.{claim} to the {claim} of your tokens"),
+        Cause::OAuthClaimNotVerified { claim, .. } => {
+            format!("set sasl.oauthbearer.expected.{claim} to the {claim} of your tokens")
+        }
         Cause::UnroutableVoter | Cause::VotersShareAnAddress { .. } => {
-            "give each voter its own host, or its own port, at which the other controllers reach it, in \
-             controller.quorum.voters and advertised.listeners".to_owned()
+            "give each voter its own host, or its own port, \
+             at which the other controllers reach it, in controller.quorum.voters and \
+             advertised.listeners"
+                .to_owned()
         }
         Cause::SecurityProtocolMismatch { listener, .. } => format!(
             "give {listener} the same protocol in listener.security.protocol.map of every controller; to change the \
              protocol, first add a second controller listener to all of them"
         ),
-        Cause::SaslMechanismNotEnabled { listener, mechanism } => format!(
+        Cause::SaslMechanismNotEnabled {
+            listener,
+            mechanism,
+        } => format!(
             "set {CONTROLLER_MECHANISM} to a mechanism that {listener} enables on every controller, or enable \
              {mechanism} there"
         ),
@@ -165,10 +176,16 @@ fn advice(cause: &Cause) -> String {
             "use mutual TLS between controllers, or set {CONTROLLER_MECHANISM} to PLAIN or GSSAPI and enable it on \
              the controller listener; the other listeners can keep SCRAM"
         ),
-        Cause::ReplicationDenied { principal } => format!("add {principal} to {SUPER_USERS} of the brokers, or allow it ClusterAction with kafka-acls"),
+        Cause::ReplicationDenied { principal } => format!(
+            "add {principal} to {SUPER_USERS} of the brokers, or allow it ClusterAction with kafka-acls"
+        ),
         Cause::ListenerStartsLate { listener } => format!("add {listener} to {EARLY_START}"),
-        Cause::MalformedSuperUser | Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
-            format!("list the principal of every controller in {SUPER_USERS}, as User:NAME;User:NAME")
+        Cause::MalformedSuperUser
+        | Cause::AuthorizerBlocksVotes { .. }
+        | Cause::ClusterActionDenied { .. } => {
+            format!(
+                "list the principal of every controller in {SUPER_USERS}, as User:NAME;User:NAME"
+            )
         }
     }
 }

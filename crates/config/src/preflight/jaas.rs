@@ -48,8 +48,9 @@ fn token<'a>(text: &mut &'a str) -> Option<&'a str> {
     let (token, rest) = match start.chars().next()? {
         quote @ ('"' | '\'') => start[1..].split_once(quote)?,
         first if first.is_alphabetic() => {
-            let end =
-                start.find(|letter: char| !letter.is_alphanumeric() && !"._-$".contains(letter));
+            let end = start.find(|character: char| {
+                !character.is_alphanumeric() && !"._-$".contains(character)
+            });
             start.split_at(end.unwrap_or(start.len()))
         }
         _ => return None,

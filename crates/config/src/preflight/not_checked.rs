@@ -98,7 +98,7 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
 }
 
 impl NotChecked {
-    /// A stable name for programs.
+    /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
         match self {
             NotChecked::BrokerHalf => "broker-half",
@@ -117,14 +117,26 @@ impl fmt::Display for NotChecked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             NotChecked::BrokerHalf => f.write_str("the broker half of a combined node"),
-            NotChecked::Tls { listener } => write!(f, "TLS keys and certificates of the listener {listener}"),
-            NotChecked::SaslCredentials { listener } => write!(f, "SASL credentials and JAAS files of the listener {listener}"),
-            NotChecked::ControllerPrincipal => f.write_str("whether the principals of the nodes are in super.users"),
-            NotChecked::PortMapping { node, port } => write!(f, "whether port {port} is forwarded to node {node}, which has no controller listener on it"),
+            NotChecked::Tls { listener } => {
+                write!(f, "TLS keys and certificates of the listener {listener}")
+            }
+            NotChecked::SaslCredentials { listener } => write!(
+                f,
+                "SASL credentials and JAAS files of the listener {listener}"
+            ),
+            NotChecked::ControllerPrincipal => {
+                f.write_str("whether the principals of the nodes are in super.users")
+            }
+            NotChecked::PortMapping { node, port } => write!(
+                f,
+                "whether port {port} is forwarded to node {node}, \
+                 which has no controller listener on it"
+            ),
             NotChecked::PluginClass { class } => write!(f, "the plug-in class {class}"),
             NotChecked::OAuthAllowedUrls => f.write_str(
-                "whether the system property org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth \
-                 endpoints, as Kafka 4.0 and later require",
+                "whether the system property \
+                 org.apache.kafka.sasl.oauthbearer.allowed.urls lists the OAuth endpoints, \
+                 as Kafka 4.0 and later require",
             ),
             NotChecked::UnresolvedValue { key } => write!(f, "the unresolved value of {key}"),
         }

@@ -15,19 +15,19 @@ use crate::{ProcessRole, ServerConfig};
 pub struct Problem {
     /// The nodes that exit, reject requests or have the wrong addresses, in ascending order.
     pub nodes: Vec<NodeId>,
-    /// Why they do.
+    /// The common cause.
     pub cause: Cause,
     /// How to correct the configurations.
     pub fix: Fix,
 }
 
 impl Problem {
-    /// A stable name for programs.
+    /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
         self.cause.name()
     }
 
-    /// How the problem shows.
+    /// The symptom that an operator sees.
     pub fn effect(&self) -> Effect {
         self.cause.effect()
     }

@@ -31,7 +31,7 @@ pub fn removed_properties(config: &ServerConfig) -> Vec<RemovedProperty> {
 }
 
 impl RemovedProperty {
-    /// A stable name for programs.
+    /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
         "removed-property"
     }

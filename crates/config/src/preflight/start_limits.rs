@@ -1,4 +1,4 @@
-//! Values that pass Kafka's definitions, and with which a server does not start all the same.
+//! Values that pass Kafka's config validation but still make a server fail at startup.
 //!
 //! `oracle/kafka-oracle edge-values` finds them on real servers, and `tests/fixtures/preflight.json` says which of them also stop a
 //! controller.
@@ -35,9 +35,9 @@ const READ_AT_START: [(&str, Accepted, Option<ProcessRole>); 10] = {
     ]
 };
 
-/// Limits that the simulation does not apply, and that stop a real start at their minimum. How much a start needs depends on the
-/// cluster, so each has a value that is far above that, and far below its default.
-const ROOMY: [(&str, f64); 8] = [
+/// Limits that the simulation does not apply, but that fail a real startup if set very low. Each has a threshold well above what
+/// a startup needs, and well below its default.
+const SAFE_MINIMUMS: [(&str, f64); 8] = [
     ("socket.request.max.bytes", 65_536.0),
     ("internal.metadata.max.batch.size.in.bytes", 65_536.0),
     ("max.connections", 32.0),
@@ -82,5 +82,5 @@ pub fn low_limits(config: &ServerConfig) -> impl Iterator<Item = &'static str> {
         let value = line(config, key).and_then(|value| value.parse::<f64>().ok());
         value.is_some_and(|value| value < *roomy)
     };
-    ROOMY.into_iter().filter(is_low).map(|(key, _)| key)
+    SAFE_MINIMUMS.into_iter().filter(is_low).map(|(key, _)| key)
 }

@@ -1,6 +1,6 @@
 //! [`ConfigError`]: why a `server.properties` is refused.
 
-/// The problem of a configuration, with the correct alternative.
+/// Why a configuration is invalid. Each message also suggests a fix.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ConfigError {
     /// A required line is missing.
@@ -48,7 +48,7 @@ pub enum ConfigError {
         /// Description of the error.
         problem: String,
     },
-    /// The input exceeds a limit of kraftsim. Kafka might accept it.
+    /// The input exceeds `most`, a limit of kraftsim. Kafka might accept it.
     #[error("{what}, and at most {most} are read")]
     TooMuch {
         /// Description of the input that is too large.
@@ -66,14 +66,18 @@ pub enum ConfigError {
     /// A list of listeners or voters has an entry that other settings rule out.
     #[error("{list} contains {entry}: {remedy}")]
     #[non_exhaustive]
-    Entry { list: &'static str, entry: String, remedy: &'static str },
+    Entry {
+        list: &'static str,
+        entry: String,
+        remedy: &'static str,
+    },
 }
 
 /// Maximum number of characters of a value in an error message.
 const MAX_SHOWN: usize = 200;
 
 /// A value for an error message, possibly shortened.
-pub(super) fn brief(value: &str) -> String {
+pub(super) fn abbreviate(value: &str) -> String {
     match value.char_indices().nth(MAX_SHOWN) {
         Some((end, _)) => format!("{}… ({} bytes)", &value[..end], value.len()),
         None => value.to_owned(),
@@ -82,7 +86,10 @@ pub(super) fn brief(value: &str) -> String {
 
 impl ConfigError {
     /// Changes the key in the error to the id key that the lines contain, if Kafka names the other one.
-    pub(super) fn of_lines(mut self, lines: &std::collections::BTreeMap<String, String>) -> Self {
+    pub(super) fn with_configured_id_key(
+        mut self,
+        lines: &std::collections::BTreeMap<String, String>,
+    ) -> Self {
         if let ConfigError::Value { key, .. } = &mut self
             && !lines.contains_key(key.as_str())
         {
@@ -97,17 +104,25 @@ impl ConfigError {
 }
 
 pub(super) fn inconsistent(problem: String, remedy: &str) -> Result<(), ConfigError> {
-    Err(broken(problem, remedy))
+    Err(inconsistency(problem, remedy))
 }
 
-pub(super) fn broken(problem: String, remedy: &str) -> ConfigError {
+pub(super) fn inconsistency(problem: String, remedy: &str) -> ConfigError {
     ConfigError::Inconsistent {
         problem,
         remedy: remedy.to_owned(),
     }
 }
 
-pub(super) fn bad_entry(list: &'static str, entry: &str, remedy: &'static str) -> Result<(), ConfigError> {
+pub(super) fn bad_entry(
+    list: &'static str,
+    entry: &str,
+    remedy: &'static str,
+) -> Result<(), ConfigError> {
     let entry = entry.to_owned();
-    Err(ConfigError::Entry { list, entry, remedy })
+    Err(ConfigError::Entry {
+        list,
+        entry,
+        remedy,
+    })
 }

@@ -90,7 +90,7 @@ pub(super) fn connections(values: &Values) -> Result<(), ConfigError> {
     }
     let overrides = values.map(MAX_CONNECTIONS)?;
     for (host, limit) in &overrides {
-        if limit.parse::<i32>().is_err() || !host.chars().all(quorum::is_host_letter) {
+        if limit.parse::<i32>().is_err() || !host.chars().all(quorum::is_host_char) {
             return Err(ConfigError::Value {
                 key: MAX_CONNECTIONS.to_owned(),
                 found: format!("{host}:{limit}"),

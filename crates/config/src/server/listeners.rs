@@ -7,8 +7,8 @@ use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
 
 use releases::config::ControllerListenerNames;
 
-use super::error::{brief, broken};
-use super::quorum::is_host_letter;
+use super::error::{abbreviate, inconsistency};
+use super::quorum::is_host_char;
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole};
 
@@ -55,7 +55,7 @@ pub(super) fn security_protocol(
         .find(|known| known.eq_ignore_ascii_case(name));
     known.ok_or_else(|| ConfigError::Value {
         key: key.to_owned(),
-        found: brief(name),
+        found: abbreviate(name),
         expected: format!("a protocol: {}", SECURITY_PROTOCOLS.join(", ")),
     })
 }
@@ -133,7 +133,7 @@ pub(super) fn parse(
         };
         let name = normalised(key, name)?;
         let Some(security_protocol) = protocols.get(&name) else {
-            let name = brief(&name);
+            let name = abbreviate(&name);
             let expected = format!(
                 "{PROTOCOL_MAP} gives no security protocol for {name}: add {name}:PLAINTEXT or another"
             );
@@ -149,7 +149,7 @@ pub(super) fn parse(
     let mut names = BTreeSet::new();
     let mut on_ports: BTreeMap<i32, Vec<&Listener>> = BTreeMap::new();
     for listener in &listeners {
-        let shown = format!("{}://…:{}", brief(&listener.name), listener.port);
+        let shown = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
         let earlier = on_ports.entry(listener.port).or_default();
         if !names.insert(&listener.name) {
             return Err(listener_error(
@@ -194,7 +194,7 @@ fn split(item: &str) -> Option<(&str, &str, i32)> {
     let host = host.strip_suffix(']').unwrap_or(host);
     let digits = port.strip_prefix('-').unwrap_or(port);
     let is_number = !digits.is_empty() && digits.bytes().all(|digit| digit.is_ascii_digit());
-    let fits = is_number && host.chars().all(is_host_letter);
+    let fits = is_number && host.chars().all(is_host_char);
     fits.then(|| port.parse().ok())
         .flatten()
         .map(|port| (name, host, port))
@@ -203,7 +203,7 @@ fn split(item: &str) -> Option<(&str, &str, i32)> {
 fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError {
     ConfigError::Listener {
         key,
-        found: brief(found),
+        found: abbreviate(found),
         expected: expected.to_owned(),
     }
 }
@@ -234,7 +234,7 @@ pub(super) fn inter_broker_listener(
         return Ok((protocol.to_owned(), protocol));
     };
     if values.is_given(PROTOCOL) {
-        return Err(broken(
+        return Err(inconsistency(
             format!("{KEY} and {PROTOCOL} are both set"),
             "keep one of them",
         ));
@@ -244,7 +244,7 @@ pub(super) fn inter_broker_listener(
     let protocols = protocols(values, &[ProcessRole::Broker])?;
     match protocols.get(&name) {
         Some(protocol) => Ok((name, protocol)),
-        None => Err(broken(
+        None => Err(inconsistency(
             format!("{KEY}={name}, but listener.security.protocol.map has no {name}"),
             "name a listener that the map has",
         )),

@@ -7,7 +7,7 @@ use determinism::java::HashTable;
 use records::NodeId;
 use releases::config::HostPrefix;
 
-use super::error::brief;
+use super::error::abbreviate;
 use crate::whole_number;
 
 pub(super) const VOTERS: &str = "controller.quorum.voters";
@@ -22,7 +22,7 @@ pub struct HostAndPort {
 }
 
 impl HostAndPort {
-    /// Reads `host:port` or `[v6]:port`. `prefix` decides which text can stand before it
+    /// Reads `host:port` or `[v6]:port`. `prefix` decides which text can precede it
     /// (4.4:clients/…/utils/Utils.java, `getHost`, `getPort`).
     fn parse(text: &str, prefix: HostPrefix) -> Option<Self> {
         let (before, port) = text.rsplit_once(':')?;
@@ -32,10 +32,10 @@ impl HostAndPort {
         let host = match prefix {
             HostPrefix::AnyText => {
                 let bare = before.strip_suffix(']').unwrap_or(before);
-                bare.rsplit(|letter| !is_host_letter(letter)).next()?
+                bare.rsplit(|character| !is_host_char(character)).next()?
             }
             HostPrefix::Protocol => {
-                let is_protocol = |name: &str| name.chars().all(|c| is_host_letter(c) && c != ':');
+                let is_protocol = |name: &str| name.chars().all(|c| is_host_char(c) && c != ':');
                 let bare = before
                     .split_once("://")
                     .filter(|(name, _)| is_protocol(name));
@@ -53,7 +53,7 @@ impl HostAndPort {
 fn host(text: &str) -> Option<&str> {
     let host = text.strip_prefix('[').unwrap_or(text);
     let host = host.strip_suffix(']').unwrap_or(host);
-    host.chars().all(is_host_letter).then_some(host)
+    host.chars().all(is_host_char).then_some(host)
 }
 
 impl fmt::Display for HostAndPort {
@@ -67,8 +67,8 @@ impl fmt::Display for HostAndPort {
 }
 
 /// Whether a host name or an address can contain this character.
-pub(super) fn is_host_letter(letter: char) -> bool {
-    letter.is_ascii_alphanumeric() || matches!(letter, '-' | '.' | '_' | '%' | ':')
+pub(super) fn is_host_char(character: char) -> bool {
+    character.is_ascii_alphanumeric() || matches!(character, '-' | '.' | '_' | '%' | ':')
 }
 
 /// The static voters in the order of Kafka's map (`4.4:raft/…/QuorumConfig.java`, `parseVoterConnections`). If an id
@@ -91,7 +91,7 @@ pub(super) fn voters(
         let Some((id, address)) = voter else {
             return Err(format!(
                 "ID@HOST:PORT and more after commas, not `{}`",
-                brief(&found)
+                abbreviate(&found)
             ));
         };
         let id = NodeId(id);
@@ -112,7 +112,12 @@ pub(super) fn bootstrap_servers(
 ) -> Result<Vec<HostAndPort>, String> {
     let servers = list.iter().map(|found| {
         let server = HostAndPort::parse(found, prefix);
-        server.ok_or_else(|| format!("HOST:PORT and more after commas, not `{}`", brief(found)))
+        server.ok_or_else(|| {
+            format!(
+                "HOST:PORT and more after commas, not `{}`",
+                abbreviate(found)
+            )
+        })
     });
     servers.collect()
 }

@@ -188,7 +188,7 @@ fn refusals_say_what_is_wrong() {
 }
 
 #[test]
-fn what_only_some_releases_refuse() {
+fn validation_differs_between_releases() {
     let lines = |more: &str| format!("{STATIC}\n{more}");
     for (more, first, last) in [
         (
@@ -231,7 +231,7 @@ fn what_only_some_releases_refuse() {
 }
 
 #[test]
-fn what_a_start_refuses_besides() {
+fn startup_checks_more_than_formatting() {
     let old = |more: &str| read(Release::V4_0_2, &format!("{STATIC}\n{more}")).unwrap();
     assert_eq!(old("").start_problem(), None);
     for more in [

@@ -65,7 +65,7 @@ pub(super) fn rebalance_protocols(
 }
 
 /// The rules up to 3.9 for the node id, and for a server of a `ZooKeeper` cluster.
-pub(super) fn zookeeper_days(
+pub(super) fn check_zookeeper_settings(
     values: &Values,
     table: &FeatureTable,
     roles: &[ProcessRole],

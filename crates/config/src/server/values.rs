@@ -9,7 +9,7 @@ use releases::{ConfigRules, Definitions};
 
 use crate::whole_number;
 
-use super::error::brief;
+use super::error::abbreviate;
 use super::{ConfigError, quorum};
 
 /// Maximum number of comma-separated items in a value.
@@ -27,12 +27,12 @@ pub(super) struct Values<'a> {
 
 /// Removes the characters that Java's `String.trim` removes: all up to and including the blank.
 pub(super) fn trim(text: &str) -> &str {
-    text.trim_matches(|letter| letter <= ' ')
+    text.trim_matches(|character| character <= ' ')
 }
 
 /// Whether Java's `\s` matches this character.
-fn is_space(letter: char) -> bool {
-    matches!(letter, ' ' | '\t' | '\n' | '\u{b}' | '\u{c}' | '\r')
+fn is_space(character: char) -> bool {
+    matches!(character, ' ' | '\t' | '\n' | '\u{b}' | '\u{c}' | '\r')
 }
 
 /// The comma-separated items, without blanks around the commas.
@@ -109,7 +109,7 @@ impl Values<'_> {
         for relation in self.definitions.relations(given) {
             let mut prefixes = prefixes.iter();
             let applies = prefixes.any(|prefix| relation.left.starts_with(prefix));
-            if applies && !self.holds(relation) {
+            if applies && !self.relation_holds(relation) {
                 let (left, right, comparison) =
                     (relation.left, relation.right, relation.is.words());
                 let found = self.text(left).unwrap_or("nothing");
@@ -123,7 +123,7 @@ impl Values<'_> {
         Ok(())
     }
 
-    fn holds(&self, relation: &Relation) -> bool {
+    fn relation_holds(&self, relation: &Relation) -> bool {
         if relation.is == Comparison::Counts {
             let count = self.list(relation.left).map_or(0, |items| items.len());
             return relation.right.parse() == Ok(count);
@@ -224,7 +224,7 @@ impl Values<'_> {
             let Some((name, value)) = item.rsplit_once(':') else {
                 return Err(ConfigError::Value {
                     key: key.to_owned(),
-                    found: brief(item),
+                    found: abbreviate(item),
                     expected: "NAME:VALUE, and more after commas".to_owned(),
                 });
             };
@@ -242,7 +242,7 @@ impl Values<'_> {
 fn shown(definition: &Definition, value: &str) -> String {
     match definition.kind {
         ValueKind::Password => "(hidden)".to_owned(),
-        _ => brief(value),
+        _ => abbreviate(value),
     }
 }
 

@@ -63,7 +63,7 @@ impl<T> ConcurrentTable<T> {
         self.buckets.iter().flatten().map(|(_, item)| item)
     }
 
-    /// The entry for which `is_it` returns true, so that the caller can change it.
+    /// The first entry that matches `predicate`.
     pub fn find_mut(&mut self, predicate: impl Fn(&T) -> bool) -> Option<&mut T> {
         let mut entries = self.buckets.iter_mut().flatten().map(|(_, item)| item);
         entries.find(|item| predicate(item))

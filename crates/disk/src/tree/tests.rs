@@ -16,7 +16,7 @@ fn everything(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
 }
 
 #[test]
-fn what_is_wanted_is_read() {
+fn selected_entries_are_read() {
     let mut disk = MemDisk::new();
     for path in ["r/a", "r/d/b", "r/d/c", "r/x/y"] {
         put(&mut disk, path, b"12");
@@ -67,36 +67,40 @@ fn limits_are_named() {
     assert!(not_read[0].contains("directories deep"), "{not_read:?}");
     assert_eq!(
         Budget::default().file(MAX_FILE_BYTES + 1),
-        Err(Excess::File {
+        Err(LimitExceeded::File {
             size: MAX_FILE_BYTES + 1
         })
     );
 }
 
 /// A disk on which one file changes during the reading, or cannot be read.
-struct Moving {
+struct ChangingDisk {
     inner: MemDisk,
     at: &'static str,
-    how: fn(&mut MemDisk) -> Result<()>,
+    mutation: fn(&mut MemDisk) -> Result<()>,
 }
 
-impl Moving {
-    fn of(at: &'static str, how: fn(&mut MemDisk) -> Result<()>) -> ReadOnlyDisk<Self> {
+impl ChangingDisk {
+    fn of(at: &'static str, mutation: fn(&mut MemDisk) -> Result<()>) -> ReadOnlyDisk<Self> {
         let mut inner = MemDisk::new();
         put(&mut inner, "r/f", b"12345");
         put(&mut inner, "r/g", b"1");
-        ReadOnlyDisk::new(Moving { inner, at, how })
+        ReadOnlyDisk::new(ChangingDisk {
+            inner,
+            at,
+            mutation,
+        })
     }
 }
 
-impl Disk for Moving {
+impl Disk for ChangingDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
         self.inner.list(dir)
     }
     fn read(&mut self, path: &str) -> Result<Bytes> {
         let content = self.inner.read(path);
         if path == self.at {
-            (self.how)(&mut self.inner)?;
+            (self.mutation)(&mut self.inner)?;
         }
         content
     }
@@ -140,21 +144,21 @@ impl Disk for Moving {
 
 #[test]
 fn a_file_that_changes_meanwhile_is_not_read_whole_unless_it_grew() {
-    let mut grows = Moving::of("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
+    let mut grows = ChangingDisk::of("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
     let reading = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
         Want::Whole
     });
     let files = reading.unwrap().whole().unwrap();
     assert_eq!(files[0].grew_by, 1);
-    let mut shrinks = Moving::of("r/f", |disk| disk.truncate("r/f", 1));
+    let mut shrinks = ChangingDisk::of("r/f", |disk| disk.truncate("r/f", 1));
     let (files, not_read) = everything(&mut shrinks, "r");
     assert_eq!(files, ["g"]);
     assert!(not_read[0].starts_with("f: it changed while"));
-    let mut removed = Moving::of("r/f", |disk| disk.remove("r/g"));
+    let mut removed = ChangingDisk::of("r/f", |disk| disk.remove("r/g"));
     let (files, not_read) = everything(&mut removed, "r");
     assert_eq!(files, ["f"]);
     assert_eq!(not_read, ["g: it went away while it was read"]);
-    let mut fails = Moving::of("r/f", |_| {
+    let mut fails = ChangingDisk::of("r/f", |_| {
         Err(DiskError::Failed {
             operation: crate::Operation::Read,
             path: "r/f".to_owned(),
@@ -168,7 +172,7 @@ fn a_file_that_changes_meanwhile_is_not_read_whole_unless_it_grew() {
 
 #[cfg(unix)]
 #[test]
-fn what_is_no_file_is_named_and_links_are_followed() {
+fn special_files_are_reported_and_links_are_followed() {
     use std::os::unix::ffi::OsStrExt as _;
     use std::os::unix::fs::symlink;
     let temp = tempfile::tempdir().unwrap();
@@ -192,14 +196,14 @@ fn what_is_no_file_is_named_and_links_are_followed() {
     assert_eq!(files, ["link", "plain"]);
     let not_read: Vec<String> = not_read.iter().map(ToString::to_string).collect();
     assert_eq!(not_read.len(), 5, "{not_read:?}");
-    for (found, why) in not_read.iter().zip([
+    for (found, reason) in not_read.iter().zip([
         "a\u{fffd}: a name that is not UTF-8",
         "broken: a symbolic link to nothing",
         "itself: a symbolic link that cannot be followed",
         "loop: a directory, not a regular file",
         "zero: a character device, not a regular file",
     ]) {
-        assert!(found.starts_with(why), "{found}");
+        assert!(found.starts_with(reason), "{found}");
     }
     // A loop of links ends at a limit.
     let (_, not_read) = everything(&mut StdDisk::new(), root);

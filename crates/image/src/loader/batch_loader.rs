@@ -139,7 +139,7 @@ impl BatchLoader {
                 } else {
                     Alignment::WithinBatch
                 };
-                self.hand_out(alignment, publish)?;
+                self.publish_image(alignment, publish)?;
                 self.transaction = TransactionState::Started;
             }
             self.last_offset = offset;
@@ -159,7 +159,7 @@ impl BatchLoader {
         match self.transaction {
             TransactionState::Continued if mutant!(self.mutants, LoaderShowsOpenTransaction) => {
                 let open = self.transaction;
-                self.hand_out(Alignment::BatchAligned, publish)?;
+                self.publish_image(Alignment::BatchAligned, publish)?;
                 self.transaction = open;
                 Ok(())
             }
@@ -168,15 +168,15 @@ impl BatchLoader {
                 self.accumulated = self.image.clone();
                 self.delta = Delta::default();
                 self.grouping.clear();
-                self.hand_out(Alignment::BatchAligned, publish)
+                self.publish_image(Alignment::BatchAligned, publish)
             }
             TransactionState::Ended | TransactionState::None => {
-                self.hand_out(Alignment::BatchAligned, publish)
+                self.publish_image(Alignment::BatchAligned, publish)
             }
         }
     }
 
-    fn hand_out(
+    fn publish_image(
         &mut self,
         alignment: Alignment,
         publish: &mut dyn FnMut(&BatchLoader, Publication) -> Result<(), LoadingFault>,

@@ -40,7 +40,7 @@ enum Subscribers {
     /// The subscribers wait. The loader checks again at this time.
     Waiting(Time),
     /// The subscribers receive every image.
-    Informed,
+    Initialized,
 }
 
 /// The metadata loader of one process, a controller or a broker.
@@ -236,7 +236,7 @@ impl Loader {
         raft: &impl RaftClient,
     ) -> Result<&'a [Batch], LoadingFault> {
         let mut rest = commit;
-        // A loader that outlives a failed publication continues from the middle of a batch, and that state is not cached.
+        // A loader that survives a failed publication continues from the middle of a batch, and that state is not cached.
         while self.config.fault_policy == FaultPolicy::EndsProcess
             && let Some((count, bytes)) = self.cache.shared_prefix(rest)
         {
@@ -396,7 +396,7 @@ impl Loader {
         ) {
             return Ok(());
         }
-        if self.subscribers == Subscribers::Informed {
+        if self.subscribers == Subscribers::Initialized {
             let last = publication.provenance;
             tracing::debug!(
                 epoch = last.last_contained_epoch,
@@ -454,7 +454,7 @@ impl Loader {
         // Writing the image for the subscribers also requires the metadata.version.
         self.subscribers = Subscribers::Absent;
         self.require_metadata_version()?;
-        self.subscribers = Subscribers::Informed;
+        self.subscribers = Subscribers::Initialized;
         self.publications.push_back(Publication {
             image: self.image.clone(),
             provenance: self.provenance,

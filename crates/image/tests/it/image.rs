@@ -306,7 +306,7 @@ proptest! {
     }
 
     #[test]
-    fn the_hash_kept_up_to_date_is_the_hash_of_what_is_there(
+    fn the_incremental_hash_matches_the_content(
         records in proptest::collection::vec(any_record(), 0..60),
     ) {
         let rules = Release::V4_4_0.rules();

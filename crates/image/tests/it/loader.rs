@@ -37,7 +37,7 @@ impl Fixture {
     }
 
     /// Runs the event, and all events that are due soon after it.
-    fn tell(&mut self, event: Event) -> Result<Vec<Publication>, LoadingFault> {
+    fn deliver(&mut self, event: Event) -> Result<Vec<Publication>, LoadingFault> {
         self.loader.handle_event(self.now, event);
         let until = self.now + Time::from_millis(250);
         while let Some(at) = self.loader.next_event_at().filter(|at| *at <= until) {
@@ -64,16 +64,21 @@ fn no_op() -> VersionedRecord {
 fn nothing_is_published_before_the_high_watermark_is_reached() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     assert_eq!(
-        fixture.tell(commit(vec![batch(0, &[version(33)])])),
+        fixture.deliver(commit(vec![batch(0, &[version(33)])])),
         Ok(vec![])
     );
     fixture.raft.high_watermark = Some(3);
-    assert_eq!(fixture.tell(commit(vec![batch(1, &[no_op()])])), Ok(vec![]));
-    let published = fixture.tell(commit(vec![batch(2, &[no_op()])])).unwrap();
+    assert_eq!(
+        fixture.deliver(commit(vec![batch(1, &[no_op()])])),
+        Ok(vec![])
+    );
+    let published = fixture.deliver(commit(vec![batch(2, &[no_op()])])).unwrap();
     assert_eq!(published.len(), 1, "the full image, as subscribers are new");
     assert_eq!(published[0].manifest, Manifest::Snapshot);
     assert_eq!(published[0].provenance.last_contained_offset, 2);
-    let published = fixture.tell(commit(vec![batch(3, &[feature(1)])])).unwrap();
+    let published = fixture
+        .deliver(commit(vec![batch(3, &[feature(1)])]))
+        .unwrap();
     assert_eq!(published.len(), 1);
     assert!(published[0].delta.has(Part::Features));
     assert!(matches!(
@@ -94,7 +99,7 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
         fixture.raft.high_watermark = Some(1);
         // The flush resets the loader to an image, which counts as a record in 3.9. The subscribers check again every
         // 100 ms, and receive an empty image.
-        let found = fixture.tell(commit(vec![control_batch(0)])).unwrap();
+        let found = fixture.deliver(commit(vec![control_batch(0)])).unwrap();
         assert_eq!(found.len(), published, "{release}");
         assert_eq!(fixture.loader.is_catching_up(), published == 0, "{release}");
     }
@@ -105,23 +110,23 @@ fn a_transaction_is_published_as_a_whole() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(1);
     fixture
-        .tell(commit(vec![batch(0, &[version(33)])]))
+        .deliver(commit(vec![batch(0, &[version(33)])]))
         .unwrap();
     assert_eq!(
         fixture
-            .tell(commit(vec![batch(1, &[begin(), feature(1)])]))
+            .deliver(commit(vec![batch(1, &[begin(), feature(1)])]))
             .unwrap()
             .len(),
         0
     );
     assert_eq!(
         fixture
-            .tell(commit(vec![batch(3, &[feature(2)])]))
+            .deliver(commit(vec![batch(3, &[feature(2)])]))
             .unwrap()
             .len(),
         0
     );
-    let published = fixture.tell(commit(vec![batch(4, &[end()])])).unwrap();
+    let published = fixture.deliver(commit(vec![batch(4, &[end()])])).unwrap();
     assert_eq!(published.len(), 1);
     assert_eq!(
         published[0].image.features().level("transaction.version"),
@@ -138,12 +143,12 @@ fn an_aborted_transaction_leaves_nothing_behind() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(1);
     fixture
-        .tell(commit(vec![batch(0, &[version(33)])]))
+        .deliver(commit(vec![batch(0, &[version(33)])]))
         .unwrap();
     fixture
-        .tell(commit(vec![batch(1, &[begin(), feature(1)])]))
+        .deliver(commit(vec![batch(1, &[begin(), feature(1)])]))
         .unwrap();
-    let published = fixture.tell(commit(vec![batch(3, &[abort()])])).unwrap();
+    let published = fixture.deliver(commit(vec![batch(3, &[abort()])])).unwrap();
     assert_eq!(published.len(), 1);
     assert!(published[0].delta.is_empty());
     assert_eq!(
@@ -159,14 +164,14 @@ fn records_behind_an_abort_in_one_callback_publish_the_aborted_ones_too() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(1);
     fixture
-        .tell(commit(vec![batch(0, &[version(33)])]))
+        .deliver(commit(vec![batch(0, &[version(33)])]))
         .unwrap();
     let batches = vec![
         batch(1, &[begin(), feature(1)]),
         batch(3, &[abort()]),
         batch(4, &[no_op()]),
     ];
-    let published = fixture.tell(commit(batches)).unwrap();
+    let published = fixture.deliver(commit(batches)).unwrap();
     assert_eq!(
         published
             .last()
@@ -183,10 +188,10 @@ fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(1);
     fixture
-        .tell(commit(vec![batch(0, &[version(33)])]))
+        .deliver(commit(vec![batch(0, &[version(33)])]))
         .unwrap();
     let published = fixture
-        .tell(commit(vec![batch(1, &[feature(1), begin(), feature(2)])]))
+        .deliver(commit(vec![batch(1, &[feature(1), begin(), feature(2)])]))
         .unwrap();
     assert_eq!(published.len(), 1);
     assert_eq!(
@@ -196,7 +201,7 @@ fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
     assert_eq!(published[0].provenance.last_contained_offset, 1);
     assert_eq!(published[0].provenance.alignment, Alignment::WithinBatch);
     let batches = vec![batch(4, &[end()]), batch(5, &[begin(), feature(1), end()])];
-    let published = fixture.tell(commit(batches)).unwrap();
+    let published = fixture.deliver(commit(batches)).unwrap();
     let aligned: Vec<_> = published
         .iter()
         .map(|p| (p.provenance.last_contained_offset, p.provenance.alignment))
@@ -211,7 +216,9 @@ fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
 fn impossible_transaction_records_end_a_controller() {
     for records in [vec![begin(), begin()], vec![end()], vec![abort()]] {
         let mut fixture = Fixture::controller(Release::V4_4_0);
-        let fault = fixture.tell(commit(vec![batch(0, &records)])).unwrap_err();
+        let fault = fixture
+            .deliver(commit(vec![batch(0, &records)]))
+            .unwrap_err();
         assert!(matches!(fault, LoadingFault::LogRecord { .. }), "{fault}");
         assert_eq!(
             fixture.loader.next_event_at(),
@@ -226,7 +233,7 @@ fn a_broker_logs_a_fault_and_goes_on() {
     let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
     fixture.raft.high_watermark = Some(3);
     let published = fixture
-        .tell(commit(vec![batch(0, &[version(33), end(), feature(1)])]))
+        .deliver(commit(vec![batch(0, &[version(33), end(), feature(1)])]))
         .unwrap();
     assert_eq!(
         published
@@ -250,7 +257,7 @@ fn an_unknown_metadata_version_ends_a_controller() {
     ] {
         let mut fixture = Fixture::controller(release);
         let fault = fixture
-            .tell(commit(vec![batch(0, &[version(level)])]))
+            .deliver(commit(vec![batch(0, &[version(level)])]))
             .unwrap_err();
         assert!(
             matches!(fault, LoadingFault::LogRecord { offset: 0, .. }),
@@ -259,7 +266,7 @@ fn an_unknown_metadata_version_ends_a_controller() {
     }
     let mut fixture = Fixture::controller(Release::V3_9_2);
     assert_eq!(
-        fixture.tell(commit(vec![batch(0, &[version(4)])])),
+        fixture.deliver(commit(vec![batch(0, &[version(4)])])),
         Ok(vec![])
     );
 }
@@ -273,7 +280,7 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        let outcome = fixture.tell(commit(vec![batch(0, &[feature(1)])]));
+        let outcome = fixture.deliver(commit(vec![batch(0, &[feature(1)])]));
         match outcome {
             Ok(published) => assert!(!ends && published.len() == 1, "{release}"),
             Err(fault) => {
@@ -294,7 +301,7 @@ fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
         &[version(25)],
     );
     let mut fixture = Fixture::controller(Release::V4_2_1);
-    fixture.tell(Event::LoadSnapshot(zero.clone())).unwrap();
+    fixture.deliver(Event::LoadSnapshot(zero.clone())).unwrap();
     assert!(
         fixture
             .loader
@@ -311,7 +318,7 @@ fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
         (Release::Kip1170, Event::LoadSnapshot(zero)),
     ] {
         let mut fixture = Fixture::controller(release);
-        fixture.tell(event).unwrap();
+        fixture.deliver(event).unwrap();
         assert!(fixture.loader.image().is_empty(), "{release}");
     }
 }
@@ -321,7 +328,7 @@ fn a_snapshot_replaces_what_it_does_not_name_and_forgets_an_open_transaction() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(3);
     fixture
-        .tell(commit(vec![batch(0, &[version(33), feature(1), begin()])]))
+        .deliver(commit(vec![batch(0, &[version(33), feature(1), begin()])]))
         .unwrap();
     fixture.raft.high_watermark = Some(10);
     let id = OffsetAndEpoch {
@@ -329,7 +336,7 @@ fn a_snapshot_replaces_what_it_does_not_name_and_forgets_an_open_transaction() {
         epoch: 2,
     };
     let reader = snapshot(id, &[feature_record("group.version", 1)]);
-    let published = fixture.tell(Event::LoadSnapshot(reader)).unwrap();
+    let published = fixture.deliver(Event::LoadSnapshot(reader)).unwrap();
     let image = &published.last().unwrap().image;
     assert_eq!(image.features().level("transaction.version"), 0);
     assert_eq!(image.features().level("group.version"), 1);
@@ -340,7 +347,7 @@ fn a_snapshot_replaces_what_it_does_not_name_and_forgets_an_open_transaction() {
     assert_eq!(published.last().unwrap().provenance.snapshot_id(), id);
     // The transaction was discarded, so a new one can begin.
     fixture
-        .tell(commit(vec![batch(10, &[begin(), feature(2), end()])]))
+        .deliver(commit(vec![batch(10, &[begin(), feature(2), end()])]))
         .unwrap();
     assert_eq!(
         fixture
@@ -366,7 +373,7 @@ fn a_broken_snapshot_ends_a_controller() {
     bytes[at] ^= 1;
     reader.bytes = bytes.into();
     let fault = Fixture::controller(Release::V4_4_0)
-        .tell(Event::LoadSnapshot(reader))
+        .deliver(Event::LoadSnapshot(reader))
         .unwrap_err();
     assert!(
         matches!(
@@ -407,7 +414,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
     });
     let mut offset = 0;
     for group in case["groups"].as_array().unwrap().iter().map(decoded) {
-        model.tell(commit(vec![batch(offset, &group)])).unwrap();
+        model.deliver(commit(vec![batch(offset, &group)])).unwrap();
         offset += group.len() as i64;
     }
     let load = |records| {
@@ -417,9 +424,9 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
         ))
     };
     if let Some(records) = case.get("snapshot") {
-        model.tell(load(records)).unwrap();
+        model.deliver(load(records)).unwrap();
     }
-    kafka.tell(load(&case["image"])).unwrap();
+    kafka.deliver(load(&case["image"])).unwrap();
     let [model, kafka] = [model, kafka].map(|fixture| {
         let image = fixture.loader.image();
         image

@@ -1,4 +1,4 @@
-//! The integration tests. They are one program, because each further one costs a link.
+//! The integration tests, in a single binary to save link time.
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 mod brokers;

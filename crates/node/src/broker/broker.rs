@@ -19,9 +19,9 @@ use super::metadata_checks::{check_topic_configs, ignored_broker_configs};
 use super::replicas::IsrExpansions;
 use crate::NodeConfig;
 use crate::config::endpoint_of;
-use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
+use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
 
-/// From a change of the metadata until the broker has created its replicas and its followers have caught up.
+/// The time that a broker takes, after a metadata change, to create its replicas and let its followers catch up.
 const REPLICA_DELAY: Time = Time::from_millis(500);
 
 /// One broker, without I/O. A [`Node`](crate::Node) gives it the images of its own loader and its own disk. A broker that is
@@ -311,14 +311,16 @@ impl Broker {
         })?;
         let mut requests = Vec::new();
         match self.lifecycle.channel.poll(now, leader) {
-            Polled::Nothing => {}
-            Polled::Send(to, number, request) => requests.push((to, number * 2, request)),
-            Polled::TimedOut => self.lifecycle.failed(now),
+            ChannelAction::Nothing => {}
+            ChannelAction::Send(to, number, request) => requests.push((to, number * 2, request)),
+            ChannelAction::TimedOut => self.lifecycle.failed(now),
         }
         match self.replica_channel.poll(now, leader) {
-            Polled::Nothing => {}
-            Polled::Send(to, number, request) => requests.push((to, number * 2 + 1, request)),
-            Polled::TimedOut => self.replicas_due = Some(now),
+            ChannelAction::Nothing => {}
+            ChannelAction::Send(to, number, request) => {
+                requests.push((to, number * 2 + 1, request))
+            }
+            ChannelAction::TimedOut => self.replicas_due = Some(now),
         }
         Ok(requests)
     }
@@ -338,7 +340,8 @@ impl Broker {
         if let (Some(dirs), Some(disk)) = (&mut self.log_dirs, disk) {
             // `4.4:metadata/…/MetadataVersionConfigValidator.java` has a fault handler that is not fatal.
             if server.log_dirs.len() > 1 && !has_directories {
-                let what = "several log.dirs (JBOD) need metadata.version 3.7-IV2: until then, the controller does not learn of a failed directory";
+                let what = "several log.dirs (JBOD) need metadata.version 3.7-IV2: \
+                            until then, the controller does not learn of a failed directory";
                 self.warnings.push(what.to_owned());
             }
             dirs.load(
@@ -432,7 +435,7 @@ impl Broker {
 
     /// Why the controller has refused its last registration or heartbeat.
     pub fn refusal(&self) -> Option<String> {
-        self.lifecycle.why_refused()
+        self.lifecycle.last_rejection()
     }
 
     /// The metadata on which it acts, and the offset of their last record.

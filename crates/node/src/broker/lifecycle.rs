@@ -3,7 +3,9 @@
 use config::ServerConfig;
 use determinism::Time;
 use protocol::api_error::ErrorCode;
-use protocol::controller::{BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply};
+use protocol::controller::{
+    BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestedBrokerState,
+};
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError};
 use records::Uuid;
 use releases::{Mutants, Rules, Safeguard, mutant};
@@ -30,7 +32,7 @@ pub enum BrokerState {
 }
 
 impl BrokerState {
-    /// The state in words, after "the broker".
+    /// A phrase that completes "the broker …".
     pub fn words(self) -> &'static str {
         match self {
             BrokerState::Starting => "starts",
@@ -42,7 +44,7 @@ impl BrokerState {
     }
 }
 
-/// What a heartbeat says about the rest of the broker.
+/// The broker state that a heartbeat reports.
 pub(super) struct Status {
     pub(super) metadata_offset: i64,
     pub(super) offline_log_dirs: Vec<Uuid>,
@@ -154,7 +156,7 @@ impl Lifecycle {
     ) -> Result<(), BrokerFault> {
         if self.epoch.is_none() && now >= self.registration_deadline {
             let why = self
-                .why_refused()
+                .last_rejection()
                 .unwrap_or_else(|| "no active controller responded".to_owned());
             return Err(BrokerFault::NotRegistered { why });
         }
@@ -174,9 +176,9 @@ impl Lifecycle {
                     broker_epoch,
                     metadata_offset: status.metadata_offset,
                     wish: match self.state {
-                        BrokerState::PendingControlledShutdown => BrokerWish::ShutDown,
-                        _ if self.is_ready => BrokerWish::Serve,
-                        _ => BrokerWish::Fence,
+                        BrokerState::PendingControlledShutdown => RequestedBrokerState::ShutDown,
+                        _ if self.is_ready => RequestedBrokerState::Serve,
+                        _ => RequestedBrokerState::Fence,
                     },
                     offline_log_dirs: status.offline_log_dirs,
                     cordoned_log_dirs: status.cordoned_log_dirs,
@@ -187,7 +189,7 @@ impl Lifecycle {
         Ok(())
     }
 
-    pub(super) fn why_refused(&self) -> Option<String> {
+    pub(super) fn last_rejection(&self) -> Option<String> {
         self.refusal.as_ref().map(|error| match error {
             RequestError::UnsupportedVersion { version, .. } => format!(
                 "its release does not support a feature that is finalized at level {version}"

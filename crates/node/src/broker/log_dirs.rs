@@ -57,7 +57,7 @@ impl LogDirs {
         }
     }
 
-    /// The ids of the directories for which `is_meant` holds, given their paths and whether they are online.
+    /// The ids of the directories that match `predicate`, which receives the path and whether the directory is online.
     pub(super) fn ids(&self, predicate: impl Fn(&str, bool) -> bool) -> Vec<Uuid> {
         self.dirs
             .iter()

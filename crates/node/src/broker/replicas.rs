@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 
 use image::MetadataImage;
-use protocol::controller::{AlteredTopic, InSync};
+use protocol::controller::{AlteredTopic, IsrChange};
 use records::NodeId;
 use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 
@@ -56,7 +56,7 @@ impl IsrExpansions {
 fn change(
     partition: &PartitionRecord,
     in_service: &BTreeMap<i32, &RegisterBrokerRecord>,
-) -> Option<InSync> {
+) -> Option<IsrChange> {
     let is_recovered = partition.leader_recovery_state == RECOVERED;
     if is_recovered && partition.isr.len() == partition.replicas.len() {
         return None;
@@ -73,7 +73,7 @@ fn change(
     let isr = partition.isr.iter().chain(caught_up.map(|(id, _)| id));
     let isr = isr.map(|id| Some((*id, in_service.get(id)?.broker_epoch)));
     let isr: Vec<(i32, i64)> = isr.collect::<Option<_>>()?;
-    (!is_recovered || isr.len() > partition.isr.len()).then_some(InSync {
+    (!is_recovered || isr.len() > partition.isr.len()).then_some(IsrChange {
         partition: partition.partition_id,
         leader_epoch: partition.leader_epoch,
         partition_epoch: partition.partition_epoch,

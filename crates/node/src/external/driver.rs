@@ -29,7 +29,7 @@ pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
         start: &Start<'_>,
         disk: &mut dyn Disk,
     ) -> Result<(Box<dyn Handle>, Vec<Output>), DriverError>;
-    /// Records that a run could not be simulated. From then on, no result with this driver means anything.
+    /// Records a failure of the driver itself, which invalidates all its later results.
     fn fail(&self, error: DriverError);
     /// The first error that [`Self::fail`] has received.
     fn failure(&self) -> Option<DriverError>;
@@ -41,7 +41,7 @@ pub trait Handle: Send {
     fn step(&mut self, step: &Step, disk: &mut dyn Disk) -> Result<Vec<Output>, DriverError>;
 }
 
-/// What [`Release::bound_to`] takes.
+/// A driver, wrapped for [`Release::bound_to`].
 pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
@@ -51,7 +51,7 @@ impl Runner {
     }
 }
 
-/// Why a run with an external process says nothing about Kafka.
+/// A failure of the driver, not of Kafka. It invalidates the run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct DriverError(pub String);
@@ -101,7 +101,7 @@ pub struct Step {
     pub input: Option<Input>,
 }
 
-/// Something that has reached a process. Frames are without their size.
+/// An input of a process. Frames exclude the size prefix.
 #[derive(Clone, Debug)]
 pub enum Input {
     Request {
@@ -118,7 +118,7 @@ pub enum Input {
     Stop,
 }
 
-/// Something that a process has done. Frames are without their size.
+/// An output of a process. Frames exclude the size prefix.
 #[derive(Clone, Debug)]
 pub enum Output {
     /// A request of raft. The id is negative for a bootstrap server.
@@ -156,7 +156,7 @@ pub enum Output {
 #[derive(Clone, Debug)]
 pub struct Metadata {
     pub records: Vec<Bytes>,
-    /// Without one, the records have a made-up metadata.version, because a snapshot needs it.
+    /// If false, the records contain a placeholder metadata.version, because a snapshot needs one.
     pub has_version: bool,
     /// Whether a snapshot can express all of the metadata.
     pub is_complete: bool,
@@ -184,7 +184,7 @@ pub struct Fault {
     pub message: String,
 }
 
-/// What becomes of a process after a fault.
+/// The effect of a fault on its process.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Severity {
     Logged,
@@ -192,7 +192,7 @@ pub enum Severity {
     Endless,
 }
 
-/// The small values that any step can change.
+/// The scalar state that a process reports after each step.
 #[derive(Clone, Debug)]
 pub struct State {
     /// In the order of [`Thread::ALL`].
@@ -206,7 +206,7 @@ pub struct State {
     pub log_end: i64,
     pub snapshot: Option<OffsetAndEpoch>,
     pub voters_offset: Option<i64>,
-    /// With an upgrade that the leader has accepted and not yet written.
+    /// The kraft.version, including an upgrade that the leader has accepted but not yet written.
     pub kraft_version: i16,
     pub log_kraft_version: i16,
     /// The number of consecutive polls of raft that neither waited nor took a message.

@@ -31,7 +31,7 @@ pub(crate) struct Observed {
     pub(crate) image: MetadataImage,
     pub(crate) is_image_complete: bool,
     pub(crate) fetched_snapshot: Option<OffsetAndEpoch>,
-    pub(crate) heard: Vec<(Listener, Callback)>,
+    pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) activations: Vec<Activation>,
     /// Kafka's messages for all faults.
     pub(crate) warnings: Vec<String>,
@@ -58,7 +58,7 @@ impl Observed {
             image: MetadataImage::empty(),
             is_image_complete: true,
             fetched_snapshot: None,
-            heard: Vec::new(),
+            callbacks: Vec::new(),
             activations: Vec::new(),
             warnings: Vec::new(),
             controller_fault: None,

@@ -19,7 +19,7 @@ use super::traffic::Traffic;
 use crate::config::endpoint_of;
 use crate::{
     Callback, Destination, Ended, ExitReason, Lifecycle, Listener, NodeConfig, NodeStart, Payload,
-    Process, RaftEvent, RequestId, SeamWatcher, Sender, StartError, StartRefusal, Thread,
+    Process, RaftEvent, RaftObserver, RequestId, Sender, StartError, StartRefusal, Thread,
 };
 
 /// A controller that a [`Driver`] executes. The steps of a clone would interfere with those of the original, so only one of them
@@ -33,10 +33,10 @@ pub struct ExternalNode {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) stable: Stable,
     driver: &'static dyn Driver,
-    /// With the number of steps that the process has made.
+    /// The shared handle, and the number of steps that the process has executed.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
     steps: u64,
-    /// What waits for each thread.
+    /// The queued inputs of each thread.
     inputs: [VecDeque<Input>; Thread::ALL.len()],
     clock: WallClock,
     seeds: Rng,
@@ -52,7 +52,7 @@ pub struct Refusal {
 }
 
 impl Refusal {
-    fn undriven(error: &DriverError) -> Box<Self> {
+    fn driver_failed(error: &DriverError) -> Box<Self> {
         Box::new(Refusal {
             error: StartRefusal::Config(error.to_string()).into(),
             reason: ExitReason::Configuration,
@@ -71,10 +71,10 @@ impl ExternalNode {
     pub fn start(start: NodeStart, now: Time, disk: &mut dyn Disk) -> Result<Self, Box<Refusal>> {
         let Some(driver) = Runner::of(start.rules.release) else {
             let what = format!("no jars are given for {}", start.rules.release);
-            return Err(Refusal::undriven(&DriverError(what)));
+            return Err(Refusal::driver_failed(&DriverError(what)));
         };
         Self::start_with(driver, start, now, disk).unwrap_or_else(|error| {
-            let refusal = Refusal::undriven(&error);
+            let refusal = Refusal::driver_failed(&error);
             driver.fail(error);
             Err(refusal)
         })
@@ -199,7 +199,7 @@ impl ExternalNode {
                     {
                         self.stable.snapshot_ends.push(id.offset);
                     }
-                    self.observed.heard.push((listener, callback));
+                    self.observed.callbacks.push((listener, callback));
                 }
                 Output::Voters(nodes) => self.observed.voters = raft::VoterSet::from_record(nodes),
                 Output::Epochs(epochs) => self.observed.epochs = epochs,
@@ -260,7 +260,7 @@ fn refusal(outputs: &[Output]) -> Result<Box<Refusal>, DriverError> {
 
 impl Process for ExternalNode {
     fn deliver(&mut self, now: Time, sender: Sender<'_>, payload: Payload) {
-        let input = self.traffic.arrives(now, sender, payload, &self.rules);
+        let input = self.traffic.receive(now, sender, payload, &self.rules);
         self.queue(input);
     }
 
@@ -295,9 +295,9 @@ impl Process for ExternalNode {
         _: RaftEvent,
         now: Time,
         disk: &mut impl Disk,
-        _: &mut impl SeamWatcher,
+        _: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
-        self.observed.heard.clear();
+        self.observed.callbacks.clear();
         self.traffic.begin_step();
         self.step(thread, now, disk).unwrap_or_else(|error| {
             let reason = error.to_string();

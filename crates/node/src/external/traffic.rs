@@ -18,8 +18,8 @@ use records::NodeId;
 use releases::Rules;
 
 use super::driver::{DriverError, Input};
-use crate::asker::{Asker, ControllerAsker};
-use crate::controller_channel::{Polled, RETRY_TIMEOUT, RequestChannel};
+use crate::controller_channel::{ChannelAction, RETRY_TIMEOUT, RequestChannel};
+use crate::requester::{ControllerRequester, Requester};
 use crate::{Destination, HandledRequest, Payload, RequestId, Sender, Thread, Versions};
 
 /// For admin requests whose schema has no default timeout: Kafka expires a request with a timeout of 0 at once.
@@ -104,7 +104,7 @@ impl Traffic {
         }
     }
 
-    pub(super) fn arrives(
+    pub(super) fn receive(
         &mut self,
         now: Time,
         sender: Sender<'_>,
@@ -150,11 +150,11 @@ impl Traffic {
                 )))
             }
             _ if payload.request_id().is_none() => Ok(None),
-            _ => self.request_arrives(sender, payload, rules),
+            _ => self.receive_request(sender, payload, rules),
         }
     }
 
-    fn request_arrives(
+    fn receive_request(
         &mut self,
         sender: Sender<'_>,
         request: Payload,
@@ -389,9 +389,9 @@ impl Traffic {
     /// Sends the registration if that is due. The result tells the process of a timeout.
     pub(super) fn poll_registration(&mut self, now: Time, leader: Option<NodeId>) -> Option<Input> {
         match self.registration.poll(now, leader) {
-            Polled::Nothing => None,
-            Polled::TimedOut => Some(Input::RegistrationResponse(None)),
-            Polled::Send(to, number, registration) => {
+            ChannelAction::Nothing => None,
+            ChannelAction::TimedOut => Some(Input::RegistrationResponse(None)),
+            ChannelAction::Send(to, number, registration) => {
                 let registration = Box::new(registration);
                 self.outbox.push_back((
                     Destination::Node(to),
@@ -416,18 +416,20 @@ fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Pa
         request,
     } = request
     {
-        let asker = Asker {
+        let requester = Requester {
             node,
             connection,
             correlation_id: *correlation_id,
         };
-        return Some(asker.answer(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)));
+        return Some(
+            requester.answer(Response::failed(request.api(), Errors::UNSUPPORTED_VERSION)),
+        );
     }
     let reason = "the node has no version of this request that can express it";
     let error = protocol::api_error::ApiError::new(
         quorum_controller::ErrorCode::UnsupportedVersion,
         reason,
     );
-    ControllerAsker::new(node, connection, request.request_id()?)
+    ControllerRequester::new(node, connection, request.request_id()?)
         .answer(Err(RequestError::Refused(error)))
 }

@@ -23,7 +23,7 @@ pub struct BrokerRegistration {
 
 /// The state that a broker requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BrokerWish {
+pub enum RequestedBrokerState {
     /// The broker wants to serve clients as soon as it has caught up.
     Serve,
     Fence,
@@ -42,7 +42,7 @@ pub struct BrokerHeartbeat {
     /// The offset up to which the broker has read the metadata log.
     pub metadata_offset: i64,
     /// The state that the broker requests.
-    pub wish: BrokerWish,
+    pub wish: RequestedBrokerState,
     /// Log directories that have failed.
     pub offline_log_dirs: Vec<Uuid>,
     /// Log directories that accept no new replicas; `None` if the broker does not report them.

@@ -186,12 +186,12 @@ pub struct AlteredTopic {
     /// Id of the topic, if the request contains it.
     pub id: Uuid,
     /// The in-sync replicas of each partition.
-    pub partitions: Vec<InSync>,
+    pub partitions: Vec<IsrChange>,
 }
 
 /// The in-sync replicas of a partition, as its leader reports them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct InSync {
+pub struct IsrChange {
     pub partition: i32,
     pub leader_epoch: i32,
     /// The partition epoch that the leader knows.
@@ -215,7 +215,7 @@ pub type PartitionOutcomes<K, T> = Vec<(K, Vec<PartitionOutcome<T>>)>;
 
 /// The state of a partition in the reply to its leader.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct PartitionStanding {
+pub struct PartitionState {
     pub leader: i32,
     pub leader_epoch: i32,
     /// The in-sync replicas.

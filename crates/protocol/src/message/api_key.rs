@@ -70,8 +70,8 @@ impl ApiKey {
     }
 
     /// The version that two releases use between each other.
-    pub fn common_version(self, one: &RaftRules, other: &RaftRules) -> i16 {
-        self.latest_version(one).min(self.latest_version(other))
+    pub fn common_version(self, local: &RaftRules, remote: &RaftRules) -> i16 {
+        self.latest_version(local).min(self.latest_version(remote))
     }
 }
 

@@ -119,10 +119,10 @@ impl ApiVersionsResponseForm {
         features: impl IntoIterator<Item = (&'a str, RangeInclusive<i16>)>,
         version: i16,
     ) -> Self {
-        let told = features
+        let supported = features
             .into_iter()
             .filter(|(_, levels)| version >= 4 || *levels.start() != 0);
-        let forms = told.map(|(name, levels)| SupportedFeatureForm {
+        let forms = supported.map(|(name, levels)| SupportedFeatureForm {
             name: name.to_owned(),
             min_version: *levels.start(),
             max_version: *levels.end(),
@@ -141,8 +141,8 @@ impl ApiVersionsResponseForm {
         epoch: Option<i64>,
         levels: impl IntoIterator<Item = (String, i16)>,
     ) -> Self {
-        let told = levels.into_iter().filter(|(_, level)| *level != 0);
-        let forms = told.map(|(name, level)| FinalizedFeatureForm {
+        let enabled = levels.into_iter().filter(|(_, level)| *level != 0);
+        let forms = enabled.map(|(name, level)| FinalizedFeatureForm {
             name,
             max_version_level: level,
             min_version_level: level,
@@ -167,7 +167,7 @@ impl Rpc for ApiVersionsRequest {
         }
     }
 
-    fn of_form(_: ApiVersionsRequestForm, _: i16) -> Result<Self, Content> {
+    fn from_form(_: ApiVersionsRequestForm, _: i16) -> Result<Self, Content> {
         Ok(ApiVersionsRequest)
     }
 }
@@ -183,7 +183,7 @@ impl Rpc for ApiVersionsResponse {
         ApiVersionsResponseForm::new(self.error_code, []).supporting(features, version)
     }
 
-    fn of_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, Content> {
         let mut features = form.supported_features.into_iter();
         let kraft_version = features.find(|feature| feature.name == KRAFT_VERSION);
         Ok(ApiVersionsResponse {

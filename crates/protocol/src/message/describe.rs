@@ -36,14 +36,14 @@ macro_rules! rpc {
 
             fn to_form(&self, _: i16) -> $form {
                 $form {
-                    $($field: $crate::message::rpc::Formed::to_field(&self.$field),)*
+                    $($field: $crate::message::rpc::WireField::to_field(&self.$field),)*
                     ..$form::default()
                 }
             }
 
-            fn of_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
                 Ok($name {
-                    $($field: $crate::message::rpc::Formed::of_field(form.$field),)*
+                    $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
                 })
             }
         }
@@ -105,7 +105,7 @@ macro_rules! rpc {
             fn to_form(&self, _: i16) -> $form {
                 let partition = $partition {
                     index: $crate::message::rpc::METADATA_PARTITION,
-                    $($in_field: $crate::message::rpc::Formed::to_field(&self.$in_field),)*
+                    $($in_field: $crate::message::rpc::WireField::to_field(&self.$in_field),)*
                     ..$partition::default()
                 };
                 let topic = $topic {
@@ -114,23 +114,23 @@ macro_rules! rpc {
                     ..$topic::default()
                 };
                 $form {
-                    $($field: $crate::message::rpc::Formed::to_field(&self.$field),)*
+                    $($field: $crate::message::rpc::WireField::to_field(&self.$field),)*
                     topics: vec![topic],
-                    $($last: $crate::message::rpc::Formed::to_field(&self.$last),)*
+                    $($last: $crate::message::rpc::WireField::to_field(&self.$last),)*
                     ..$form::default()
                 }
             }
 
-            fn of_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
                 use $crate::message::rpc::{check_partition, check_topic, only};
                 let topic = only(form.topics, "topics")?;
                 check_topic(&topic.name, concat!("topics[0].", $topic_name))?;
                 let partition = only(topic.partitions, "topics[0].partitions")?;
                 check_partition(partition.index, concat!("topics[0].partitions[0].", $index))?;
                 Ok($name {
-                    $($field: $crate::message::rpc::Formed::of_field(form.$field),)*
-                    $($in_field: $crate::message::rpc::Formed::of_field(partition.$in_field),)*
-                    $($last: $crate::message::rpc::Formed::of_field(form.$last),)*
+                    $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
+                    $($in_field: $crate::message::rpc::WireField::from_field(partition.$in_field),)*
+                    $($last: $crate::message::rpc::WireField::from_field(form.$last),)*
                 })
             }
         }
@@ -218,7 +218,7 @@ macro_rules! response {
                 }
             }
 
-            fn of_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
                 use $crate::message::rpc::{at_most_one, check_partition, check_topic, node_endpoint, only};
                 let mut partition = None;
                 if let Some(topic) = at_most_one(form.topics, "topics")? {

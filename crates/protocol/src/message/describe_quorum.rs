@@ -6,7 +6,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::describe::rpc;
 use super::errors::Errors;
 use super::rpc::{
-    Content, Formed as _, ListenerForm, METADATA_PARTITION, Rpc, at_most_one, check_partition,
+    Content, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, at_most_one, check_partition,
     check_topic, metadata_topic, only,
 };
 use crate::Endpoints;
@@ -176,17 +176,17 @@ impl Rpc for DescribeQuorumResponse {
         }
     }
 
-    fn of_form(form: DescribeQuorumResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: DescribeQuorumResponseForm, _: i16) -> Result<Self, Content> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.topics, "topics")? {
             check_topic(&topic.name, "topics[0].topicName")?;
             let read = only(topic.partitions, "topics[0].partitions")?;
             check_partition(read.index, "topics[0].partitions[0].partitionIndex")?;
-            partition = Some(DescribeQuorumPartitionResponse::of_form(&read));
+            partition = Some(DescribeQuorumPartitionResponse::from_form(&read));
         }
         let nodes = form.nodes.into_iter().map(|node| VoterListeners {
             node_id: NodeId(node.node_id),
-            listeners: Endpoints::of_field(node.listeners),
+            listeners: Endpoints::from_field(node.listeners),
         });
         Ok(DescribeQuorumResponse {
             error_code: form.error_code,
@@ -214,9 +214,9 @@ impl DescribeQuorumPartitionResponse {
         }
     }
 
-    fn of_form(form: &DescribeQuorumResponsePartition) -> Self {
+    fn from_form(form: &DescribeQuorumResponsePartition) -> Self {
         let states = |states: &[ReplicaStateForm]| {
-            let states = states.iter().map(ReplicaStateInfo::of_form);
+            let states = states.iter().map(ReplicaStateInfo::from_form);
             states.collect()
         };
         DescribeQuorumPartitionResponse {
@@ -247,7 +247,7 @@ impl ReplicaStateInfo {
         }
     }
 
-    fn of_form(form: &ReplicaStateForm) -> Self {
+    fn from_form(form: &ReplicaStateForm) -> Self {
         ReplicaStateInfo {
             replica: ReplicaKey::new(NodeId(form.replica_id), form.replica_directory_id),
             log_end_offset: form.log_end_offset,

@@ -280,8 +280,8 @@ impl Wire for Errors {
         self.0.write(field, layout, out)
     }
 
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        i16::read(at, layout, reader).map(Errors)
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        i16::read(path, layout, reader).map(Errors)
     }
 
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor) {

@@ -148,7 +148,7 @@ impl Rpc for FetchRequest {
         form
     }
 
-    fn of_form(form: FetchRequestForm, version: i16) -> Result<Self, Content> {
+    fn from_form(form: FetchRequestForm, version: i16) -> Result<Self, Content> {
         let topic = only(form.topics, "topics")?;
         if version < FIRST_WITH_TOPIC_ID {
             check_topic(&topic.name, "topics[0].topic")?;
@@ -201,7 +201,7 @@ impl Rpc for FetchResponse {
         }
     }
 
-    fn of_form(form: FetchResponseForm, version: i16) -> Result<Self, Content> {
+    fn from_form(form: FetchResponseForm, version: i16) -> Result<Self, Content> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.responses, "responses")? {
             if version < FIRST_WITH_TOPIC_ID {
@@ -211,7 +211,7 @@ impl Rpc for FetchResponse {
             }
             let read = only(topic.partitions, "responses[0].partitions")?;
             check_partition(read.index, "responses[0].partitions[0].partitionIndex")?;
-            partition = Some(FetchPartitionResponse::of_form(read)?);
+            partition = Some(FetchPartitionResponse::from_form(read)?);
         }
         let mut endpoints = Vec::with_capacity(form.node_endpoints.len());
         for endpoint in form.node_endpoints {
@@ -259,7 +259,7 @@ impl FetchPartitionResponse {
         form
     }
 
-    fn of_form(form: FetchResponsePartition) -> Result<Self, Content> {
+    fn from_form(form: FetchResponsePartition) -> Result<Self, Content> {
         let (diverging, snapshot) = (&form.diverging_epoch, &form.snapshot_id);
         let bytes = form.records.unwrap_or_default();
         let records = batches(&bytes)?;

@@ -8,8 +8,8 @@ use super::describe::rpc;
 use super::errors::Errors;
 use super::node::NodeEndpoint;
 use super::rpc::{
-    Content, Formed as _, METADATA_PARTITION, NodeEndpointForm, Rpc, SnapshotIdForm, at_most_one,
-    check_partition, check_topic, metadata_topic, node_endpoint, only,
+    Content, METADATA_PARTITION, NodeEndpointForm, Rpc, SnapshotIdForm, WireField as _,
+    at_most_one, check_partition, check_topic, metadata_topic, node_endpoint, only,
 };
 
 rpc! {
@@ -136,13 +136,13 @@ impl Rpc for FetchSnapshotResponse {
         }
     }
 
-    fn of_form(form: FetchSnapshotResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: FetchSnapshotResponseForm, _: i16) -> Result<Self, Content> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.topics, "topics")? {
             check_topic(&topic.name, "topics[0].name")?;
             let read = only(topic.partitions, "topics[0].partitions")?;
             check_partition(read.index, "topics[0].partitions[0].index")?;
-            partition = Some(FetchSnapshotPartitionResponse::of_form(read));
+            partition = Some(FetchSnapshotPartitionResponse::from_form(read));
         }
         let leader_id = partition.as_ref().map(|partition| partition.leader_id);
         Ok(FetchSnapshotResponse {
@@ -171,10 +171,10 @@ impl FetchSnapshotPartitionResponse {
         }
     }
 
-    fn of_form(form: FetchSnapshotResponsePartition) -> Self {
+    fn from_form(form: FetchSnapshotResponsePartition) -> Self {
         FetchSnapshotPartitionResponse {
             error_code: form.error_code,
-            snapshot_id: OffsetAndEpoch::of_field(form.snapshot_id),
+            snapshot_id: OffsetAndEpoch::from_field(form.snapshot_id),
             leader_id: form.current_leader.leader_id,
             leader_epoch: form.current_leader.leader_epoch,
             size: form.size,

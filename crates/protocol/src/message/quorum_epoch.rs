@@ -6,7 +6,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::describe::{response, rpc};
 use super::errors::Errors;
 use super::rpc::{
-    Content, Formed as _, ListenerForm, METADATA_PARTITION, Rpc, check_partition, check_topic,
+    Content, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, check_partition, check_topic,
     metadata_topic, only,
 };
 use crate::Endpoints;
@@ -113,7 +113,7 @@ impl Rpc for EndQuorumEpochRequest {
         }
     }
 
-    fn of_form(form: EndQuorumEpochRequestForm, version: i16) -> Result<Self, Content> {
+    fn from_form(form: EndQuorumEpochRequestForm, version: i16) -> Result<Self, Content> {
         let topic = only(form.topics, "topics")?;
         check_topic(&topic.name, "topics[0].topicName")?;
         let partition = only(topic.partitions, "topics[0].partitions")?;
@@ -138,7 +138,7 @@ impl Rpc for EndQuorumEpochRequest {
             leader_id: partition.leader_id,
             leader_epoch: partition.leader_epoch,
             preferred_candidates,
-            leader_endpoints: Endpoints::of_field(form.leader_endpoints),
+            leader_endpoints: Endpoints::from_field(form.leader_endpoints),
         })
     }
 }

@@ -56,7 +56,7 @@ macro_rules! as_they_are {
                 self.clone()
             }
 
-            fn of_form(form: Self, _: i16) -> Result<Self, Content> {
+            fn from_form(form: Self, _: i16) -> Result<Self, Content> {
                 Ok(form)
             }
         }

@@ -80,5 +80,5 @@ impl Request {
 fn carried<R: Rpc>(message: &R, version: i16) -> Option<R> {
     let mut form = message.to_form(version);
     form.reduce(version).ok()?;
-    R::of_form(form, version).ok()
+    R::from_form(form, version).ok()
 }

@@ -11,25 +11,15 @@ use super::voters::{UpdateRaftVoterResponse, VoterChangeResponse};
 /// The response to a [`Request`](super::Request) of the same API.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Response {
-    /// To `Request::Vote`.
     Vote(VoteResponse),
-    /// To `Request::BeginQuorumEpoch`.
     BeginQuorumEpoch(QuorumEpochResponse),
-    /// To `Request::EndQuorumEpoch`.
     EndQuorumEpoch(QuorumEpochResponse),
-    /// To `Request::Fetch`.
     Fetch(FetchResponse),
-    /// To `Request::FetchSnapshot`.
     FetchSnapshot(FetchSnapshotResponse),
-    /// To `Request::ApiVersions`.
     ApiVersions(ApiVersionsResponse),
-    /// To `Request::AddRaftVoter`.
     AddRaftVoter(VoterChangeResponse),
-    /// To `Request::RemoveRaftVoter`.
     RemoveRaftVoter(VoterChangeResponse),
-    /// To `Request::UpdateRaftVoter`.
     UpdateRaftVoter(UpdateRaftVoterResponse),
-    /// To `Request::DescribeQuorum`.
     DescribeQuorum(DescribeQuorumResponse),
 }
 

@@ -1,4 +1,4 @@
-//! The common parts of all RPCs: the form of a message in Kafka's schema, and structs that several forms contain.
+//! The common parts of all RPCs. The *form* of a message is its wire struct, which has exactly the fields of Kafka's schema.
 
 use std::fmt;
 use std::sync::{Arc, LazyLock};
@@ -23,7 +23,7 @@ pub(crate) trait Rpc: Sized {
     fn to_form(&self, version: i16) -> Self::Form;
 
     /// Converts a form that was read in `version` to the message.
-    fn of_form(form: Self::Form, version: i16) -> Result<Self, Content>;
+    fn from_form(form: Self::Form, version: i16) -> Result<Self, Content>;
 }
 
 /// A valid message that raft does not accept.
@@ -57,17 +57,17 @@ impl Content {
 }
 
 /// Converts a field of a message to and from its type in the form.
-pub(super) trait Formed<F> {
+pub(super) trait WireField<F> {
     fn to_field(&self) -> F;
-    fn of_field(field: F) -> Self;
+    fn from_field(field: F) -> Self;
 }
 
-impl<T: Clone> Formed<T> for T {
+impl<T: Clone> WireField<T> for T {
     fn to_field(&self) -> T {
         self.clone()
     }
 
-    fn of_field(field: T) -> Self {
+    fn from_field(field: T) -> Self {
         field
     }
 }
@@ -100,7 +100,7 @@ message! {
     }
 }
 
-impl Formed<Vec<ListenerForm>> for Endpoints {
+impl WireField<Vec<ListenerForm>> for Endpoints {
     fn to_field(&self) -> Vec<ListenerForm> {
         let listeners = self.iter().map(|(name, address)| ListenerForm {
             name: name.as_str().into(),
@@ -111,7 +111,7 @@ impl Formed<Vec<ListenerForm>> for Endpoints {
         listeners.collect()
     }
 
-    fn of_field(listeners: Vec<ListenerForm>) -> Self {
+    fn from_field(listeners: Vec<ListenerForm>) -> Self {
         Endpoints::new(listeners.into_iter().map(|listener| {
             let name = ListenerName::normalised(&listener.name);
             (name, Address::new(&listener.host, listener.port))
@@ -119,7 +119,7 @@ impl Formed<Vec<ListenerForm>> for Endpoints {
     }
 }
 
-impl Formed<SnapshotIdForm> for OffsetAndEpoch {
+impl WireField<SnapshotIdForm> for OffsetAndEpoch {
     fn to_field(&self) -> SnapshotIdForm {
         SnapshotIdForm {
             end_offset: self.offset,
@@ -128,7 +128,7 @@ impl Formed<SnapshotIdForm> for OffsetAndEpoch {
         }
     }
 
-    fn of_field(id: SnapshotIdForm) -> Self {
+    fn from_field(id: SnapshotIdForm) -> Self {
         OffsetAndEpoch {
             offset: id.end_offset,
             epoch: id.epoch,
@@ -136,7 +136,7 @@ impl Formed<SnapshotIdForm> for OffsetAndEpoch {
     }
 }
 
-impl Formed<KRaftVersionFeatureForm> for SupportedVersionRange {
+impl WireField<KRaftVersionFeatureForm> for SupportedVersionRange {
     fn to_field(&self) -> KRaftVersionFeatureForm {
         KRaftVersionFeatureForm {
             min: self.min,
@@ -145,7 +145,7 @@ impl Formed<KRaftVersionFeatureForm> for SupportedVersionRange {
         }
     }
 
-    fn of_field(range: KRaftVersionFeatureForm) -> Self {
+    fn from_field(range: KRaftVersionFeatureForm) -> Self {
         SupportedVersionRange {
             min: range.min,
             max: range.max,

@@ -133,7 +133,7 @@ impl Rpc for UpdateRaftVoterResponse {
         }
     }
 
-    fn of_form(form: UpdateRaftVoterResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: UpdateRaftVoterResponseForm, _: i16) -> Result<Self, Content> {
         let leader = form.current_leader;
         let port = port(leader.port, "currentLeader.port")?;
         let host = Some(leader.host).filter(|host| !host.is_empty());

@@ -39,11 +39,11 @@ trait OnMessage {
 
 /// The type of each message, and its variant in [`Message`].
 macro_rules! messages {
-    ($($api:pat, $side:ident: $type:ident = |$it:ident| { $($message:tt)* } of $own:expr;)*) => {
+    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } of $own:expr;)*) => {
         /// Runs a task with the type of a message kind.
         fn with_type<T: Task>(kind: Kind, task: T) -> T::Out {
             match (kind.api, kind.side) {
-                $(($api, Side::$side) => task.run::<$type>(|$it| $($message)*),)*
+                $(($api, Side::$side) => task.run::<$type>(|$body| $($message)*),)*
                 (Api::Controller(api), side) => with_controller_type(api, side, task),
             }
         }
@@ -51,8 +51,8 @@ macro_rules! messages {
         fn with_message<T: OnMessage>(message: &Message, task: T) -> T::Out {
             match message {
                 $($($message)* => {
-                    let $it: &$type = $own;
-                    task.run($it)
+                    let $body: &$type = $own;
+                    task.run($body)
                 })*
                 Message::Controller(message) => with_controller_message(message, task),
             }
@@ -61,42 +61,60 @@ macro_rules! messages {
 }
 
 messages! {
-    Api::Raft(ApiKey::Vote), Request: VoteRequest = |it| { Message::Request(Request::Vote(it)) } of it;
-    Api::Raft(ApiKey::Vote), Response: VoteResponse = |it| { Message::Response(Response::Vote(it)) } of it;
-    Api::Raft(ApiKey::BeginQuorumEpoch), Request: BeginQuorumEpochRequest = |it| { Message::Request(Request::BeginQuorumEpoch(it)) } of it;
-    Api::Raft(ApiKey::BeginQuorumEpoch), Response: QuorumEpochResponse = |it| { Message::Response(Response::BeginQuorumEpoch(it)) } of it;
-    Api::Raft(ApiKey::EndQuorumEpoch), Request: EndQuorumEpochRequest = |it| { Message::Request(Request::EndQuorumEpoch(it)) } of it;
-    Api::Raft(ApiKey::EndQuorumEpoch), Response: QuorumEpochResponse = |it| { Message::Response(Response::EndQuorumEpoch(it)) } of it;
-    Api::Raft(ApiKey::Fetch), Request: FetchRequest = |it| { Message::Request(Request::Fetch(it)) } of it;
-    Api::Raft(ApiKey::Fetch), Response: FetchResponse = |it| { Message::Response(Response::Fetch(it)) } of it;
-    Api::Raft(ApiKey::FetchSnapshot), Request: FetchSnapshotRequest = |it| { Message::Request(Request::FetchSnapshot(it)) } of it;
-    Api::Raft(ApiKey::FetchSnapshot), Response: FetchSnapshotResponse = |it| { Message::Response(Response::FetchSnapshot(it)) } of it;
-    Api::Raft(ApiKey::ApiVersions), Request: ApiVersionsRequest = |_it| { Message::Request(Request::ApiVersions) } of &ApiVersionsRequest;
-    Api::Raft(ApiKey::ApiVersions), Response: ApiVersionsResponse = |it| { Message::Response(Response::ApiVersions(it)) } of it;
-    Api::Raft(ApiKey::AddRaftVoter), Request: AddRaftVoterRequest = |it| { Message::Request(Request::AddRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::AddRaftVoter), Response: VoterChangeResponse = |it| { Message::Response(Response::AddRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::RemoveRaftVoter), Request: RemoveRaftVoterRequest = |it| { Message::Request(Request::RemoveRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::RemoveRaftVoter), Response: VoterChangeResponse = |it| { Message::Response(Response::RemoveRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::UpdateRaftVoter), Request: UpdateRaftVoterRequest = |it| { Message::Request(Request::UpdateRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::UpdateRaftVoter), Response: UpdateRaftVoterResponse = |it| { Message::Response(Response::UpdateRaftVoter(it)) } of it;
-    Api::Raft(ApiKey::DescribeQuorum), Request: DescribeQuorumRequest = |_it| { Message::Request(Request::DescribeQuorum) } of &DescribeQuorumRequest {};
-    Api::Raft(ApiKey::DescribeQuorum), Response: DescribeQuorumResponse = |it| { Message::Response(Response::DescribeQuorum(it)) } of it;
-    Api::ControllerRegistration, Request: ControllerRegistrationRequest = |it| { Message::ControllerRegistrationRequest(it) } of it;
-    Api::ControllerRegistration, Response: ControllerRegistrationResponse = |it| { Message::ControllerRegistrationResponse(it) } of it;
+    Api::Raft(ApiKey::Vote), Request: VoteRequest = |body| { Message::Request(Request::Vote(body)) } of body;
+    Api::Raft(ApiKey::Vote), Response: VoteResponse = |body| { Message::Response(Response::Vote(body)) } of body;
+    Api::Raft(ApiKey::BeginQuorumEpoch), Request: BeginQuorumEpochRequest =
+        |body| { Message::Request(Request::BeginQuorumEpoch(body)) } of body;
+    Api::Raft(ApiKey::BeginQuorumEpoch), Response: QuorumEpochResponse =
+        |body| { Message::Response(Response::BeginQuorumEpoch(body)) } of body;
+    Api::Raft(ApiKey::EndQuorumEpoch), Request: EndQuorumEpochRequest =
+        |body| { Message::Request(Request::EndQuorumEpoch(body)) } of body;
+    Api::Raft(ApiKey::EndQuorumEpoch), Response: QuorumEpochResponse =
+        |body| { Message::Response(Response::EndQuorumEpoch(body)) } of body;
+    Api::Raft(ApiKey::Fetch), Request: FetchRequest = |body| { Message::Request(Request::Fetch(body)) } of body;
+    Api::Raft(ApiKey::Fetch), Response: FetchResponse = |body| { Message::Response(Response::Fetch(body)) } of body;
+    Api::Raft(ApiKey::FetchSnapshot), Request: FetchSnapshotRequest =
+        |body| { Message::Request(Request::FetchSnapshot(body)) } of body;
+    Api::Raft(ApiKey::FetchSnapshot), Response: FetchSnapshotResponse =
+        |body| { Message::Response(Response::FetchSnapshot(body)) } of body;
+    Api::Raft(ApiKey::ApiVersions), Request: ApiVersionsRequest =
+        |_body| { Message::Request(Request::ApiVersions) } of &ApiVersionsRequest;
+    Api::Raft(ApiKey::ApiVersions), Response: ApiVersionsResponse =
+        |body| { Message::Response(Response::ApiVersions(body)) } of body;
+    Api::Raft(ApiKey::AddRaftVoter), Request: AddRaftVoterRequest =
+        |body| { Message::Request(Request::AddRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::AddRaftVoter), Response: VoterChangeResponse =
+        |body| { Message::Response(Response::AddRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::RemoveRaftVoter), Request: RemoveRaftVoterRequest =
+        |body| { Message::Request(Request::RemoveRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::RemoveRaftVoter), Response: VoterChangeResponse =
+        |body| { Message::Response(Response::RemoveRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::UpdateRaftVoter), Request: UpdateRaftVoterRequest =
+        |body| { Message::Request(Request::UpdateRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::UpdateRaftVoter), Response: UpdateRaftVoterResponse =
+        |body| { Message::Response(Response::UpdateRaftVoter(body)) } of body;
+    Api::Raft(ApiKey::DescribeQuorum), Request: DescribeQuorumRequest =
+        |_body| { Message::Request(Request::DescribeQuorum) } of &DescribeQuorumRequest {};
+    Api::Raft(ApiKey::DescribeQuorum), Response: DescribeQuorumResponse =
+        |body| { Message::Response(Response::DescribeQuorum(body)) } of body;
+    Api::ControllerRegistration, Request: ControllerRegistrationRequest =
+        |body| { Message::ControllerRegistrationRequest(body) } of body;
+    Api::ControllerRegistration, Response: ControllerRegistrationResponse =
+        |body| { Message::ControllerRegistrationResponse(body) } of body;
 }
 
 macro_rules! controller_messages {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
         fn with_controller_type<T: Task>(api: ControllerApi, side: Side, task: T) -> T::Out {
             match (api, side) {
-                $((ControllerApi::$api, Side::Request) => task.run(|it| Message::Controller(ControllerMessage::$request(it))),
-                (ControllerApi::$api, Side::Response) => task.run(|it| Message::Controller(ControllerMessage::$response(it))),)*
+                $((ControllerApi::$api, Side::Request) => task.run(|body| Message::Controller(ControllerMessage::$request(body))),
+                (ControllerApi::$api, Side::Response) => task.run(|body| Message::Controller(ControllerMessage::$response(body))),)*
             }
         }
 
         fn with_controller_message<T: OnMessage>(message: &ControllerMessage, task: T) -> T::Out {
             match message {
-                $(ControllerMessage::$request(it) => task.run(it), ControllerMessage::$response(it) => task.run(it),)*
+                $(ControllerMessage::$request(body) => task.run(body), ControllerMessage::$response(body) => task.run(body),)*
             }
         }
     };
@@ -135,8 +153,8 @@ fn put_unknown<F: Described>(
     let layout = kind.api.layout(version);
     let mut placed: Vec<String> = Vec::new();
     let mut misplaced = None;
-    let mut put = |at: &Path<'_>, schema, fields: &mut TaggedFields| {
-        let within = at.within();
+    let mut put = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
+        let within = path.within();
         let Some((_, given)) = unknown.iter().find(|(place, _)| *place == within) else {
             return;
         };
@@ -149,10 +167,10 @@ fn put_unknown<F: Described>(
     if layout.encoding == Encoding::Flexible {
         form.each_struct(&Path::Root(kind.name()), layout, &mut put);
     }
-    let nowhere = unknown
+    let unplaced = unknown
         .iter()
         .find(|(place, _)| !placed.iter().any(|within| within == place));
-    if let Some((within, fields)) = nowhere {
+    if let Some((within, fields)) = unplaced {
         let tag = fields.as_slice().first().map_or(0, |field| field.tag);
         misplaced = Some((within.to_owned(), tag, "no such struct with tagged fields"));
     }
@@ -209,9 +227,9 @@ impl Task for Read<'_> {
         let (kind, version) = (self.kind, self.version);
         let mut form: R::Form = self.form()?;
         let mut unknown = UnknownTaggedFields::none();
-        let mut take = |at: &Path<'_>, _, fields: &mut TaggedFields| {
+        let mut take = |path: &Path<'_>, _, fields: &mut TaggedFields| {
             if !fields.is_empty() {
-                unknown.insert(at.within(), std::mem::take(fields));
+                unknown.insert(path.within(), std::mem::take(fields));
             }
         };
         form.each_struct(
@@ -219,7 +237,7 @@ impl Task for Read<'_> {
             kind.api.layout(version),
             &mut take,
         );
-        let message = R::of_form(form, version);
+        let message = R::from_form(form, version);
         let message = message.map_err(|content| DecodeError::of(kind, content))?;
         Ok((into_message(message), unknown))
     }

@@ -53,7 +53,7 @@ impl FrameLimit {
         size.ok_or(DecodeError::FrameSize { limit, found })
     }
 
-    /// Removes the next frame from the front of the received bytes, and returns it without its size. `None` if the
+    /// Removes the next frame from the front of the received bytes, and returns it without its size prefix. `None` if the
     /// frame is not complete yet. A wrong size gives an error as soon as the size field is there.
     pub fn next_frame(self, received: &mut BytesMut) -> Result<Option<Bytes>, DecodeError> {
         let Some(prefix) = received.first_chunk::<SIZE_BYTES>() else {
@@ -125,7 +125,7 @@ impl Frame<RequestHeader> {
         finish(self, header.version, out)
     }
 
-    /// Decodes a request from a frame without its size.
+    /// Decodes a request from a frame without its size prefix.
     pub fn decode(frame: &Bytes) -> Result<Self, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         let header = read_request_header(&mut input)?;
@@ -141,7 +141,7 @@ impl Frame<RequestHeader> {
 }
 
 impl Frame<ResponseHeader> {
-    /// The encoded frame, with its size, in the version of the request.
+    /// The encoded frame, with its size prefix, in the version of the request.
     pub fn encode(&self, version: i16) -> Result<Bytes, EncodeError> {
         let api = self.message.kind().api;
         let mut out = begin();
@@ -151,7 +151,7 @@ impl Frame<ResponseHeader> {
         finish(self, version, out)
     }
 
-    /// Decodes a response from a frame without its size. It answers a request of `api` in `version`.
+    /// Decodes a response from a frame without its size prefix. It answers a request of `api` in `version`.
     pub fn decode(api: Api, version: i16, frame: &Bytes) -> Result<Self, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         let correlation_id = header_field("correlationId", &mut input)?;
@@ -179,7 +179,7 @@ pub struct RequestPrefix {
 }
 
 impl RequestPrefix {
-    /// Decodes the beginning of a frame without its size.
+    /// Decodes the beginning of a frame without its size prefix.
     pub fn decode(frame: &Bytes) -> Result<Self, DecodeError> {
         Self::read(&mut Reader::shared(frame, 0))
     }
@@ -192,7 +192,7 @@ impl RequestPrefix {
         })
     }
 
-    /// Decodes the whole request in this frame, for an API that is no [`Api`].
+    /// Decodes the whole request in this frame, for an API that [`Api`] does not list.
     pub fn request<F: Described>(frame: &Bytes, layout: Layout) -> Result<F, DecodeError> {
         let mut input = Reader::shared(frame, 0);
         Self::read(&mut input)?;
@@ -204,7 +204,7 @@ impl RequestPrefix {
         Ok(form)
     }
 
-    /// The frame of a response to this request, with its size, for a form that is no [`Message`].
+    /// Encodes a response that [`Message`] does not cover, including the size prefix.
     pub fn response(
         self,
         form: &impl Described,

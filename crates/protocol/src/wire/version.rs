@@ -10,8 +10,8 @@ use super::api::Api;
 ///
 /// Source: `latestUsableVersion` in `4.4:clients/…/NodeApiVersions.java`.
 pub fn version_for(api: Api, sender: &RaftRules, receiver: &RaftRules) -> Option<i16> {
-    let of = |rules: &RaftRules| rules.api_versions.versions(api.code());
-    newest(&of(sender)?, &of(receiver)?)
+    let versions_of = |rules: &RaftRules| rules.api_versions.versions(api.code());
+    newest(&versions_of(sender)?, &versions_of(receiver)?)
 }
 
 /// Like [`version_for`], which knows only the RPCs of raft and the registration of controllers, for every API.
@@ -19,13 +19,14 @@ pub fn version_between(api: Api, sender: &Rules, receiver: &Rules) -> Option<i16
     let Api::Controller(_) = api else {
         return version_for(api, &sender.raft, &receiver.raft);
     };
-    let of = |rules: &Rules| controller_api_versions(rules.release.rule_set().line(), api.code());
-    newest(&of(sender)?, &of(receiver)?)
+    let versions_of =
+        |rules: &Rules| controller_api_versions(rules.release.rule_set().line(), api.code());
+    newest(&versions_of(sender)?, &versions_of(receiver)?)
 }
 
-fn newest(one: &RangeInclusive<i16>, other: &RangeInclusive<i16>) -> Option<i16> {
-    let version = (*one.end()).min(*other.end());
-    (one.contains(&version) && other.contains(&version)).then_some(version)
+fn newest(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Option<i16> {
+    let version = (*left.end()).min(*right.end());
+    (left.contains(&version) && right.contains(&version)).then_some(version)
 }
 
 /// Whether any release supports this version.

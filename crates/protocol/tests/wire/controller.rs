@@ -9,10 +9,10 @@ use records::feature::{Line, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
 
-use crate::library::{Again, both};
+use crate::library::{Reencode, both};
 
 /// `None` for the RPC of 4.4 that the crate lacks. It has the versions of 4.0 and, for reassignments, those of 4.1.
-fn library(api: ControllerApi, side: Side) -> Option<Again> {
+fn library(api: ControllerApi, side: Side) -> Option<Reencode> {
     macro_rules! pairs {
         ($($api:ident: $request:ident, $response:ident;)*) => {
             match api { $(ControllerApi::$api => Some(both::<theirs::$request, theirs::$response>(side)),)* _ => None }
@@ -41,7 +41,7 @@ fn library(api: ControllerApi, side: Side) -> Option<Again> {
 
 pub(crate) fn requests() -> Vec<ControllerRequest> {
     let (id, name) = (Uuid::from_bytes([7; 16]), || "orders".to_owned());
-    let in_sync = InSync {
+    let in_sync = IsrChange {
         partition: 1,
         leader_epoch: 2,
         partition_epoch: 3,
@@ -105,7 +105,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
             broker_id: NodeId(11),
             broker_epoch: 5,
             metadata_offset: 9,
-            wish: BrokerWish::ShutDown,
+            wish: RequestedBrokerState::ShutDown,
             offline_log_dirs: vec![id],
             cordoned_log_dirs: None,
         }),
@@ -173,7 +173,9 @@ fn alter_configs(operations: &[ConfigOperation]) -> ControllerRequest {
         kind: ResourceKind::Broker,
         name: String::new(),
     };
-    let change = |it: &ConfigOperation| ConfigChange::new("a", *it, Some("hunter2".to_owned()));
+    let change = |operation: &ConfigOperation| {
+        ConfigChange::new("a", *operation, Some("hunter2".to_owned()))
+    };
     let resources = vec![(resource, operations.iter().map(change).collect())];
     ControllerRequest::AlterConfigs(AlterConfigs::new(resources, Execution::Apply))
 }
@@ -193,7 +195,7 @@ fn a_request_keeps_its_form_in_transit() {
     let rules = Release::V4_4_0.rules();
     let short = requests()
         .into_iter()
-        .filter(|one| one.general_form().is_some());
+        .filter(|request| request.general_form().is_some());
     for request in short
         .chain([alter_configs(&[ConfigOperation::Set])])
         .map(Box::new)
@@ -229,11 +231,11 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
                 let general = request.general_form().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
             }
-            if let Some(again) =
-                library(api, Side::Request).filter(|_| versions(Line::V4_1).any(|it| it == version))
+            if let Some(again) = library(api, Side::Request)
+                .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(
-                    again(bytes.clone(), version),
+                    reencode(bytes.clone(), version),
                     Ok(bytes),
                     "{api:?} {version}"
                 );

@@ -224,7 +224,7 @@ fn fetches() {
 }
 
 #[test]
-fn pieces_of_checkpoints() {
+fn snapshot_chunks() {
     let snapshot_id = OffsetAndEpoch {
         offset: 1000,
         epoch: 4,
@@ -243,7 +243,7 @@ fn pieces_of_checkpoints() {
         "follower",
         Request::FetchSnapshot(fetch),
     );
-    let piece: Vec<u8> = (0..200).collect();
+    let chunk: Vec<u8> = (0..200).collect();
     let partition = FetchSnapshotPartitionResponse {
         error_code: Errors::NONE,
         snapshot_id,
@@ -251,7 +251,7 @@ fn pieces_of_checkpoints() {
         leader_epoch: 5,
         size: 10_000,
         position: 4096,
-        unaligned_records: Bytes::from(piece),
+        unaligned_records: Bytes::from(chunk),
     };
     let response = FetchSnapshotResponse {
         error_code: Errors::NONE,

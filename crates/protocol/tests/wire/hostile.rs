@@ -14,15 +14,15 @@ use crate::{recorded, strategies, versions};
 /// smallest element, a listener of 5 bytes, has the highest ratio.
 const MAX_PER_BYTE: u64 = 40;
 /// Additional bytes for the text of an error and for shared data.
-const BESIDES: u64 = 4096;
+const FIXED_OVERHEAD: u64 = 4096;
 
 /// Decodes a message and checks the allocated memory.
 fn read(kind: Kind, version: i16, bytes: &Bytes) -> Result<Message, DecodeError> {
     let mut result = None;
     let info = allocation_counter::measure(|| result = Some(wire::decode(kind, version, bytes)));
-    let most = BESIDES + MAX_PER_BYTE * bytes.len() as u64;
+    let limit = FIXED_OVERHEAD + MAX_PER_BYTE * bytes.len() as u64;
     assert!(
-        info.bytes_max <= most,
+        info.bytes_max <= limit,
         "{kind} {version}: {} bytes of memory for {} bytes: {bytes:?}",
         info.bytes_max,
         bytes.len()
@@ -106,7 +106,7 @@ fn changed_bytes_do_no_harm() {
 
 /// Writes the largest possible length over each position of a message, as a varint, an `int32` and an `int16`.
 #[test]
-fn claimed_lengths_are_not_believed() {
+fn huge_lengths_do_not_allocate() {
     let claims: [&[u8]; 5] = [
         &[0xff, 0xff, 0xff, 0xff, 0x0f],
         &[0xff, 0xff, 0xff, 0xff, 0xff, 0xff],
@@ -173,7 +173,7 @@ fn frames_of_any_bytes_do_no_harm() {
 }
 
 #[test]
-fn errors_name_the_place() {
+fn errors_include_the_position() {
     let api = protocol::wire::Api::from(protocol::message::ApiKey::Vote);
     let words = |bytes: &'static [u8]| {
         let error = read(api.request(), 0, &Bytes::from_static(bytes));

@@ -12,7 +12,7 @@ use protocol::wire::{self, Api, EncodeError, Kind, Side};
 use crate::{strategies, versions};
 
 /// Decodes bytes with the crate and encodes the result with it.
-fn again<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Bytes, String> {
+fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Bytes, String> {
     let read = T::decode(&mut bytes, version).map_err(|error| error.to_string())?;
     if !bytes.is_empty() {
         return Err(format!("{} bytes are left", bytes.len()));
@@ -23,16 +23,16 @@ fn again<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<Byt
     Ok(out.into())
 }
 
-pub(crate) type Again = fn(Bytes, i16) -> Result<Bytes, String>;
+pub(crate) type Reencode = fn(Bytes, i16) -> Result<Bytes, String>;
 
-pub(crate) fn both<Q: Decodable + Encodable, A: Decodable + Encodable>(side: Side) -> Again {
+pub(crate) fn both<Q: Decodable + Encodable, A: Decodable + Encodable>(side: Side) -> Reencode {
     match side {
-        Side::Request => again::<Q>,
-        Side::Response => again::<A>,
+        Side::Request => reencode::<Q>,
+        Side::Response => reencode::<A>,
     }
 }
 
-fn theirs(kind: Kind) -> Again {
+fn theirs(kind: Kind) -> Reencode {
     let Api::Raft(api) = kind.api else {
         return both::<theirs::ControllerRegistrationRequest, theirs::ControllerRegistrationResponse>(
             kind.side,
@@ -87,10 +87,10 @@ fn the_library_reads_and_writes_the_same_bytes() {
                     Err(EncodeError::Unsupported(_)) => return Ok(()),
                     bytes => bytes.map_err(|error| TestCaseError::fail(error.to_string()))?,
                 };
-                let again = theirs(kind)(bytes.clone(), version);
-                prop_assert_eq!(again.as_ref(), Ok(&bytes));
+                let reencode = theirs(kind)(bytes.clone(), version);
+                prop_assert_eq!(reencode.as_ref(), Ok(&bytes));
                 let read = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(wire::decode(kind, version, &again.unwrap()), read);
+                prop_assert_eq!(wire::decode(kind, version, &reencode.unwrap()), read);
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));

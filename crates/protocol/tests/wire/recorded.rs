@@ -168,7 +168,7 @@ fn headers_are_the_same_bytes() {
 /// If Kafka refuses to write a message in a version, the encoder here must refuse it too. One exception: an endpoint
 /// in a response of version 0 is left out, because raft does the same (`4.4:raft/…/RaftUtil.java`).
 #[test]
-fn what_a_version_cannot_say_is_refused() {
+fn unrepresentable_values_are_rejected() {
     let newest = newest();
     let mut refused = 0;
     for recorded in all() {
@@ -219,9 +219,10 @@ fn an_older_version_is_written_as_kafka_writes_it() {
         };
         let (_, message) = &newest[&(recorded.kind, recorded.name.clone())];
         // Releases without a field write the message without it. Releases that know the field refuse the message.
-        let unsaid = ["prospective", "acknowledged when appended"].contains(&&recorded.name[..])
+        let is_omitted = ["prospective", "acknowledged when appended"]
+            .contains(&&recorded.name[..])
             && !recorded.releases.contains(&"4.4.0".to_owned());
-        if unsaid || recorded.name.contains("unknown") {
+        if is_omitted || recorded.name.contains("unknown") {
             continue;
         }
         let ours = wire::encode(message, recorded.version)
@@ -240,15 +241,15 @@ fn an_older_version_is_written_as_kafka_writes_it() {
 /// The recording must contain exactly the versions that the releases support.
 #[test]
 fn releases_speak_the_recorded_versions() {
-    let mut spoken: BTreeMap<(String, Api), BTreeSet<i16>> = BTreeMap::new();
+    let mut supported: BTreeMap<(String, Api), BTreeSet<i16>> = BTreeMap::new();
     for recorded in all() {
         for release in recorded.releases {
-            let versions = spoken.entry((release, recorded.kind.api)).or_default();
+            let versions = supported.entry((release, recorded.kind.api)).or_default();
             versions.insert(recorded.version);
         }
     }
-    assert_eq!(spoken.len(), 5 * 11);
-    for ((release, api), versions) in spoken {
+    assert_eq!(supported.len(), 5 * 11);
+    for ((release, api), versions) in supported {
         let rules = release.parse::<Release>().unwrap().rules();
         let range = rules.raft.api_versions.versions(api.code()).unwrap();
         assert_eq!(versions, range.collect(), "{release} {api}");

@@ -8,7 +8,7 @@ use proptest::test_runner::TestRunner;
 use protocol::api_error::{ApiError, ErrorCode};
 use protocol::controller::*;
 use protocol::message::{ApiKey, ApiVersionsResponseForm, Errors};
-use protocol::payload::{Payload, ToldFeatures};
+use protocol::payload::{FinalizedFeatures, Payload};
 use protocol::transit::{WireFault, reply, response_frame, untyped};
 use protocol::wire::controller_rpc::{ControllerApi, ControllerMessage};
 use protocol::wire::frame::SIZE_BYTES;
@@ -25,7 +25,7 @@ pub(crate) type Outcome = Result<ControllerResponse, RequestError>;
 
 pub(crate) const ID: Uuid = Uuid::from_bytes([7; 16]);
 
-/// The correlation id differs from the number of the request, as on a connection that counts for itself.
+/// The correlation id differs from the request number, as it does when each connection has its own counter.
 pub(crate) fn frame(version: i16, message: Message) -> Bytes {
     let frame = response_frame(version, 99, message).unwrap();
     frame.slice(SIZE_BYTES..)
@@ -72,20 +72,20 @@ pub(crate) fn cases() -> Vec<(ControllerRequest, i16, ControllerMessage)> {
 fn for_version(mut request: ControllerRequest, version: i16) -> ControllerRequest {
     use ControllerRequest as Req;
     match (&mut request, version) {
-        (Req::CreateConfiguredTopics(it), 0) => it.execution = Execution::Apply,
-        (Req::ElectLeaders(it), 0) => it.kind = ElectionKind::Preferred,
-        (Req::Reassign(it), 0) => it.replication_factor = FactorChange::Allowed,
-        (Req::BrokerHeartbeat(it), 0) => it.offline_log_dirs.clear(),
-        (Req::CreateAcls(it), 0) => it[0].pattern_type = 3,
-        (Req::DeleteAcls(it), 0) => it[0].pattern_type = 3,
-        (Req::UpdateFeatures(it), 0) => {
-            it.execution = Execution::Apply;
-            it.updates[0].upgrade_type = UpgradeType::Upgrade;
+        (Req::CreateConfiguredTopics(body), 0) => body.execution = Execution::Apply,
+        (Req::ElectLeaders(body), 0) => body.kind = ElectionKind::Preferred,
+        (Req::Reassign(body), 0) => body.replication_factor = FactorChange::Allowed,
+        (Req::BrokerHeartbeat(body), 0) => body.offline_log_dirs.clear(),
+        (Req::CreateAcls(body), 0) => body[0].pattern_type = 3,
+        (Req::DeleteAcls(body), 0) => body[0].pattern_type = 3,
+        (Req::UpdateFeatures(body), 0) => {
+            body.execution = Execution::Apply;
+            body.updates[0].upgrade_type = UpgradeType::Upgrade;
         }
-        (Req::AlterPartition(it), 0 | 1) => {
-            it.form = AlterPartitionForm::ByName;
-            "orders".clone_into(&mut it.topics[0].name);
-            it.topics[0].partitions[0].recovery_state = 0;
+        (Req::AlterPartition(body), 0 | 1) => {
+            body.form = AlterPartitionForm::ByName;
+            "orders".clone_into(&mut body.topics[0].name);
+            body.topics[0].partitions[0].recovery_state = 0;
         }
         _ => {}
     }
@@ -122,13 +122,13 @@ pub(crate) fn result(
     use ControllerRequest as Req;
     use ControllerResponse as Done;
     let (name, part) = (|| "orders".to_owned(), || part.clone());
-    let named = |names: [&str; 2]| names.map(|it| (it.to_owned(), part())).to_vec();
+    let named = |names: [&str; 2]| names.map(|name| (name.to_owned(), part())).to_vec();
     let partitions = |all: [i32; 2]| {
-        let one = |partition| PartitionOutcome {
+        let outcome_of = |partition| PartitionOutcome {
             partition,
             outcome: part(),
         };
-        all.map(one).to_vec()
+        all.map(outcome_of).to_vec()
     };
     let topic = |partitions| {
         let (name, outcome) = (name(), part().map(|()| created(version, partitions)));
@@ -140,13 +140,15 @@ pub(crate) fn result(
         Req::DeleteTopics(_) => Done::TopicsDeleted(vec![(name(), part())]),
         Req::CreatePartitions(_) => Done::PartitionsCreated(named(["b", "a"])),
         Req::AlterScramCredentials(_) => Done::ScramCredentialsAltered(named(["b", "a"])),
-        Req::SetConfigs(it) => Done::Configs {
-            resource: it.resource.clone(),
+        Req::SetConfigs(body) => Done::Configs {
+            resource: body.resource.clone(),
             outcome: part(),
         },
-        Req::AlterConfigs(it) => Done::ConfigsAltered(vec![(it.resources[0].0.clone(), part())]),
-        Req::AlterClientQuotas(it) => {
-            Done::ClientQuotasAltered(vec![(it.entries[0].0.clone(), part())])
+        Req::AlterConfigs(body) => {
+            Done::ConfigsAltered(vec![(body.resources[0].0.clone(), part())])
+        }
+        Req::AlterClientQuotas(body) => {
+            Done::ClientQuotasAltered(vec![(body.entries[0].0.clone(), part())])
         }
         Req::CreateAcls(_) => Done::AclsCreated(vec![part()]),
         Req::DeleteAcls(_) => {
@@ -154,15 +156,15 @@ pub(crate) fn result(
             Done::AclsDeleted(vec![part().map(|()| vec![acl])])
         }
         Req::ElectLeaders(_) => Done::LeadersElected(vec![(name(), partitions([0, 2]))]),
-        Req::Reassign(it) => Done::Reassigned {
-            replication_factor: it.replication_factor,
+        Req::Reassign(body) => Done::Reassigned {
+            replication_factor: body.replication_factor,
             topics: vec![(name(), partitions([0, 1]))],
         },
         Req::AssignReplicas(_) => {
             Done::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
         }
         Req::AlterPartition(_) => {
-            let outcome = part().map(|()| PartitionStanding {
+            let outcome = part().map(|()| PartitionState {
                 leader: 11,
                 leader_epoch: 2,
                 isr: vec![11, 12],
@@ -217,11 +219,14 @@ fn every_result_survives_its_frame() {
 
 #[test]
 fn a_broker_that_may_stop_or_wants_to_serve_is_in_no_controlled_shutdown() {
-    let is_heartbeat = |it: &_| matches!(it, ControllerRequest::BrokerHeartbeat(_));
-    for (wish, stops) in [(BrokerWish::Serve, false), (BrokerWish::ShutDown, true)] {
+    let is_heartbeat = |request: &_| matches!(request, ControllerRequest::BrokerHeartbeat(_));
+    for (wish, stops) in [
+        (RequestedBrokerState::Serve, false),
+        (RequestedBrokerState::ShutDown, true),
+    ] {
         let mut request = requests().into_iter().find(is_heartbeat).unwrap();
-        if let ControllerRequest::BrokerHeartbeat(it) = &mut request {
-            it.wish = wish;
+        if let ControllerRequest::BrokerHeartbeat(heartbeat) = &mut request {
+            heartbeat.wish = wish;
         }
         let result = ControllerResponse::Heartbeat(HeartbeatReply {
             is_caught_up: false,
@@ -250,7 +255,7 @@ fn topics_are_in_the_order_of_the_request() {
         let all = order.map(|at| (names[at].clone(), outcomes[at].clone()));
         ControllerResponse::TopicsDeleted(all.to_vec())
     };
-    let made = |order: [usize; 3]| {
+    let created_in_order = |order: [usize; 3]| {
         let all = order.map(|at| CreatedTopic {
             name: names[at].clone(),
             outcome: Ok(created(6, at)),
@@ -271,7 +276,11 @@ fn topics_are_in_the_order_of_the_request() {
         ControllerRequest::CreateTopics(order.iter().map(|at| new(names[*at].clone())).collect())
     };
     check(delete(&[0, 1, 2]), deleted([2, 0, 1]), deleted([0, 1, 2]));
-    check(create(&[0, 1, 2]), made([2, 0, 1]), made([0, 1, 2]));
+    check(
+        create(&[0, 1, 2]),
+        created_in_order([2, 0, 1]),
+        created_in_order([0, 1, 2]),
+    );
     // Kafka answers once for a repeated name, and the model does so for new topics.
     check(
         delete(&[0, 1, 0, 2]),
@@ -279,7 +288,11 @@ fn topics_are_in_the_order_of_the_request() {
         deleted([0, 1, 2]),
     );
     check(delete(&[0, 1, 0]), deleted([0, 1, 0]), deleted([0, 1, 0]));
-    check(create(&[0, 1, 0, 2]), made([2, 0, 1]), made([1, 2, 0]));
+    check(
+        create(&[0, 1, 0, 2]),
+        created_in_order([2, 0, 1]),
+        created_in_order([1, 2, 0]),
+    );
 }
 
 #[test]
@@ -331,7 +344,10 @@ fn a_registration_keeps_its_outcome() {
     }
 }
 
-pub(crate) fn told(form: &ApiVersionsResponseForm, version: i16) -> Result<Payload, WireFault> {
+pub(crate) fn decode_features(
+    form: &ApiVersionsResponseForm,
+    version: i16,
+) -> Result<Payload, WireFault> {
     let mut bytes = 99_i32.to_be_bytes().to_vec();
     form.write_fields(Layout::of(version, 3), &mut bytes)
         .unwrap();
@@ -340,7 +356,7 @@ pub(crate) fn told(form: &ApiVersionsResponseForm, version: i16) -> Result<Paylo
 }
 
 #[test]
-fn features_are_told_without_kraft_version() {
+fn finalized_features_omit_kraft_version() {
     let kept = BTreeMap::from([("metadata.version".to_owned(), 21)]);
     for version in 0..=5 {
         for epoch in [None, Some(0), Some(12)] {
@@ -350,14 +366,14 @@ fn features_are_told_without_kraft_version() {
                 .chain([("kraft.version".to_owned(), 1)]);
             let form = ApiVersionsResponseForm::new(Errors::NONE, [(18, 0..=5)]);
             let features = match version {
-                0..3 => ToldFeatures::default(),
-                _ => ToldFeatures {
+                0..3 => FinalizedFeatures::default(),
+                _ => FinalizedFeatures {
                     epoch,
                     levels: kept.clone(),
                 },
             };
             assert_eq!(
-                told(&form.finalized(epoch, levels), version),
+                decode_features(&form.finalized(epoch, levels), version),
                 Ok(Payload::Features {
                     number: 2,
                     features
@@ -377,10 +393,10 @@ fn the_raft_responses_that_kafka_wrote_get_the_number_of_the_request() {
         else {
             continue;
         };
-        let asked = strategies::message(kind.api.request()).new_tree(&mut runner);
+        let requested = strategies::message(kind.api.request()).new_tree(&mut runner);
         let (read, unknown) = wire::decode_keeping(kind, version, bytes).unwrap();
         let (Message::Request(request), Message::Response(response)) =
-            (asked.unwrap().current(), read)
+            (requested.unwrap().current(), read)
         else {
             panic!("{}", recorded.place());
         };

@@ -12,7 +12,7 @@ use protocol::wire::frame::{Frame, ResponseHeader, SIZE_BYTES};
 use protocol::wire::{Api, Message};
 use records::NodeId;
 
-use crate::replies::{Outcome, cases, frame, read, refused, result, told};
+use crate::replies::{Outcome, cases, decode_features, frame, read, refused, result};
 
 /// The first request of an API, in the newest version.
 fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
@@ -45,8 +45,8 @@ fn failure(
         return form.error_response(code, Some("why")).unwrap();
     }
     let mut response = form.response(&result(request, 0, &Ok(()))).unwrap();
-    if let ControllerMessage::ElectLeadersResponse(it) = &mut response {
-        for partition in &mut it.replica_election_results[0].partition_result {
+    if let ControllerMessage::ElectLeadersResponse(body) = &mut response {
+        for partition in &mut body.replica_election_results[0].partition_result {
             partition.error_code = code;
         }
     }
@@ -65,7 +65,7 @@ fn a_code_is_kept_or_is_a_fault() {
                 Ok(Ok(response)) => response.first_error().expect(&place).error.into(),
                 Err(fault) => {
                     assert!(
-                        ErrorCode::ALL.iter().all(|it| it.code() != code.0),
+                        ErrorCode::ALL.iter().all(|known| known.code() != code.0),
                         "{place}"
                     );
                     assert!(
@@ -162,7 +162,9 @@ fn the_errors_of_parts_stay_with_them() {
     };
     let (request, version, _) = case(ControllerApi::CreatePartitions);
     let parts = [("a", refused(ErrorCode::UnknownServerError)), ("b", Ok(()))];
-    let parts = parts.map(|(name, it)| (name.to_owned(), it)).to_vec();
+    let parts = parts
+        .map(|(name, outcome)| (name.to_owned(), outcome))
+        .to_vec();
     check(
         &request,
         version,
@@ -199,37 +201,37 @@ fn a_missing_or_foreign_result_is_a_fault() {
     assert_changed_is_fault!(
         DeleteTopics,
         DeleteTopicsResponse,
-        |it| it.responses.clear(),
+        |form| form.responses.clear(),
         "none for \"orders\""
     );
     assert_changed_is_fault!(
         DeleteTopics,
         DeleteTopicsResponse,
-        |it| it.responses.push(it.responses[0].clone()),
+        |form| form.responses.push(form.responses[0].clone()),
         "one result"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| it.topics.push(CreatedTopicForm::default()),
+        |form| form.topics.push(CreatedTopicForm::default()),
         "only parts"
     );
     assert_changed_is_fault!(
         CreateAcls,
         CreateAclsResponse,
-        |it| it.results.clear(),
+        |form| form.results.clear(),
         "none for 0"
     );
     assert_changed_is_fault!(
         ElectLeaders,
         ElectLeadersResponse,
-        |it| it.replica_election_results[0].partition_result.pop(),
+        |form| form.replica_election_results[0].partition_result.pop(),
         "none for"
     );
     assert_changed_is_fault!(
         AssignReplicasToDirs,
         AssignReplicasToDirsResponse,
-        |it| it.directories.clear(),
+        |form| form.directories.clear(),
         "none for"
     );
     let (request, ..) = case(ControllerApi::UpdateFeatures);
@@ -238,68 +240,68 @@ fn a_missing_or_foreign_result_is_a_fault() {
 }
 
 #[test]
-fn content_without_a_place_is_a_fault() {
-    fn config(it: &mut CreateTopicsResponse) -> &mut CreatedConfig {
-        &mut it.topics[0].configs.as_mut().unwrap()[0]
+fn unrepresentable_content_is_a_fault() {
+    fn config(form: &mut CreateTopicsResponse) -> &mut CreatedConfig {
+        &mut form.topics[0].configs.as_mut().unwrap()[0]
     }
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| config(it).name.push('x'),
+        |form| config(form).name.push('x'),
         "CreateTopicsResponse.topics.configs.name"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| config(it).config_source = 6,
+        |form| config(form).config_source = 6,
         "configSource"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| config(it).read_only = true,
+        |form| config(form).read_only = true,
         "readOnly"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| config(it).is_sensitive = true,
+        |form| config(form).is_sensitive = true,
         "isSensitive"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| it.topics[0].num_partitions = -1,
+        |form| form.topics[0].num_partitions = -1,
         "numPartitions"
     );
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |it| it.topics[0].topic_config_error_code = Errors(29),
+        |form| form.topics[0].topic_config_error_code = Errors(29),
         "topicConfigErrorCode"
     );
     assert_changed_is_fault!(
         DeleteTopics,
         DeleteTopicsResponse,
-        |it| it.responses[0].name = None,
+        |form| form.responses[0].name = None,
         "a name"
     );
     assert_changed_is_fault!(
         DeleteAcls,
         DeleteAclsResponse,
-        |it| it.filter_results[0].matching_acls[0].error_code = Errors(-1),
+        |form| form.filter_results[0].matching_acls[0].error_code = Errors(-1),
         "matchingAcls"
     );
     assert_changed_is_fault!(
         CreatePartitions,
         CreatePartitionsResponse,
-        |it| it.results[0].error_code = Errors(7),
+        |form| form.results[0].error_code = Errors(7),
         "REQUEST_TIMED_OUT"
     );
     assert_changed_is_fault!(
         BrokerHeartbeat,
         BrokerHeartbeatResponse,
-        |it| it.throttle_time_ms = 5,
+        |form| form.throttle_time_ms = 5,
         "throttleTimeMs"
     );
 }
@@ -307,11 +309,11 @@ fn content_without_a_place_is_a_fault() {
 #[test]
 fn features_with_an_error_or_a_range_are_a_fault() {
     let form = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
-    assert_fault(told(&form, 4), "INVALID_REQUEST");
+    assert_fault(decode_features(&form, 4), "INVALID_REQUEST");
     let form = ApiVersionsResponseForm::new(Errors::NONE, []);
     let mut form = form.finalized(Some(1), [("a".to_owned(), 2)]);
     form.finalized_features[0].min_version_level = 1;
-    assert_fault(told(&form, 4), "one level");
+    assert_fault(decode_features(&form, 4), "one level");
 }
 
 #[test]

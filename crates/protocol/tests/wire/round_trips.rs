@@ -97,13 +97,13 @@ fn carried_of_response(response: &mut Response, version: i16) {
                 }
             }
         }
-        Response::ApiVersions(api) => api.kraft_version = told_range(api, version),
+        Response::ApiVersions(api) => api.kraft_version = reported_range(api, version),
         _ => {}
     }
 }
 
 /// KAFKA-17011: before version 4, the minimum level of a feature cannot be 0.
-fn told_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
+fn reported_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVersionRange> {
     api.kraft_version
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }
@@ -119,7 +119,7 @@ fn carried(message: &Message, version: i16) -> Message {
 }
 
 /// Whether Kafka's schemas refuse the message.
-fn unsayable(message: &Message, version: i16) -> bool {
+fn is_unrepresentable(message: &Message, version: i16) -> bool {
     match message {
         Message::Request(Request::Vote(vote)) => version < 2 && vote.pre_vote,
         Message::Request(Request::AddRaftVoter(add)) => version < 1 && !add.ack_when_committed,
@@ -128,7 +128,7 @@ fn unsayable(message: &Message, version: i16) -> bool {
 }
 
 #[test]
-fn what_is_read_is_what_was_written() {
+fn messages_round_trip() {
     for kind in strategies::kinds() {
         for version in versions::of(kind.api) {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
@@ -136,12 +136,12 @@ fn what_is_read_is_what_was_written() {
                 let bytes = match wire::encode(&message, version) {
                     Ok(bytes) => bytes,
                     Err(EncodeError::Unsupported(_)) => {
-                        prop_assert!(unsayable(&message, version));
+                        prop_assert!(is_unrepresentable(&message, version));
                         return Ok(());
                     }
                     Err(error) => return Err(TestCaseError::fail(error.to_string())),
                 };
-                prop_assert!(!unsayable(&message, version));
+                prop_assert!(!is_unrepresentable(&message, version));
                 let read = wire::decode(kind, version, &bytes);
                 prop_assert_eq!(read.as_ref(), Ok(&carried(&message, version)));
                 // Encoding the decoded message again must give the same bytes.
@@ -157,18 +157,18 @@ fn what_is_read_is_what_was_written() {
 /// If messages are not encoded, a request goes through [`Request::at_version`] instead. The receiver must get the
 /// same request.
 #[test]
-fn without_bytes_a_request_arrives_as_with_bytes() {
+fn at_version_matches_encoding_and_decoding() {
     let releases: Vec<_> = Release::ALL.into_iter().map(Release::rules).collect();
     for kind in strategies::kinds() {
-        let mut met: Vec<i16> = Vec::new();
-        for one in &releases {
-            for other in &releases {
-                met.extend(wire::version_for(kind.api, &one.raft, &other.raft));
+        let mut negotiated: Vec<i16> = Vec::new();
+        for sender in &releases {
+            for receiver in &releases {
+                negotiated.extend(wire::version_for(kind.api, &sender.raft, &receiver.raft));
             }
         }
-        met.sort_unstable();
-        met.dedup();
-        for version in met {
+        negotiated.sort_unstable();
+        negotiated.dedup();
+        for version in negotiated {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
             let result = runner.run(&strategies::message(kind), |message| {
                 let Message::Request(request) = &message else {
@@ -187,7 +187,7 @@ fn without_bytes_a_request_arrives_as_with_bytes() {
 }
 
 #[test]
-fn versions_that_nobody_speaks_are_refused() {
+fn unsupported_versions_are_rejected() {
     for kind in strategies::kinds() {
         let range = versions::of(kind.api);
         for version in [range.start() - 1, range.end() + 1, i16::MIN, i16::MAX] {

@@ -32,7 +32,7 @@ fn facts() -> Fields {
             "request" => api.request(),
             _ => api.response(),
         };
-        let holds = match value("type").trim_start_matches("[]") {
+        let element_type = match value("type").trim_start_matches("[]") {
             "bool" => "Bool",
             "int8" => "Int8",
             "int16" => "Int16",
@@ -63,7 +63,7 @@ fn facts() -> Fields {
         let own = common(parsed(value("versions")), *of_struct.unwrap_or(&ALWAYS));
         versions.insert((kind, path.clone()), own);
         fields.entry(kind).or_default().push(format!(
-            "{path}: {array}{holds} {} {nullable} {} {}",
+            "{path}: {array}{element_type} {} {nullable} {} {}",
             words(own),
             value("tag"),
             value("ignorable")
@@ -84,8 +84,8 @@ fn parsed(versions: &str) -> (i16, i16) {
     }
 }
 
-fn common(one: (i16, i16), other: (i16, i16)) -> (i16, i16) {
-    (one.0.max(other.0), one.1.min(other.1))
+fn common(left: (i16, i16), right: (i16, i16)) -> (i16, i16) {
+    (left.0.max(right.0), left.1.min(right.1))
 }
 
 fn words(versions: (i16, i16)) -> String {
@@ -113,11 +113,11 @@ fn table(shape: &StructSchema, within: &str, of_field: (i16, i16), rows: &mut Ve
             other => format!("{other:?}"),
         };
         let versions = common((field.since, field.until), of_field);
-        let said = words(versions);
+        let version_range = words(versions);
         let tag = field.tag.map_or("-".to_owned(), |tag| tag.to_string());
         let ignorable = if field.ignorable { "yes" } else { "-" };
         rows.push(format!(
-            "{path}: {array}{name} {said} {nullable} {tag} {ignorable}"
+            "{path}: {array}{name} {version_range} {nullable} {tag} {ignorable}"
         ));
         if let FieldKind::Struct(inner) = element {
             table(inner, &format!("{path}{array}."), versions, rows);

@@ -31,6 +31,6 @@ fn refusals_of_fetch_snapshot_leave_as_server_errors() {
     let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
     // A real controller answered with the same bytes.
     assert_eq!(bytes[..], [0, 0, 0, 0, 0xff, 0xff, 1, 0]);
-    let fine = response(Errors::NONE);
-    assert_eq!(as_sent(fine.clone()), fine);
+    let success = response(Errors::NONE);
+    assert_eq!(as_sent(success.clone()), success);
 }

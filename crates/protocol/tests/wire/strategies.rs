@@ -89,15 +89,15 @@ fn batches() -> impl Strategy<Value = Vec<Batch>> {
 }
 
 fn vote_request() -> impl Strategy<Value = VoteRequest> {
-    let who = (any::<i32>(), any::<i32>(), any::<i32>(), uuid(), uuid());
+    let sender = (any::<i32>(), any::<i32>(), any::<i32>(), uuid(), uuid());
     let log = (any::<i32>(), any::<i64>(), any::<bool>());
-    (cluster(), who, log).prop_map(|(cluster_id, who, log)| VoteRequest {
+    (cluster(), sender, log).prop_map(|(cluster_id, sender, log)| VoteRequest {
         cluster_id,
-        voter_id: who.0,
-        replica_epoch: who.1,
-        replica_id: who.2,
-        replica_directory_id: who.3,
-        voter_directory_id: who.4,
+        voter_id: sender.0,
+        replica_epoch: sender.1,
+        replica_id: sender.2,
+        replica_directory_id: sender.3,
+        voter_directory_id: sender.4,
         last_offset_epoch: log.0,
         last_offset: log.1,
         pre_vote: log.2,
@@ -136,12 +136,12 @@ fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
 }
 
 fn end_request() -> impl Strategy<Value = EndQuorumEpochRequest> {
-    let who = (any::<i32>(), any::<i32>());
-    (cluster(), who, vec(key(), 0..4), endpoints()).prop_map(
-        |(cluster_id, who, keys, endpoints)| EndQuorumEpochRequest {
+    let sender = (any::<i32>(), any::<i32>());
+    (cluster(), sender, vec(key(), 0..4), endpoints()).prop_map(
+        |(cluster_id, sender, keys, endpoints)| EndQuorumEpochRequest {
             cluster_id,
-            leader_id: who.0,
-            leader_epoch: who.1,
+            leader_id: sender.0,
+            leader_epoch: sender.1,
             preferred_candidates: keys,
             leader_endpoints: endpoints,
         },
@@ -385,12 +385,12 @@ fn registration() -> impl Strategy<Value = ControllerRegistrationRequest> {
         max_supported_version: f.2,
         ..RegisteredFeature::default()
     });
-    let who = (any::<i32>(), uuid(), any::<bool>());
-    (who, vec(listener, 0..4), vec(feature, 0..6)).prop_map(|(who, listeners, features)| {
+    let sender = (any::<i32>(), uuid(), any::<bool>());
+    (sender, vec(listener, 0..4), vec(feature, 0..6)).prop_map(|(sender, listeners, features)| {
         ControllerRegistrationRequest {
-            controller_id: who.0,
-            incarnation_id: who.1,
-            zk_migration_ready: who.2,
+            controller_id: sender.0,
+            incarnation_id: sender.1,
+            zk_migration_ready: sender.2,
             listeners,
             features,
             ..ControllerRegistrationRequest::default()

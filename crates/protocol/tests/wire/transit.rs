@@ -27,14 +27,14 @@ fn fetch(high_watermark: i64) -> Payload {
 }
 
 #[test]
-fn what_a_version_cannot_say_is_lost() {
+fn ignorable_fields_are_dropped() {
     let (old, new) = (Release::V4_0_2.rules(), Release::V4_4_0.rules());
     assert_eq!(through_bytes(fetch(4), &new, &new), Ok(fetch(4)));
     assert_eq!(through_bytes(fetch(4), &new, &old), Ok(fetch(i64::MAX)));
 }
 
 #[test]
-fn what_no_version_may_leave_out_stays_for_the_receiver_to_refuse() {
+fn required_fields_reach_the_receiver() {
     let (old, new) = (Release::V3_9_2.rules(), Release::V4_4_0.rules());
     let pre_vote = sent(Request::Vote(VoteRequest {
         cluster_id: None,

@@ -16,7 +16,7 @@ fn vote() -> (Message, i16) {
 }
 
 #[test]
-fn kafkas_unknown_fields_are_found_where_they_stand() {
+fn unknown_fields_keep_their_paths() {
     let mut found = 0;
     for recorded in recorded::all() {
         let Ok((_, bytes, _)) = &recorded.written else {
@@ -75,7 +75,7 @@ fn a_tag_of_another_version_is_refused() {
 }
 
 #[test]
-fn what_has_no_place_is_refused() {
+fn misplaced_tags_are_rejected() {
     let (message, version) = vote();
     let reason = |message: &Message, version, fields: &[(&str, u32)]| {
         let mut unknown = UnknownTaggedFields::none();
@@ -87,11 +87,14 @@ fn what_has_no_place_is_refused() {
             other => panic!("{other:?}"),
         }
     };
-    let nowhere = "no such struct with tagged fields";
-    assert_eq!(reason(&message, version, &[("topics[1]", 5)]), nowhere);
+    let no_such_struct = "no such struct with tagged fields";
+    assert_eq!(
+        reason(&message, version, &[("topics[1]", 5)]),
+        no_such_struct
+    );
     assert_eq!(
         reason(&message, version, &[("topics[0].topicName", 5)]),
-        nowhere
+        no_such_struct
     );
     assert_eq!(
         reason(&message, version, &[("", 5), ("", 5)]),
@@ -112,7 +115,7 @@ fn what_has_no_place_is_refused() {
     assert_eq!(reason(&fetch, 17, &[(partition, 1)]), known);
     assert_eq!(
         reason(&fetch, 11, &[("", 9)]),
-        nowhere,
+        no_such_struct,
         "no tagged fields before 12"
     );
 }

@@ -18,10 +18,10 @@ fn rules(release: &str) -> RaftRules {
 
 #[test]
 fn the_newest_version_that_both_speak() {
-    let version = |api: Api, one: &str, other: &str| {
-        let (one, other) = (rules(one), rules(other));
-        let version = version_for(api, &one, &other);
-        assert_eq!(version, version_for(api, &other, &one));
+    let version = |api: Api, local: &str, remote: &str| {
+        let (local, remote) = (rules(local), rules(remote));
+        let version = version_for(api, &local, &remote);
+        assert_eq!(version, version_for(api, &remote, &local));
         version.expect("a common version")
     };
     let table = [
@@ -37,11 +37,11 @@ fn the_newest_version_that_both_speak() {
         (ApiKey::FetchSnapshot, "3.9.1", "4.4.0", 1),
         (ApiKey::DescribeQuorum, "3.9.1", "4.4.0", 2),
     ];
-    for (api, one, other, expected) in table {
+    for (api, local, remote, expected) in table {
         assert_eq!(
-            version(api.into(), one, other),
+            version(api.into(), local, remote),
             expected,
-            "{api} {one} {other}"
+            "{api} {local} {remote}"
         );
     }
     assert_eq!(version(Api::ControllerRegistration, "3.9.2", "4.4.0"), 0);
@@ -68,19 +68,19 @@ fn in_the_table(api: Api, release: Release) -> RangeInclusive<i16> {
 
 #[test]
 fn every_pair_of_releases_talks_in_the_highest_version_that_the_table_gives_both() {
-    for one in Release::ALL {
-        for other in Release::ALL {
+    for local in Release::ALL {
+        for remote in Release::ALL {
             for api in Api::all().filter(|api| api.name() != "UnregisterController") {
-                let is_before_kip_853 = one.min(other).rule_set() < RuleSet::V3_9;
+                let is_before_kip_853 = local.min(remote).rule_set() < RuleSet::V3_9;
                 if is_before_kip_853 && (80..=82).contains(&api.code()) {
-                    assert_eq!(version_between(api, &one.rules(), &other.rules()), None);
+                    assert_eq!(version_between(api, &local.rules(), &remote.rules()), None);
                     continue;
                 }
-                let (a, b) = (in_the_table(api, one), in_the_table(api, other));
+                let (a, b) = (in_the_table(api, local), in_the_table(api, remote));
                 let highest = *a.end().min(b.end());
                 assert!(a.contains(&highest) && b.contains(&highest));
-                let version = version_between(api, &one.rules(), &other.rules());
-                assert_eq!(version, Some(highest), "{api} {one} {other}");
+                let version = version_between(api, &local.rules(), &remote.rules());
+                assert_eq!(version, Some(highest), "{api} {local} {remote}");
             }
         }
     }

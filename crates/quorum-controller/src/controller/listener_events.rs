@@ -199,17 +199,17 @@ impl Controller {
     pub(super) fn handle_leader_change(
         &mut self,
         now: Time,
-        news: LeaderAndEpoch,
+        new_leader: LeaderAndEpoch,
         raft: &mut impl RaftClient,
     ) -> Result<(), FatalFault> {
-        let leads = news.is_leader(self.config.node_id);
+        let leads = new_leader.is_leader(self.config.node_id);
         match (self.is_active(), leads) {
             (true, true) => {
-                self.claim_epoch = Some(news.epoch);
+                self.claim_epoch = Some(new_leader.epoch);
                 Ok(())
             }
             (true, false) => self.renounce(raft),
-            (false, true) => self.claim(now, news.epoch, raft.log_end_offset()),
+            (false, true) => self.claim(now, new_leader.epoch, raft.log_end_offset()),
             (false, false) => Ok(()),
         }
     }

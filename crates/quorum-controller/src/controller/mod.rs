@@ -25,7 +25,6 @@ pub use event::EventKind;
 use self::event::ControllerEvent;
 use crate::activation::{Activation, LogContent};
 use crate::bootstrap::BootstrapMetadata;
-use crate::chance::ControllerRng;
 use crate::config::ControllerConfig;
 use crate::control_state::ControlState;
 use crate::deferred_events::DeferredEvents;
@@ -36,6 +35,7 @@ use crate::offset_control::OffsetControl;
 use crate::periodic_task::{PeriodicTask, TaskSchedule};
 use crate::request::{ControllerRequest, ControllerResponse, Reply, RequestError, RequestId};
 use crate::result::{RequestResult, WriteFailure};
+use crate::rng::ControllerRng;
 use crate::sessions::BrokerIdAndEpoch;
 use crate::view::View;
 
@@ -56,7 +56,7 @@ pub struct Controller {
     offsets: OffsetControl<ControlState>,
     /// `None` while this controller is not active.
     heartbeats: Option<Heartbeats>,
-    chance: ControllerRng,
+    rng: ControllerRng,
     balance_schedule: TaskSchedule,
     unclean_schedule: TaskSchedule,
     deferred: DeferredEvents<Option<(RequestId, RequestResult)>>,
@@ -67,7 +67,7 @@ pub struct Controller {
     replies: VecDeque<Reply>,
     activations: Vec<Activation>,
     faults: Vec<CountedFault>,
-    outlived: Vec<FatalFault>,
+    survived: Vec<FatalFault>,
     warnings: Vec<String>,
     next_request: u64,
     ended: bool,
@@ -75,9 +75,9 @@ pub struct Controller {
 }
 
 /// State that only the active controller has, in addition to the metadata. It is lost together with the leadership.
-struct Soft<'a> {
+struct ActiveState<'a> {
     heartbeats: &'a mut Heartbeats,
-    chance: &'a mut ControllerRng,
+    rng: &'a mut ControllerRng,
 }
 
 impl Controller {
@@ -97,9 +97,7 @@ impl Controller {
                 rules.controller.transaction_after_leadership,
             ),
             heartbeats: None,
-            chance: ControllerRng::from_rng(&Rng::from_seed(
-                config.node_id.0.unsigned_abs().into(),
-            )),
+            rng: ControllerRng::from_rng(&Rng::from_seed(config.node_id.0.unsigned_abs().into())),
             balance_schedule: TaskSchedule::Deferred,
             unclean_schedule: TaskSchedule::Deferred,
             deferred: DeferredEvents::default(),
@@ -108,7 +106,7 @@ impl Controller {
             replies: VecDeque::new(),
             activations: Vec::new(),
             faults: Vec::new(),
-            outlived: Vec::new(),
+            survived: Vec::new(),
             warnings: Vec::new(),
             next_request: 0,
             ended: false,
@@ -120,14 +118,14 @@ impl Controller {
 
     /// The same controller with other random numbers.
     #[must_use]
-    pub fn with_chance(mut self, chance: ControllerRng) -> Self {
-        self.chance = chance;
+    pub fn with_rng(mut self, rng: ControllerRng) -> Self {
+        self.rng = rng;
         self
     }
 
     /// The random numbers, so that the caller can read the draws.
-    pub fn chance_mut(&mut self) -> &mut ControllerRng {
-        &mut self.chance
+    pub fn rng_mut(&mut self) -> &mut ControllerRng {
+        &mut self.rng
     }
 
     /// Handles an event of raft. Most events go into the queue. Two are handled immediately, as on Kafka's raft
@@ -217,20 +215,20 @@ impl Controller {
                 Err(fault)
             }
             (Err(fault), FaultPolicy::Logged) => {
-                self.outlive(fault, raft);
+                self.survive_fault(fault, raft);
                 Ok(kind)
             }
         }
     }
 
     /// Continues after a fatal fault. Kafka's thread does this if the fault handler does not end the process.
-    fn outlive(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
+    fn survive_fault(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
         tracing::error!("outlives a fatal fault: {fault}");
-        self.outlived.push(fault);
+        self.survived.push(fault);
         if self.is_active()
             && let Err(fault) = self.renounce(raft)
         {
-            self.outlived.push(fault);
+            self.survived.push(fault);
         }
     }
 
@@ -249,8 +247,8 @@ impl Controller {
     }
 
     /// Fatal faults that did not end the process: see [`ControllerConfig::fatal_faults`].
-    pub fn outlived_faults(&self) -> &[FatalFault] {
-        &self.outlived
+    pub fn survived_faults(&self) -> &[FatalFault] {
+        &self.survived
     }
 
     /// Warnings for an operator.
@@ -300,7 +298,7 @@ impl Controller {
 
     /// The input of the control managers, in addition to a request: the state, and the data that only the active
     /// controller has.
-    fn parts(&mut self) -> Result<(View<'_>, Soft<'_>), WriteFailure> {
+    fn parts(&mut self) -> Result<(View<'_>, ActiveState<'_>), WriteFailure> {
         let Some(heartbeats) = &mut self.heartbeats else {
             let text = "the active controller keeps no heartbeats".to_owned();
             return Err(WriteFailure::Unexpected(text));
@@ -310,8 +308,8 @@ impl Controller {
             rules: &self.rules,
             state: self.offsets.state(),
         };
-        let chance = &mut self.chance;
-        Ok((view, Soft { heartbeats, chance }))
+        let rng = &mut self.rng;
+        Ok((view, ActiveState { heartbeats, rng }))
     }
 
     fn view(&self) -> View<'_> {
@@ -340,7 +338,7 @@ impl Controller {
     }
 
     /// The image from which an activation decides whether the log is empty.
-    fn lasting_image(&self) -> &MetadataImage {
+    fn activation_image(&self) -> &MetadataImage {
         let open = self.offsets.transaction_start_offset();
         let before = open.and_then(|start| self.offsets.timeline().state_at(start - 1));
         match (self.rules.controller.open_transaction_records, before) {
@@ -353,9 +351,9 @@ impl Controller {
     fn log_content(&self) -> LogContent {
         let empty = match self.rules.controller.empty_log_test {
             EmptyLogTest::NoRecordEverReplayed => !self.has_ever_replayed,
-            EmptyLogTest::NoRecordInState => *self.lasting_image() == MetadataImage::empty(),
+            EmptyLogTest::NoRecordInState => *self.activation_image() == MetadataImage::empty(),
             EmptyLogTest::MetadataVersionUnknown => {
-                let features = self.lasting_image().features();
+                let features = self.activation_image().features();
                 features.metadata_version().is_none()
             }
         };
@@ -380,8 +378,8 @@ impl Controller {
                 self.handle_load_snapshot(now, &reader)
             }
             ControllerEvent::Raft(Event::LoadBootstrap(reader)) => self.load_bootstrap(&reader),
-            ControllerEvent::Raft(Event::LeaderChange(news)) => {
-                self.handle_leader_change(now, news, raft)
+            ControllerEvent::Raft(Event::LeaderChange(new_leader)) => {
+                self.handle_leader_change(now, new_leader, raft)
             }
             ControllerEvent::Raft(Event::BeginShutdown) => Ok(()),
             ControllerEvent::CompleteActivation

@@ -12,7 +12,7 @@ use super::Controller;
 use super::event::ControllerEvent;
 use crate::heartbeats::Heartbeats;
 use crate::periodic_task::{PeriodicTask, TaskSchedule};
-use crate::result::{ControllerResult, More, WriteFailure};
+use crate::result::{ControllerResult, MoreWork, WriteFailure};
 use crate::{broker_control, election};
 
 /// Delay before the next run of a task that has more to do.
@@ -64,8 +64,8 @@ impl Controller {
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
                 let delay = match &outcome {
-                    Ok((_, More::Maybe)) => Some(SOON),
-                    Ok((_, More::No)) => task.period(&self.config),
+                    Ok((_, MoreWork::Maybe)) => Some(SOON),
+                    Ok((_, MoreWork::No)) => task.period(&self.config),
                     Err(_) => Some(AFTER_FAILURE),
                 };
                 if let Some(delay) = delay {
@@ -81,8 +81,8 @@ impl Controller {
             PeriodicTasks::DeferredEvents => {
                 let (records, more) = outcome?;
                 let next = match more {
-                    More::Maybe => TaskSchedule::Immediately,
-                    More::No => TaskSchedule::Deferred,
+                    MoreWork::Maybe => TaskSchedule::Immediately,
+                    MoreWork::No => TaskSchedule::Deferred,
                 };
                 match task {
                     PeriodicTask::WriteNoOpRecord => self.schedule_no_op(now),
@@ -101,20 +101,20 @@ impl Controller {
         &mut self,
         now: Time,
         task: PeriodicTask,
-    ) -> Result<(Vec<VersionedRecord>, More), WriteFailure> {
+    ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
         match task {
             PeriodicTask::WriteNoOpRecord => {
                 let record = VersionedRecord::new(0, NoOpRecord::default());
-                Ok((vec![record], More::No))
+                Ok((vec![record], MoreWork::No))
             }
             PeriodicTask::MaybeFenceStaleBroker => {
-                let (view, soft) = self.parts()?;
-                broker_control::fence_one_stale_broker(view, soft.heartbeats, now)
+                let (view, active) = self.parts()?;
+                broker_control::fence_one_stale_broker(view, active.heartbeats, now)
             }
             PeriodicTask::ElectPreferred => election::balance_leaders(self.view()),
             PeriodicTask::ElectUnclean => election::elect_unclean_leaders(self.view()),
             PeriodicTask::ExpireDelegationTokens
-            | PeriodicTask::GeneratePeriodicPerformanceMessage => Ok((Vec::new(), More::No)),
+            | PeriodicTask::GeneratePeriodicPerformanceMessage => Ok((Vec::new(), MoreWork::No)),
         }
     }
 
@@ -139,7 +139,7 @@ impl Controller {
                     .heartbeats
                     .as_ref()
                     .filter(|_| task.is_wanted(&self.config));
-                let next = heartbeats.and_then(Heartbeats::next_end);
+                let next = heartbeats.and_then(Heartbeats::next_expiry);
                 match next {
                     Some(deadline) => self.schedule(task, deadline.max(now)),
                     None => self.queue.cancel(task),

@@ -58,7 +58,7 @@ impl Controller {
             _ => {}
         }
         self.offsets.state_mut().apply(record, offset, &dialect)?;
-        self.tell_heartbeats(now, &record.record, was_registered);
+        self.update_heartbeats(now, &record.record, was_registered);
         Ok(())
     }
 
@@ -67,7 +67,7 @@ impl Controller {
     }
 
     /// Updates the active controller's knowledge of brokers from its own records.
-    fn tell_heartbeats(&mut self, now: Time, record: &MetadataRecord, was_registered: bool) {
+    fn update_heartbeats(&mut self, now: Time, record: &MetadataRecord, was_registered: bool) {
         let Some(mut heartbeats) = self.heartbeats.take() else {
             return;
         };

@@ -26,20 +26,20 @@ use crate::{
     topic_control,
 };
 
-enum WriteEnd {
+enum WriteError {
     Fatal(FatalFault),
     Failed(WriteFailure),
 }
 
-impl From<FatalFault> for WriteEnd {
+impl From<FatalFault> for WriteError {
     fn from(fault: FatalFault) -> Self {
-        WriteEnd::Fatal(fault)
+        WriteError::Fatal(fault)
     }
 }
 
-impl From<WriteFailure> for WriteEnd {
+impl From<WriteFailure> for WriteError {
     fn from(failure: WriteFailure) -> Self {
-        WriteEnd::Failed(failure)
+        WriteError::Failed(failure)
     }
 }
 
@@ -52,8 +52,8 @@ impl Controller {
     ) -> Result<(), FatalFault> {
         match self.write(now, event, raft) {
             Ok(()) => Ok(()),
-            Err(WriteEnd::Fatal(fault)) => Err(fault),
-            Err(WriteEnd::Failed(failure)) => self.handle_failure(event, &failure, raft),
+            Err(WriteError::Fatal(fault)) => Err(fault),
+            Err(WriteError::Failed(failure)) => self.handle_failure(event, &failure, raft),
         }
     }
 
@@ -62,7 +62,7 @@ impl Controller {
         now: Time,
         event: &ControllerEvent,
         raft: &mut impl RaftClient,
-    ) -> Result<(), WriteEnd> {
+    ) -> Result<(), WriteError> {
         let Some(epoch) = self.claim_epoch else {
             return Err(WriteFailure::NotController.into());
         };
@@ -146,7 +146,7 @@ impl Controller {
         epoch: i32,
         event: &ControllerEvent,
         raft: &mut impl RaftClient,
-    ) -> Result<(ControllerResult, RequestResult), WriteEnd> {
+    ) -> Result<(ControllerResult, RequestResult), WriteError> {
         let result = match event {
             ControllerEvent::CompleteActivation => {
                 let input = ActivationInput {
@@ -205,10 +205,17 @@ impl Controller {
             ControllerRequest::CreateTopics(topics) => {
                 self.create_topics(&topics.as_slice().into())?
             }
-            ControllerRequest::CreateConfiguredTopics(asked) => self.create_topics(asked)?,
-            ControllerRequest::CreatePartitions(asked) => {
-                let (view, soft) = self.parts()?;
-                partition_control::create_partitions(view, soft.heartbeats, soft.chance, asked)?
+            ControllerRequest::CreateConfiguredTopics(requested) => {
+                self.create_topics(requested)?
+            }
+            ControllerRequest::CreatePartitions(requested) => {
+                let (view, active) = self.parts()?;
+                partition_control::create_partitions(
+                    view,
+                    active.heartbeats,
+                    active.rng,
+                    requested,
+                )?
             }
             ControllerRequest::DeleteTopics(names) => {
                 let stable = self.offsets.last_stable_offset();
@@ -216,22 +223,26 @@ impl Controller {
                 topic_control::delete_topics(view, stable, names)
             }
             ControllerRequest::SetConfigs(change) => config_control::set_configs(view, change),
-            ControllerRequest::AlterConfigs(asked) => config_control::alter_configs(view, asked)?,
+            ControllerRequest::AlterConfigs(requested) => {
+                config_control::alter_configs(view, requested)?
+            }
             ControllerRequest::CreateAcls(acls) => self.create_acls(acls)?,
             ControllerRequest::DeleteAcls(filters) => acl_control::delete_acls(view, filters)?,
-            ControllerRequest::AlterScramCredentials(asked) => {
-                scram_control::alter_credentials(view, asked)
+            ControllerRequest::AlterScramCredentials(requested) => {
+                scram_control::alter_credentials(view, requested)
             }
             ControllerRequest::AlterClientQuotas(body) => quota_control::alter_quotas(view, body)?,
             ControllerRequest::AllocateProducerIds {
                 broker,
                 broker_epoch,
             } => broker_control::allocate_producer_ids(view, *broker, *broker_epoch)?,
-            ControllerRequest::ElectLeaders(asked) => election::elect_leaders(view, asked)?,
+            ControllerRequest::ElectLeaders(requested) => election::elect_leaders(view, requested)?,
             ControllerRequest::AlterPartition(body) => {
                 alter_partition::alter_partition(view, body)?
             }
-            ControllerRequest::Reassign(asked) => reassignment_control::reassign(view, asked)?,
+            ControllerRequest::Reassign(requested) => {
+                reassignment_control::reassign(view, requested)?
+            }
             ControllerRequest::AssignReplicas(body) => {
                 alter_partition::assign_replicas(view, body)?
             }
@@ -256,10 +267,10 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let next_offset = self.offsets.next_write_offset();
         let kraft_version = raft.kraft_version();
-        let (view, soft) = self.parts()?;
+        let (view, active) = self.parts()?;
         let done = broker_control::register_broker(
             view,
-            soft.heartbeats,
+            active.heartbeats,
             now,
             registration,
             kraft_version,
@@ -274,8 +285,8 @@ impl Controller {
         now: Time,
         heartbeat: &BrokerHeartbeat,
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
-        let (view, soft) = self.parts()?;
-        let done = broker_control::process_heartbeat(view, soft.heartbeats, now, heartbeat)?;
+        let (view, active) = self.parts()?;
+        let done = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
         Ok(answered(done))
     }
@@ -284,16 +295,16 @@ impl Controller {
         &mut self,
         request: &CreateTopics,
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-        let (view, soft) = self.parts()?;
-        topic_control::create_topics(view, soft.heartbeats, soft.chance, request)
+        let (view, active) = self.parts()?;
+        topic_control::create_topics(view, active.heartbeats, active.rng, request)
     }
 
     fn create_acls(
         &mut self,
         acls: &[AclBinding],
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-        let (view, soft) = self.parts()?;
-        let (result, response) = acl_control::create_acls(view, &mut soft.chance.ids, acls)?;
+        let (view, active) = self.parts()?;
+        let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
         // The replay then inserts each id again, which can grow the table and so change the order of deletions.
         if AdminRules::of(self.rules.release).inserts_before_replay {
             for record in &result.records {
@@ -312,7 +323,7 @@ impl Controller {
         epoch: i32,
         result: &ControllerResult,
         raft: &mut impl RaftClient,
-    ) -> Result<i64, WriteEnd> {
+    ) -> Result<i64, WriteError> {
         let records = &result.records;
         let limit = self.config.max_records_per_batch;
         if result.shape == Shape::Atomic {
@@ -351,7 +362,7 @@ impl Controller {
         epoch: i32,
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
-    ) -> Result<i64, WriteEnd> {
+    ) -> Result<i64, WriteError> {
         // A controller that predicts its offsets replays before it appends, so even a failed append counts (KAFKA-20839).
         let predicts = !self.rules.safeguards.offsets_come_from_raft.is_present();
         self.has_ever_replayed |= predicts;

@@ -1,6 +1,6 @@
 //! Tests the records and messages of an activation, for each rule and release.
 
-use crate::support::{Bench, FakeRaft, PATH, config};
+use crate::support::{FakeRaft, PATH, TestEnv, config};
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
@@ -24,14 +24,14 @@ fn begin() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())
 }
 
-fn activated(release: Release, records: Vec<VersionedRecord>) -> Bench {
-    let mut bench = Bench::new(release, records);
-    bench.lead(1).unwrap();
-    bench
+fn activated(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
+    let mut env = TestEnv::new(release, records);
+    env.lead(1).unwrap();
+    env
 }
 
-fn refused(bench: &mut Bench) -> ActivationRefusal {
-    match bench.lead(1).unwrap_err() {
+fn refused(env: &mut TestEnv) -> ActivationRefusal {
+    match env.lead(1).unwrap_err() {
         FatalFault::Activation(refusal) => refusal,
         other => panic!("{other}"),
     }
@@ -45,20 +45,20 @@ const TRANSACTION: [&str; 3] = [
 
 #[test]
 fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
-    let bench = activated(Release::V4_3_1, vec![version(30)]);
-    assert_eq!(bench.raft.names(), TRANSACTION);
-    let MetadataRecord::BeginTransaction(begin) = &bench.raft.records()[0].1.record else {
+    let env = activated(Release::V4_3_1, vec![version(30)]);
+    assert_eq!(env.raft.names(), TRANSACTION);
+    let MetadataRecord::BeginTransaction(begin) = &env.raft.records()[0].1.record else {
         panic!("it begins");
     };
     assert_eq!(begin.name.as_deref(), Some("Bootstrap records"));
     assert_eq!(
-        bench.message(),
+        env.message(),
         format!(
             "the log is empty: 1 bootstrap record(s) at metadata.version 4.3-IV0 from the legacy file {PATH}, in a \
              metadata transaction"
         )
     );
-    let activation = &bench.controller.activations()[0];
+    let activation = &env.controller.activations()[0];
     assert_eq!(
         (activation.log, activation.shape),
         (LogContent::Empty, Shape::MayBeSplit)
@@ -70,18 +70,18 @@ fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
 #[test]
 fn an_old_metadata_version_gets_one_atomic_batch() {
     for release in [Release::V3_9_2, Release::V4_0_2, Release::V4_4_0] {
-        let bench = activated(release, vec![version(12)]);
-        assert_eq!(bench.raft.names(), ["FeatureLevelRecord"], "{release}");
-        assert_eq!(bench.controller.activations()[0].shape, Shape::Atomic);
-        assert!(bench.message().ends_with(", in one atomic batch"));
+        let env = activated(release, vec![version(12)]);
+        assert_eq!(env.raft.names(), ["FeatureLevelRecord"], "{release}");
+        assert_eq!(env.controller.activations()[0].shape, Shape::Atomic);
+        assert!(env.message().ends_with(", in one atomic batch"));
     }
 }
 
 #[test]
 fn release_3_9_writes_the_migration_state_into_the_transaction() {
-    let bench = activated(Release::V3_9_2, vec![version(21)]);
+    let env = activated(Release::V3_9_2, vec![version(21)]);
     assert_eq!(
-        bench.raft.names(),
+        env.raft.names(),
         [
             "BeginTransactionRecord",
             "FeatureLevelRecord",
@@ -90,7 +90,7 @@ fn release_3_9_writes_the_migration_state_into_the_transaction() {
         ]
     );
     let sentence = "; the ZooKeeper migration state NONE is written, as for any new cluster";
-    assert!(bench.message().ends_with(sentence), "{}", bench.message());
+    assert!(env.message().ends_with(sentence), "{}", env.message());
     let mut again = activated(Release::V3_9_2, vec![version(21)]);
     again.commit_all().unwrap();
     again.follow(2).unwrap();
@@ -124,51 +124,48 @@ fn eligible_leader_replicas_bring_a_cluster_wide_config_from_4_0_on() {
         min_insync_replicas: 2,
         ..config()
     };
-    let mut bench = Bench::with(&Release::V4_1_2.rules(), config, vec![version(27), elr()]);
-    bench.lead(1).unwrap();
-    let configs = bench.controller.image().configs();
+    let mut env = TestEnv::with(&Release::V4_1_2.rules(), config, vec![version(27), elr()]);
+    env.lead(1).unwrap();
+    let configs = env.controller.image().configs();
     assert_eq!(configs.get(4, "", "min.insync.replicas"), Some("2"));
 }
 
 #[test]
 fn a_log_with_content_gets_nothing() {
     for release in [Release::V4_0_2, Release::V4_1_2, Release::V4_4_0] {
-        let mut bench = Bench::new(release, vec![version(21)]);
-        bench.raft.replicate(1, &[version(21)]);
-        bench.lead(2).unwrap();
-        assert_eq!(bench.raft.names(), ["FeatureLevelRecord"], "{release}");
+        let mut env = TestEnv::new(release, vec![version(21)]);
+        env.raft.replicate(1, &[version(21)]);
+        env.lead(2).unwrap();
+        assert_eq!(env.raft.names(), ["FeatureLevelRecord"], "{release}");
         assert_eq!(
-            bench.message(),
+            env.message(),
             "the log is not empty: no bootstrap records are written"
         );
-        assert_eq!(bench.controller.activations()[0].source, None);
+        assert_eq!(env.controller.activations()[0].source, None);
     }
 }
 
 #[test]
 fn an_open_transaction_is_aborted() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.raft.replicate(1, &[version(33)]);
-    bench.raft.replicate(1, &[begin(), elr()]);
-    bench.lead(2).unwrap();
-    assert_eq!(bench.raft.names().last(), Some(&"AbortTransactionRecord"));
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft.replicate(1, &[version(33)]);
+    env.raft.replicate(1, &[begin(), elr()]);
+    env.lead(2).unwrap();
+    assert_eq!(env.raft.names().last(), Some(&"AbortTransactionRecord"));
     assert_eq!(
-        bench.message(),
+        env.message(),
         "the transaction left open at offset 1 is aborted"
     );
-    assert_eq!(
-        bench.controller.activations()[0].aborted_transaction,
-        Some(1)
-    );
-    assert!(!bench.controller.image().features().is_elr_enabled());
-    assert_eq!(bench.controller.offsets().transaction_start_offset(), None);
+    assert_eq!(env.controller.activations()[0].aborted_transaction, Some(1));
+    assert!(!env.controller.image().features().is_elr_enabled());
+    assert_eq!(env.controller.offsets().transaction_start_offset(), None);
 }
 
 #[test]
 fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() {
-    let mut bench = Bench::new(Release::V4_3_1, vec![version(30)]);
-    bench.raft.replicate(1, &[begin()]);
-    bench.lead(2).unwrap();
+    let mut env = TestEnv::new(Release::V4_3_1, vec![version(30)]);
+    env.raft.replicate(1, &[begin()]);
+    env.lead(2).unwrap();
     let names = [
         "BeginTransactionRecord",
         "AbortTransactionRecord",
@@ -176,26 +173,26 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
         "FeatureLevelRecord",
         "EndTransactionRecord",
     ];
-    assert_eq!(bench.raft.names(), names);
+    assert_eq!(env.raft.names(), names);
     assert_eq!(
-        bench.message(),
+        env.message(),
         format!(
             "the bootstrap transaction left open at offset 0 is aborted and written anew: 1 bootstrap record(s) at \
              metadata.version 4.3-IV0 from the legacy file {PATH}, in a metadata transaction"
         )
     );
     // 4.0 has replayed a record, and assumes its newest version.
-    let mut bench = Bench::new(Release::V4_0_2, vec![version(25)]);
-    bench.raft.replicate(1, &[begin()]);
-    bench.lead(2).unwrap();
+    let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
+    env.raft.replicate(1, &[begin()]);
+    env.lead(2).unwrap();
     assert_eq!(
-        bench.raft.names(),
+        env.raft.names(),
         ["BeginTransactionRecord", "AbortTransactionRecord"]
     );
     // 3.9 assumes its oldest version, which has no transactions.
-    let mut bench = Bench::new(Release::V3_9_2, vec![version(21)]);
-    bench.raft.replicate(1, &[begin()]);
-    let text = refused(&mut bench).to_string();
+    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
+    env.raft.replicate(1, &[begin()]);
+    let text = refused(&mut env).to_string();
     assert!(
         text.contains("began at offset 0") && text.contains("3.0-IV1"),
         "{text}"
@@ -205,57 +202,57 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
 #[test]
 fn a_partial_bootstrap_transaction_with_a_version_is_only_aborted() {
     for release in [Release::V4_1_2, Release::V4_4_0] {
-        let mut bench = Bench::new(release, vec![version(27)]);
-        bench.raft.replicate(1, &[begin(), version(27)]);
-        bench.lead(2).unwrap();
+        let mut env = TestEnv::new(release, vec![version(27)]);
+        env.raft.replicate(1, &[begin(), version(27)]);
+        env.lead(2).unwrap();
         assert_eq!(
-            bench.raft.names().last(),
+            env.raft.names().last(),
             Some(&"AbortTransactionRecord"),
             "{release}"
         );
-        assert_eq!(bench.controller.metadata_version(), None);
+        assert_eq!(env.controller.metadata_version(), None);
         // The next activation finds no version, and writes the bootstrap records.
-        bench.commit_all().unwrap();
-        bench.follow(3).unwrap();
-        bench.lead(4).unwrap();
-        assert_eq!(bench.raft.names()[3..], TRANSACTION);
+        env.commit_all().unwrap();
+        env.follow(3).unwrap();
+        env.lead(4).unwrap();
+        assert_eq!(env.raft.names()[3..], TRANSACTION);
     }
 }
 
 /// A controller becomes active and replays its bootstrap records. It loses the leadership before they are committed,
 /// the records are truncated, and then it leads again.
-fn interrupted(rules: &Rules, level: i16) -> Bench {
-    let mut bench = Bench::with(rules, config(), vec![version(level)]);
-    bench.lead(1).unwrap();
-    bench.follow(2).unwrap();
-    bench.raft.truncate();
-    bench.lead(3).unwrap();
-    bench
+fn interrupted(rules: &Rules, level: i16) -> TestEnv {
+    let mut env = TestEnv::with(rules, config(), vec![version(level)]);
+    env.lead(1).unwrap();
+    env.follow(2).unwrap();
+    env.raft.truncate();
+    env.lead(3).unwrap();
+    env
 }
 
 #[test]
-fn kafka_20839_an_interrupted_first_activation_is_never_made_up_for() {
+fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
     for (release, level, before) in [
         (Release::V3_9_2, 21, Some(1)),
         (Release::V4_0_2, 25, Some(25)),
     ] {
-        let bench = interrupted(&release.rules(), level);
-        assert_eq!(bench.raft.names(), Vec::<&str>::new(), "{release}");
-        assert_eq!(bench.controller.image().features().metadata_version(), None);
+        let env = interrupted(&release.rules(), level);
+        assert_eq!(env.raft.names(), Vec::<&str>::new(), "{release}");
+        assert_eq!(env.controller.image().features().metadata_version(), None);
         assert_eq!(
-            bench.controller.metadata_version().map(|version| version.0),
+            env.controller.metadata_version().map(|version| version.0),
             before
         );
         let fixed = interrupted(&release.rules().without("KAFKA-20839").unwrap(), level);
         assert_eq!(
             fixed.raft.names().len(),
-            bench.controller.activations()[0].records.len()
+            env.controller.activations()[0].records.len()
         );
     }
-    let bench = interrupted(&Release::V4_1_2.rules(), 27);
-    assert_eq!(bench.raft.names(), TRANSACTION);
-    let planted = interrupted(&Release::V4_4_0.rules().with("KAFKA-20839").unwrap(), 33);
-    assert_eq!(planted.raft.names(), Vec::<&str>::new());
+    let env = interrupted(&Release::V4_1_2.rules(), 27);
+    assert_eq!(env.raft.names(), TRANSACTION);
+    let injected = interrupted(&Release::V4_4_0.rules().with("KAFKA-20839").unwrap(), 33);
+    assert_eq!(injected.raft.names(), Vec::<&str>::new());
 }
 
 #[test]
@@ -265,25 +262,25 @@ fn the_migration_from_zookeeper_in_3_9() {
         ..config()
     };
     let rules = Release::V3_9_2.rules();
-    let with = |level: i16| Bench::with(&rules, config.clone(), vec![version(level)]);
-    let mut bench = with(21);
-    bench.lead(1).unwrap();
-    assert_eq!(bench.controller.image().features().zk_migration_state(), 1);
-    assert!(bench.message().contains("pre-migration mode"));
+    let with = |level: i16| TestEnv::with(&rules, config.clone(), vec![version(level)]);
+    let mut env = with(21);
+    env.lead(1).unwrap();
+    assert_eq!(env.controller.image().features().zk_migration_state(), 1);
+    assert!(env.message().contains("pre-migration mode"));
     assert!(
         matches!(refused(&mut with(12)), ActivationRefusal::ZkMigration(_)),
         "no transactions"
     );
-    let mut bench = with(21);
-    bench.raft.replicate(1, &[version(21)]);
+    let mut env = with(21);
+    env.raft.replicate(1, &[version(21)]);
     assert!(
-        matches!(refused(&mut bench), ActivationRefusal::ZkMigration(_)),
+        matches!(refused(&mut env), ActivationRefusal::ZkMigration(_)),
         "created without ZooKeeper"
     );
-    let mut bench = with(21);
-    bench.raft.replicate(1, &[version(7)]);
+    let mut env = with(21);
+    env.raft.replicate(1, &[version(7)]);
     assert!(
-        matches!(refused(&mut bench), ActivationRefusal::ZkMigration(_)),
+        matches!(refused(&mut env), ActivationRefusal::ZkMigration(_)),
         "too old"
     );
     let state = |zk_migration_state| {
@@ -295,15 +292,15 @@ fn the_migration_from_zookeeper_in_3_9() {
             },
         )
     };
-    let mut bench = with(21);
-    bench.raft.replicate(1, &[version(21), state(2)]);
-    bench.lead(2).unwrap();
-    assert_eq!(bench.raft.names().len(), 2, "stays in migration");
-    let mut bench = Bench::new(Release::V3_9_2, vec![version(21)]);
-    bench.raft.replicate(1, &[version(21), state(2)]);
-    bench.lead(2).unwrap();
+    let mut env = with(21);
+    env.raft.replicate(1, &[version(21), state(2)]);
+    env.lead(2).unwrap();
+    assert_eq!(env.raft.names().len(), 2, "stays in migration");
+    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
+    env.raft.replicate(1, &[version(21), state(2)]);
+    env.lead(2).unwrap();
     assert_eq!(
-        bench.controller.image().features().zk_migration_state(),
+        env.controller.image().features().zk_migration_state(),
         3,
         "completes it"
     );
@@ -311,13 +308,12 @@ fn the_migration_from_zookeeper_in_3_9() {
 
 #[test]
 fn a_log_without_a_version_is_treated_as_the_oldest_by_3_9() {
-    let mut bench = Bench::new(Release::V3_9_2, vec![version(21)]);
-    bench
-        .raft
+    let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
+    env.raft
         .replicate(1, &[VersionedRecord::new(0, NoOpRecord::default())]);
-    bench.lead(2).unwrap();
+    env.lead(2).unwrap();
     assert_eq!(
-        bench.message(),
+        env.message(),
         "the log is not empty: no bootstrap records are written; the log names no metadata.version and is read as 3.0-IV1"
     );
 }
@@ -345,9 +341,9 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
     };
     let rules = Release::V4_4_0.rules();
     // 10 records are split into 4, 4 and 2.
-    let mut bench = Bench::with(&rules, config.clone(), records(33));
-    bench.lead(1).unwrap();
-    let sizes: Vec<i32> = bench
+    let mut env = TestEnv::with(&rules, config.clone(), records(33));
+    env.lead(1).unwrap();
+    let sizes: Vec<i32> = env
         .raft
         .log
         .iter()
@@ -356,31 +352,31 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
     assert_eq!(sizes, [1, 4, 4, 2]);
     // There are too many records for one append, but they must not be split. This counts as a fault, not as a failed
     // decision, and the controller renounces.
-    let mut bench = Bench::with(&rules, config.clone(), records(12));
-    bench.lead(1).unwrap();
-    assert_eq!(bench.raft.resigned, [1]);
-    assert_eq!(bench.controller.faults().len(), 1);
-    assert!(!bench.controller.is_active());
+    let mut env = TestEnv::with(&rules, config.clone(), records(12));
+    env.lead(1).unwrap();
+    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(env.controller.faults().len(), 1);
+    assert!(!env.controller.is_active());
     // If the number of records is a multiple of the limit, the last append is empty.
     let config = ControllerConfig {
         max_records_per_batch: 5,
         ..config
     };
-    let mut bench = Bench::with(&rules, config, records(33));
-    bench.lead(1).unwrap();
-    assert_eq!(bench.raft.resigned, [1]);
+    let mut env = TestEnv::with(&rules, config, records(33));
+    env.lead(1).unwrap();
+    assert_eq!(env.raft.resigned, [1]);
 }
 
 #[test]
 fn losing_leadership_before_the_append_is_an_ordinary_failover() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.raft.lead(1);
-    bench.commit_all().unwrap();
-    bench.tell(Event::LeaderChange(bench.raft.leader_and_epoch));
-    bench.raft.leader_and_epoch = FakeRaft::new().leader_and_epoch;
-    bench.run().unwrap();
-    assert_eq!(bench.raft.resigned, [1]);
-    assert!(bench.controller.faults().is_empty());
-    bench.lead(3).unwrap();
-    assert_eq!(bench.raft.names(), TRANSACTION);
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft.lead(1);
+    env.commit_all().unwrap();
+    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    env.raft.leader_and_epoch = FakeRaft::new().leader_and_epoch;
+    env.run().unwrap();
+    assert_eq!(env.raft.resigned, [1]);
+    assert!(env.controller.faults().is_empty());
+    env.lead(3).unwrap();
+    assert_eq!(env.raft.names(), TRANSACTION);
 }

@@ -8,24 +8,24 @@ use quorum_controller::request::{
 use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
 use releases::Release;
 
-use crate::support::Bench;
+use crate::support::TestEnv;
 
 /// The first error of a request, and the number of its records.
 fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    let mut bench = Bench::new(
+    let mut env = TestEnv::new(
         Release::V4_4_0,
         vec![feature_record("metadata.version", 21)],
     );
-    bench.lead(1).unwrap();
-    bench.commit_all().unwrap();
-    let before = bench.raft.records().len();
-    bench.ask(request);
-    bench.run().unwrap();
-    bench.commit_all().unwrap();
-    let response = bench.controller.poll_reply().unwrap().outcome.unwrap();
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
+    let before = env.raft.records().len();
+    env.submit(request);
+    env.run().unwrap();
+    env.commit_all().unwrap();
+    let response = env.controller.poll_reply().unwrap().outcome.unwrap();
     (
         response.first_error().map(|error| error.error),
-        bench.raft.records().len() - before,
+        env.raft.records().len() - before,
     )
 }
 

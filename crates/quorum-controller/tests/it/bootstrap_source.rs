@@ -1,6 +1,6 @@
 //! Tests the source of the bootstrap records, and the refusals, for each release.
 
-use crate::support::{Bench, config, legacy, zero_checkpoint};
+use crate::support::{TestEnv, config, legacy, zero_checkpoint};
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
@@ -17,8 +17,8 @@ fn elr() -> VersionedRecord {
     feature_record("eligible.leader.replicas.version", 1)
 }
 
-fn refused(bench: &mut Bench) -> ActivationRefusal {
-    match bench.lead(1).unwrap_err() {
+fn refused(env: &mut TestEnv) -> ActivationRefusal {
+    match env.lead(1).unwrap_err() {
         FatalFault::Activation(refusal) => refusal,
         other => panic!("{other}"),
     }
@@ -33,10 +33,10 @@ const TRANSACTION: [&str; 3] = [
 #[test]
 fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
     for release in [Release::V3_9_2, Release::V4_2_1] {
-        let mut bench = Bench::new(release, vec![version(21)]);
-        bench.tell(Event::LoadSnapshot(zero_checkpoint(&[])));
-        bench.lead(1).unwrap();
-        assert_eq!(bench.raft.names()[0], "BeginTransactionRecord", "{release}");
+        let mut env = TestEnv::new(release, vec![version(21)]);
+        env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
+        env.lead(1).unwrap();
+        assert_eq!(env.raft.names()[0], "BeginTransactionRecord", "{release}");
     }
 }
 
@@ -44,20 +44,20 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
 fn metadata_in_the_zero_checkpoint_release_by_release() {
     let other = [version(21), feature_record("transaction.version", 0)];
     // Up to 4.2 these records count as committed, so nothing is written.
-    let mut bench = Bench::new(Release::V4_2_1, vec![version(25)]);
-    bench.tell(Event::LoadSnapshot(zero_checkpoint(&other)));
-    bench.lead(1).unwrap();
-    assert_eq!(bench.raft.names(), Vec::<&str>::new());
+    let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
+    env.deliver(Event::LoadSnapshot(zero_checkpoint(&other)));
+    env.lead(1).unwrap();
+    assert_eq!(env.raft.names(), Vec::<&str>::new());
     assert_eq!(
-        bench.controller.metadata_version().map(|version| version.0),
+        env.controller.metadata_version().map(|version| version.0),
         Some(21)
     );
     // 4.3 ignores them.
-    let mut bench = Bench::new(Release::V4_3_1, vec![version(25)]);
-    bench.tell(Event::LoadBootstrap(zero_checkpoint(&other)));
-    assert_eq!(bench.controller.next_event_at(), None, "closed at once");
-    bench.lead(1).unwrap();
-    assert!(bench.message().contains("4.0-IV3"));
+    let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
+    env.deliver(Event::LoadBootstrap(zero_checkpoint(&other)));
+    assert_eq!(env.controller.next_event_at(), None, "closed at once");
+    env.lead(1).unwrap();
+    assert!(env.message().contains("4.0-IV3"));
     // In 4.4 they replace the records of the file. The drafts do the same, with a warning.
     for (release, event, warnings) in [
         (
@@ -71,38 +71,38 @@ fn metadata_in_the_zero_checkpoint_release_by_release() {
             1,
         ),
     ] {
-        let mut bench = Bench::new(release, vec![version(25)]);
-        bench.tell(event);
-        bench.lead(1).unwrap();
-        assert!(bench.message().ends_with(
+        let mut env = TestEnv::new(release, vec![version(25)]);
+        env.deliver(event);
+        env.lead(1).unwrap();
+        assert!(env.message().ends_with(
             "2 bootstrap record(s) at metadata.version 3.9-IV0 from the zero checkpoint, in a metadata transaction"
         ));
         assert_eq!(
-            bench.controller.activations()[0]
+            env.controller.activations()[0]
                 .source
                 .as_ref()
                 .unwrap()
                 .kind(),
             "zero-checkpoint"
         );
-        assert_eq!(bench.controller.warnings().len(), warnings, "{release}");
+        assert_eq!(env.controller.warnings().len(), warnings, "{release}");
     }
 }
 
 #[test]
 fn the_drafts_keep_the_legacy_file_where_the_zero_checkpoint_has_no_metadata() {
-    let mut bench = Bench::new(Release::Kip1170, vec![version(25)]);
-    bench.tell(Event::LoadSnapshot(zero_checkpoint(&[])));
-    bench.lead(1).unwrap();
+    let mut env = TestEnv::new(Release::Kip1170, vec![version(25)]);
+    env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
+    env.lead(1).unwrap();
     assert_eq!(
-        bench.controller.activations()[0]
+        env.controller.activations()[0]
             .source
             .as_ref()
             .unwrap()
             .kind(),
         "legacy-file"
     );
-    assert_eq!(bench.controller.warnings(), [] as [&str; 0]);
+    assert_eq!(env.controller.warnings(), [] as [&str; 0]);
 }
 
 #[test]
@@ -114,14 +114,14 @@ fn a_zero_checkpoint_with_metadata_but_no_version_ends_4_4() {
             ..Default::default()
         },
     );
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(25)]);
-    bench.tell(Event::LoadBootstrap(zero_checkpoint(&[scram])));
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(25)]);
+    env.deliver(Event::LoadBootstrap(zero_checkpoint(&[scram])));
     assert!(matches!(
-        bench.run().unwrap_err(),
+        env.run().unwrap_err(),
         FatalFault::Checkpoint { .. }
     ));
     assert_eq!(
-        bench.controller.next_event_at(),
+        env.controller.next_event_at(),
         None,
         "nothing runs after a fatal fault"
     );
@@ -158,21 +158,21 @@ fn levels_are_refused_at_start_or_at_activation() {
         (Release::V4_1_2, 30),
         (Release::V4_4_0, 200),
     ] {
-        let mut bench = Bench::new(release, vec![version(level)]);
+        let mut env = TestEnv::new(release, vec![version(level)]);
         assert!(
-            matches!(refused(&mut bench), ActivationRefusal::Bootstrap(_)),
+            matches!(refused(&mut env), ActivationRefusal::Bootstrap(_)),
             "{release}"
         );
-        let mut bench = Bench::new(release, vec![version(level)]);
-        bench.raft.replicate(1, &[version(21)]);
-        bench.lead(2).unwrap();
+        let mut env = TestEnv::new(release, vec![version(level)]);
+        env.raft.replicate(1, &[version(21)]);
+        env.lead(2).unwrap();
     }
 }
 
 #[test]
 fn a_known_level_that_is_not_for_production_ends_the_process_at_its_replay() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(34)]);
-    let fault = bench.lead(1).unwrap_err();
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(34)]);
+    let fault = env.lead(1).unwrap_err();
     assert!(
         matches!(
             fault,
@@ -189,7 +189,7 @@ fn a_known_level_that_is_not_for_production_ends_the_process_at_its_replay() {
         "{fault}"
     );
     assert!(
-        bench.message().contains("4.5-IV0"),
+        env.message().contains("4.5-IV0"),
         "it was decided and said before"
     );
 }
@@ -230,11 +230,11 @@ fn without_a_file_there_is_a_default() {
     );
     let rules = Release::V4_4_0.rules();
     let bootstrap = BootstrapMetadata::at_start(&rules, None, None).unwrap();
-    let mut bench = Bench {
+    let mut env = TestEnv {
         controller: Controller::new(config(), rules, bootstrap),
-        ..Bench::new(Release::V4_4_0, vec![version(33)])
+        ..TestEnv::new(Release::V4_4_0, vec![version(33)])
     };
-    bench.lead(1).unwrap();
-    assert_eq!(bench.raft.records()[1].1, version(33));
-    assert_eq!(bench.raft.names(), TRANSACTION);
+    env.lead(1).unwrap();
+    assert_eq!(env.raft.records()[1].1, version(33));
+    assert_eq!(env.raft.names(), TRANSACTION);
 }

@@ -4,7 +4,7 @@ use determinism::Time;
 use image::feature_record;
 use listener::{AppendError, CommittedBatches, Event, LeaderAndEpoch};
 
-use crate::support::{Bench, NODE, checkpoint, config};
+use crate::support::{NODE, TestEnv, checkpoint, config};
 use quorum_controller::{
     ControllerConfig, ControllerRegistration, ControllerRequest, ControllerResponse, Endpoint,
     EventKind, FatalFault, PeriodicTask, RequestError,
@@ -22,11 +22,11 @@ fn version(level: i16) -> VersionedRecord {
     feature_record("metadata.version", level)
 }
 
-fn active(release: Release, level: i16) -> Bench {
-    let mut bench = Bench::new(release, vec![version(level)]);
-    bench.lead(1).unwrap();
-    bench.commit_all().unwrap();
-    bench
+fn active(release: Release, level: i16) -> TestEnv {
+    let mut env = TestEnv::new(release, vec![version(level)]);
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
+    env
 }
 
 fn registration() -> ControllerRequest {
@@ -49,12 +49,12 @@ fn registration() -> ControllerRequest {
 
 #[test]
 fn activation_runs_before_requests_that_wait_already() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.raft.lead(1);
-    bench.commit_all().unwrap();
-    bench.tell(Event::LeaderChange(bench.raft.leader_and_epoch));
-    let id = bench.ask(registration());
-    let ran = bench.run().unwrap();
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft.lead(1);
+    env.commit_all().unwrap();
+    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    let id = env.submit(registration());
+    let ran = env.run().unwrap();
     assert_eq!(
         ran,
         [
@@ -63,22 +63,22 @@ fn activation_runs_before_requests_that_wait_already() {
             EventKind::Request(id)
         ]
     );
-    assert_eq!(bench.raft.names().last(), Some(&"RegisterControllerRecord"));
+    assert_eq!(env.raft.names().last(), Some(&"RegisterControllerRecord"));
 }
 
 #[test]
 fn an_answer_waits_for_the_commit() {
-    let mut bench = active(Release::V4_4_0, 33);
-    let id = bench.ask(registration());
-    bench.run().unwrap();
-    assert_eq!(bench.controller.poll_reply(), None);
-    bench.commit_all().unwrap();
-    let reply = bench.controller.poll_reply().unwrap();
+    let mut env = active(Release::V4_4_0, 33);
+    let id = env.submit(registration());
+    env.run().unwrap();
+    assert_eq!(env.controller.poll_reply(), None);
+    env.commit_all().unwrap();
+    let reply = env.controller.poll_reply().unwrap();
     assert_eq!(
         (reply.id, reply.outcome),
         (id, Ok(ControllerResponse::Done))
     );
-    let (_, record) = bench.raft.records().pop().unwrap();
+    let (_, record) = env.raft.records().pop().unwrap();
     let MetadataRecord::RegisterController(record) = record.record else {
         panic!("{record:?}")
     };
@@ -89,19 +89,19 @@ fn an_answer_waits_for_the_commit() {
 
 #[test]
 fn a_registration_needs_a_metadata_version_that_knows_it() {
-    let mut bench = active(Release::V4_4_0, 14);
-    bench.ask(registration());
-    bench.run().unwrap();
-    let outcome = bench.controller.poll_reply().unwrap().outcome;
+    let mut env = active(Release::V4_4_0, 14);
+    env.submit(registration());
+    env.run().unwrap();
+    let outcome = env.controller.poll_reply().unwrap().outcome;
     assert!(
         matches!(outcome, Err(RequestError::UnsupportedVersion { .. })),
         "{outcome:?}"
     );
-    assert!(bench.controller.is_active() && bench.controller.faults().is_empty());
-    let mut bench = active(Release::V3_9_2, 21);
-    bench.ask(registration());
-    bench.run().unwrap();
-    let (_, record) = bench.raft.records().pop().unwrap();
+    assert!(env.controller.is_active() && env.controller.faults().is_empty());
+    let mut env = active(Release::V3_9_2, 21);
+    env.submit(registration());
+    env.run().unwrap();
+    let (_, record) = env.raft.records().pop().unwrap();
     let MetadataRecord::RegisterController(record) = record.record else {
         panic!("{record:?}")
     };
@@ -110,11 +110,11 @@ fn a_registration_needs_a_metadata_version_that_knows_it() {
 
 #[test]
 fn a_standby_sends_callers_to_the_active_controller() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.follow(2).unwrap();
-    bench.ask(registration());
-    bench.run().unwrap();
-    let outcome = bench.controller.poll_reply().unwrap().outcome;
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.follow(2).unwrap();
+    env.submit(registration());
+    env.run().unwrap();
+    let outcome = env.controller.poll_reply().unwrap().outcome;
     assert_eq!(
         outcome,
         Err(RequestError::NotController {
@@ -124,59 +124,57 @@ fn a_standby_sends_callers_to_the_active_controller() {
 }
 
 #[test]
-fn renouncing_fails_what_waits_and_takes_the_stable_state_again() {
-    let mut bench = active(Release::V4_4_0, 33);
-    let committed = bench.controller.image().clone();
-    bench.ask(registration());
-    bench.run().unwrap();
-    assert_ne!(*bench.controller.image(), committed);
-    bench.follow(2).unwrap();
-    assert_eq!(bench.raft.resigned, [1]);
-    assert_eq!(*bench.controller.image(), committed);
-    assert!(!bench.controller.is_active());
-    let outcome = bench.controller.poll_reply().unwrap().outcome;
+fn renouncing_fails_pending_requests_and_reverts_the_state() {
+    let mut env = active(Release::V4_4_0, 33);
+    let committed = env.controller.image().clone();
+    env.submit(registration());
+    env.run().unwrap();
+    assert_ne!(*env.controller.image(), committed);
+    env.follow(2).unwrap();
+    assert_eq!(env.raft.resigned, [1]);
+    assert_eq!(*env.controller.image(), committed);
+    assert!(!env.controller.is_active());
+    let outcome = env.controller.poll_reply().unwrap().outcome;
     assert_eq!(outcome, Err(RequestError::NotController { active: None }));
-    assert_eq!(bench.controller.offsets().next_write_offset(), None);
+    assert_eq!(env.controller.offsets().next_write_offset(), None);
 }
 
 #[test]
-fn leading_on_in_a_new_epoch_only_moves_the_claim() {
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), 2);
-    bench.tell(Event::LeaderChange(bench.raft.leader_and_epoch));
-    assert_eq!(bench.run().unwrap(), [EventKind::HandleLeaderChange]);
-    assert_eq!(bench.controller.claim_epoch(), Some(2));
-    assert_eq!(bench.controller.activations().len(), 1);
+fn reelection_only_updates_the_claimed_epoch() {
+    let mut env = active(Release::V4_4_0, 33);
+    env.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NODE), 2);
+    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    assert_eq!(env.run().unwrap(), [EventKind::HandleLeaderChange]);
+    assert_eq!(env.controller.claim_epoch(), Some(2));
+    assert_eq!(env.controller.activations().len(), 1);
 }
 
 #[test]
 fn control_batches_move_no_offset() {
-    let mut bench = active(Release::V4_4_0, 33);
-    let before = bench.controller.offsets().last_committed_offset();
-    bench.raft.lead(1);
-    bench.commit_all().unwrap();
-    assert_eq!(bench.controller.offsets().last_committed_offset(), before);
+    let mut env = active(Release::V4_4_0, 33);
+    let before = env.controller.offsets().last_committed_offset();
+    env.raft.lead(1);
+    env.commit_all().unwrap();
+    assert_eq!(env.controller.offsets().last_committed_offset(), before);
     assert_eq!(
-        bench.raft.closed.last(),
+        env.raft.closed.last(),
         Some(&(before + 2)),
         "but the reader is closed"
     );
-    bench.follow(2).unwrap();
+    env.follow(2).unwrap();
 }
 
 #[test]
 fn the_stable_offset_stays_before_an_open_transaction() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.raft.replicate(1, &[version(33)]);
-    bench.raft.replicate(
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft.replicate(1, &[version(33)]);
+    env.raft.replicate(
         1,
         &[VersionedRecord::new(0, BeginTransactionRecord::default())],
     );
-    bench
-        .raft
-        .replicate(1, &[feature_record("group.version", 1)]);
-    bench.commit_all().unwrap();
-    let offsets = bench.controller.offsets();
+    env.raft.replicate(1, &[feature_record("group.version", 1)]);
+    env.commit_all().unwrap();
+    let offsets = env.controller.offsets();
     assert_eq!(
         (
             offsets.last_committed_offset(),
@@ -185,12 +183,12 @@ fn the_stable_offset_stays_before_an_open_transaction() {
         (2, 0)
     );
     assert_eq!(offsets.transaction_start_offset(), Some(1));
-    bench.raft.replicate(
+    env.raft.replicate(
         1,
         &[VersionedRecord::new(0, EndTransactionRecord::default())],
     );
-    bench.commit_all().unwrap();
-    let offsets = bench.controller.offsets();
+    env.commit_all().unwrap();
+    let offsets = env.controller.offsets();
     assert_eq!(
         (
             offsets.last_stable_offset(),
@@ -211,21 +209,18 @@ fn a_controller_that_wrote_the_end_of_a_transaction_takes_its_committed_half_for
         ..config()
     };
     let records = vec![version(33), feature_record("group.version", 1)];
-    let mut bench = Bench::with(&Release::V4_4_0.rules(), config, records);
-    bench.lead(1).unwrap();
-    bench.commit(1).unwrap();
-    assert_eq!(bench.controller.offsets().last_stable_offset(), 3);
-    bench.follow(2).unwrap();
-    assert_eq!(
-        bench.controller.image().features().level("group.version"),
-        1
-    );
-    bench.raft.truncate();
-    bench.raft.replicate(
+    let mut env = TestEnv::with(&Release::V4_4_0.rules(), config, records);
+    env.lead(1).unwrap();
+    env.commit(1).unwrap();
+    assert_eq!(env.controller.offsets().last_stable_offset(), 3);
+    env.follow(2).unwrap();
+    assert_eq!(env.controller.image().features().level("group.version"), 1);
+    env.raft.truncate();
+    env.raft.replicate(
         2,
         &[VersionedRecord::new(0, AbortTransactionRecord::default())],
     );
-    let fault = bench.commit_all().unwrap_err();
+    let fault = env.commit_all().unwrap_err();
     assert!(
         matches!(fault, FatalFault::CommittedRecord { offset: 4, .. }),
         "{fault}"
@@ -234,28 +229,26 @@ fn a_controller_that_wrote_the_end_of_a_transaction_takes_its_committed_half_for
 
 #[test]
 fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench.raft.replicate(1, &[version(33)]);
-    bench.raft.replicate(
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft.replicate(1, &[version(33)]);
+    env.raft.replicate(
         1,
         &[VersionedRecord::new(0, BeginTransactionRecord::default())],
     );
-    bench.commit_all().unwrap();
-    let stable = bench.controller.image().clone();
-    bench
-        .raft
-        .replicate(1, &[feature_record("group.version", 1)]);
-    bench.commit_all().unwrap();
-    assert_ne!(*bench.controller.image(), stable);
+    env.commit_all().unwrap();
+    let stable = env.controller.image().clone();
+    env.raft.replicate(1, &[feature_record("group.version", 1)]);
+    env.commit_all().unwrap();
+    assert_ne!(*env.controller.image(), stable);
     // The controller is active only for a moment, and cannot append the abort any more.
-    bench.raft.lead(2);
-    bench.commit_all().unwrap();
-    bench.raft.refuse = Some(AppendError::NotLeader { epoch: 2 });
-    bench.tell(Event::LeaderChange(bench.raft.leader_and_epoch));
-    bench.run().unwrap();
-    assert_eq!(*bench.controller.image(), stable);
+    env.raft.lead(2);
+    env.commit_all().unwrap();
+    env.raft.refuse = Some(AppendError::NotLeader { epoch: 2 });
+    env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
+    env.run().unwrap();
+    assert_eq!(*env.controller.image(), stable);
     assert_eq!(
-        bench.controller.offsets().transaction_start_offset(),
+        env.controller.offsets().transaction_start_offset(),
         Some(1),
         "not in the state"
     );
@@ -263,18 +256,17 @@ fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
 
 #[test]
 fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
-    let mut bench = Bench::new(Release::V4_4_0, vec![version(33)]);
-    bench
-        .raft
+    let mut env = TestEnv::new(Release::V4_4_0, vec![version(33)]);
+    env.raft
         .replicate(1, &[version(33), feature_record("group.version", 1)]);
-    bench.commit_all().unwrap();
+    env.commit_all().unwrap();
     let id = OffsetAndEpoch {
         offset: 9,
         epoch: 4,
     };
-    bench.tell(Event::LoadSnapshot(checkpoint(id, &[version(30)])));
-    bench.run().unwrap();
-    let offsets = bench.controller.offsets();
+    env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(30)])));
+    env.run().unwrap();
+    let offsets = env.controller.offsets();
     assert_eq!(
         (
             offsets.last_committed_offset(),
@@ -283,19 +275,16 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
         (9, 4)
     );
     assert_eq!(offsets.last_stable_offset(), 9);
+    assert_eq!(env.controller.image().features().level("group.version"), 0);
     assert_eq!(
-        bench.controller.image().features().level("group.version"),
-        0
-    );
-    assert_eq!(
-        bench.controller.metadata_version().map(|version| version.0),
+        env.controller.metadata_version().map(|version| version.0),
         Some(30)
     );
 }
 
 #[test]
 fn a_checkpoint_while_active_ends_the_process() {
-    let mut bench = active(Release::V4_4_0, 33);
+    let mut env = active(Release::V4_4_0, 33);
     let reader = checkpoint(
         OffsetAndEpoch {
             offset: 9,
@@ -303,24 +292,24 @@ fn a_checkpoint_while_active_ends_the_process() {
         },
         &[version(30)],
     );
-    bench.tell(Event::LoadSnapshot(reader.clone()));
+    env.deliver(Event::LoadSnapshot(reader.clone()));
     assert!(matches!(
-        bench.run(),
+        env.run(),
         Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
     ));
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.tell(Event::LoadBootstrap(reader));
+    let mut env = active(Release::V4_4_0, 33);
+    env.deliver(Event::LoadBootstrap(reader));
     assert!(matches!(
-        bench.run(),
+        env.run(),
         Err(FatalFault::CheckpointWhileActive { epoch: 1, .. })
     ));
 }
 
 #[test]
-fn what_a_standby_cannot_replay_ends_the_process() {
-    let mut bench = Bench::new(Release::V4_2_1, vec![version(25)]);
-    bench.raft.replicate(1, &[version(25), version(33)]);
-    let fault = bench.commit_all().unwrap_err();
+fn a_replay_error_is_fatal_on_a_standby() {
+    let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
+    env.raft.replicate(1, &[version(25), version(33)]);
+    let fault = env.commit_all().unwrap_err();
     assert!(
         matches!(
             fault,
@@ -332,16 +321,16 @@ fn what_a_standby_cannot_replay_ends_the_process() {
         ),
         "{fault}"
     );
-    let mut bench = Bench::new(Release::V4_0_2, vec![version(25)]);
+    let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
     let id = OffsetAndEpoch {
         offset: 3,
         epoch: 1,
     };
-    bench.tell(Event::LoadSnapshot(checkpoint(
+    env.deliver(Event::LoadSnapshot(checkpoint(
         id,
         &[version(25), version(33)],
     )));
-    let fault = bench.run().unwrap_err();
+    let fault = env.run().unwrap_err();
     assert!(
         matches!(
             fault,
@@ -363,22 +352,22 @@ fn no_op_records_come_every_interval_from_one_after_the_activation() {
             max_idle_interval: Some(interval),
             ..config()
         };
-        let mut bench = Bench::with(&release.rules(), config, vec![version(21)]);
-        bench.lead(1).unwrap();
-        let activation = bench.raft.names().len();
+        let mut env = TestEnv::with(&release.rules(), config, vec![version(21)]);
+        env.lead(1).unwrap();
+        let activation = env.raft.names().len();
         for round in 1..4 {
             let due = Time::from_millis(500 * round);
-            assert_eq!(bench.controller.next_event_at(), Some(due), "{release}");
-            bench.now = due;
+            assert_eq!(env.controller.next_event_at(), Some(due), "{release}");
+            env.now = due;
             assert_eq!(
-                bench.run().unwrap(),
+                env.run().unwrap(),
                 [EventKind::Task(PeriodicTask::WriteNoOpRecord)]
             );
         }
-        assert_eq!(bench.raft.names()[activation..], ["NoOpRecord"; 3]);
-        bench.follow(2).unwrap();
+        assert_eq!(env.raft.names()[activation..], ["NoOpRecord"; 3]);
+        env.follow(2).unwrap();
         assert_eq!(
-            bench.controller.next_event_at(),
+            env.controller.next_event_at(),
             None,
             "a standby writes none"
         );
@@ -392,36 +381,36 @@ fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
         ..config()
     };
     for (level, due) in [(4, None), (5, Some(Time::from_millis(500)))] {
-        let mut bench = Bench::with(&Release::V3_9_2.rules(), config(), vec![version(level)]);
-        bench.lead(1).unwrap();
-        assert_eq!(bench.controller.next_event_at(), due, "level {level}");
+        let mut env = TestEnv::with(&Release::V3_9_2.rules(), config(), vec![version(level)]);
+        env.lead(1).unwrap();
+        assert_eq!(env.controller.next_event_at(), due, "level {level}");
     }
 }
 
 #[test]
 fn a_failed_append_is_a_fault_and_a_failover() {
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.raft.refuse = Some(AppendError::TooManyBatches { waiting: 10 });
-    bench.ask(registration());
-    bench.run().unwrap();
+    let mut env = active(Release::V4_4_0, 33);
+    env.raft.refuse = Some(AppendError::TooManyBatches { waiting: 10 });
+    env.submit(registration());
+    env.run().unwrap();
     assert!(matches!(
-        bench.controller.poll_reply().unwrap().outcome,
+        env.controller.poll_reply().unwrap().outcome,
         Err(RequestError::Unknown(_))
     ));
-    assert_eq!(bench.controller.faults().len(), 1);
+    assert_eq!(env.controller.faults().len(), 1);
     assert_eq!(
-        (bench.raft.resigned.as_slice(), bench.controller.is_active()),
+        (env.raft.resigned.as_slice(), env.controller.is_active()),
         ([1].as_slice(), false)
     );
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.raft.refuse = Some(AppendError::NotLeader { epoch: 1 });
-    bench.ask(registration());
-    bench.run().unwrap();
+    let mut env = active(Release::V4_4_0, 33);
+    env.raft.refuse = Some(AppendError::NotLeader { epoch: 1 });
+    env.submit(registration());
+    env.run().unwrap();
     assert!(
-        bench.controller.faults().is_empty(),
+        env.controller.faults().is_empty(),
         "losing leadership is no fault"
     );
-    assert!(!bench.controller.is_active());
+    assert!(!env.controller.is_active());
 }
 
 #[test]
@@ -429,38 +418,38 @@ fn an_unreadable_batch_is_a_fault_and_an_active_controller_renounces() {
     let mut builder = BatchBuilder::data(9, 1, 0);
     builder.append_value(&[9, 9, 9]);
     let batches = vec![builder.finish()];
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.tell(Event::Commit(CommittedBatches {
+    let mut env = active(Release::V4_4_0, 33);
+    env.deliver(Event::Commit(CommittedBatches {
         base_offset: 9,
         batches,
         source: listener::CommitSource::Log,
     }));
-    bench.run().unwrap();
-    assert_eq!(bench.controller.faults().len(), 1);
-    assert_eq!(bench.raft.closed.last(), Some(&10));
-    assert_eq!(bench.raft.resigned, [1]);
+    env.run().unwrap();
+    assert_eq!(env.controller.faults().len(), 1);
+    assert_eq!(env.raft.closed.last(), Some(&10));
+    assert_eq!(env.raft.resigned, [1]);
 }
 
 #[test]
 fn after_the_shutdown_began_callers_time_out() {
-    let mut bench = active(Release::V4_4_0, 33);
-    bench.tell(Event::BeginShutdown);
-    bench.ask(registration());
+    let mut env = active(Release::V4_4_0, 33);
+    env.deliver(Event::BeginShutdown);
+    env.submit(registration());
     assert_eq!(
-        bench.controller.poll_reply().unwrap().outcome,
+        env.controller.poll_reply().unwrap().outcome,
         Err(RequestError::TimedOut)
     );
-    bench.tell(Event::LeaderChange(LeaderAndEpoch::UNKNOWN));
-    assert_eq!(bench.controller.next_event_at(), None);
+    env.deliver(Event::LeaderChange(LeaderAndEpoch::UNKNOWN));
+    assert_eq!(env.controller.next_event_at(), None);
 }
 
 #[test]
 fn own_records_that_cannot_be_replayed_end_the_process() {
-    let mut bench = Bench::new(
+    let mut env = TestEnv::new(
         Release::V4_4_0,
         vec![version(33), feature_record("group.version", 7)],
     );
-    let fault = bench.lead(1).unwrap_err();
+    let fault = env.lead(1).unwrap_err();
     assert!(
         matches!(
             fault,
@@ -476,17 +465,10 @@ fn own_records_that_cannot_be_replayed_end_the_process() {
         broker_id: 5,
         ..Default::default()
     };
-    let mut bench = Bench::new(
+    let mut env = TestEnv::new(
         Release::V4_4_0,
         vec![version(33), VersionedRecord::new(3, broker)],
     );
-    bench.lead(1).unwrap();
-    assert!(
-        bench
-            .controller
-            .image()
-            .cluster()
-            .broker(NodeId(5))
-            .is_some()
-    );
+    env.lead(1).unwrap();
+    assert!(env.controller.image().cluster().broker(NodeId(5)).is_some());
 }

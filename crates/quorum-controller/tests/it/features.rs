@@ -1,6 +1,6 @@
 //! Tests the changes of finalized features.
 
-use crate::support::{Bench, NODE, config};
+use crate::support::{NODE, TestEnv, config};
 use image::feature_record;
 use quorum_controller::request::{Execution, FeatureUpdate, UpgradeType};
 use quorum_controller::{
@@ -10,15 +10,15 @@ use records::NodeId;
 use records::metadata::{BrokerFeature, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
 
-fn active(release: Release, level: i16) -> Bench {
-    let mut bench = Bench::new(release, vec![feature_record("metadata.version", level)]);
-    bench.lead(1).unwrap();
-    bench.commit_all().unwrap();
-    bench
+fn active(release: Release, level: i16) -> TestEnv {
+    let mut env = TestEnv::new(release, vec![feature_record("metadata.version", level)]);
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
+    env
 }
 
 fn update(
-    bench: &mut Bench,
+    env: &mut TestEnv,
     updates: &[(&str, i16, UpgradeType)],
     execution: Execution,
 ) -> Result<ControllerResponse, RequestError> {
@@ -31,15 +31,15 @@ fn update(
         })
         .collect();
     let request = ControllerRequest::UpdateFeatures(UpdateFeatures { updates, execution });
-    bench.ask(request);
-    bench.run().unwrap();
-    bench.commit_all().unwrap();
-    bench.controller.poll_reply().expect("an answer").outcome
+    env.submit(request);
+    env.run().unwrap();
+    env.commit_all().unwrap();
+    env.controller.poll_reply().expect("an answer").outcome
 }
 
-fn upgrade(bench: &mut Bench, name: &str, level: i16) -> Result<ControllerResponse, RequestError> {
+fn upgrade(env: &mut TestEnv, name: &str, level: i16) -> Result<ControllerResponse, RequestError> {
     update(
-        bench,
+        env,
         &[(name, level, UpgradeType::Upgrade)],
         Execution::Apply,
     )
@@ -54,69 +54,62 @@ fn reason(outcome: Result<ControllerResponse, RequestError>) -> String {
 
 #[test]
 fn an_upgrade_is_written_and_takes_effect() {
-    let mut bench = active(Release::V4_4_0, 25);
+    let mut env = active(Release::V4_4_0, 25);
     assert_eq!(
-        upgrade(&mut bench, "metadata.version", 33),
+        upgrade(&mut env, "metadata.version", 33),
         Ok(ControllerResponse::FeaturesUpdated)
     );
     assert_eq!(
-        bench.controller.metadata_version().map(|version| version.0),
+        env.controller.metadata_version().map(|version| version.0),
         Some(33)
     );
     assert_eq!(
-        upgrade(&mut bench, "group.version", 1),
+        upgrade(&mut env, "group.version", 1),
         Ok(ControllerResponse::FeaturesUpdated)
     );
-    assert_eq!(
-        bench.controller.image().features().level("group.version"),
-        1
-    );
+    assert_eq!(env.controller.image().features().level("group.version"), 1);
     let off = [("group.version", 0, UpgradeType::SafeDowngrade)];
     assert_eq!(
-        update(&mut bench, &off, Execution::Apply),
+        update(&mut env, &off, Execution::Apply),
         Ok(ControllerResponse::FeaturesUpdated)
     );
-    assert_eq!(
-        bench.controller.image().features().level("group.version"),
-        0
-    );
+    assert_eq!(env.controller.image().features().level("group.version"), 0);
 }
 
 #[test]
 fn a_dry_run_writes_nothing() {
-    let mut bench = active(Release::V4_4_0, 25);
-    let before = bench.raft.names().len();
+    let mut env = active(Release::V4_4_0, 25);
+    let before = env.raft.names().len();
     let updates = [("metadata.version", 33, UpgradeType::Upgrade)];
     assert_eq!(
-        update(&mut bench, &updates, Execution::ValidateOnly),
+        update(&mut env, &updates, Execution::ValidateOnly),
         Ok(ControllerResponse::FeaturesUpdated)
     );
-    assert_eq!(bench.raft.names().len(), before);
+    assert_eq!(env.raft.names().len(), before);
 }
 
 #[test]
-fn what_is_refused() {
-    let mut bench = active(Release::V4_4_0, 25);
+fn invalid_updates_are_rejected() {
+    let mut env = active(Release::V4_4_0, 25);
     assert!(
-        reason(upgrade(&mut bench, "metadata.version", 34))
-            .contains("supports levels 7 to 33 only")
+        reason(upgrade(&mut env, "metadata.version", 34)).contains("supports levels 7 to 33 only")
     );
-    assert!(reason(upgrade(&mut bench, "metadata.version", 20)).contains("asked for as one"));
+    assert!(reason(upgrade(&mut env, "metadata.version", 20)).contains("asked for as one"));
     let newer = [("metadata.version", 33, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut bench, &newer, Execution::Apply)).contains("newer level"));
+    assert!(reason(update(&mut env, &newer, Execution::Apply)).contains("newer level"));
     let lossy = [("metadata.version", 7, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut bench, &lossy, Execution::Apply)).contains("might delete metadata"));
+    assert!(reason(update(&mut env, &lossy, Execution::Apply)).contains("might delete metadata"));
     let lossy = [("metadata.version", 7, UpgradeType::UnsafeDowngrade)];
-    assert!(reason(update(&mut bench, &lossy, Execution::Apply)).contains("not supported"));
+    assert!(reason(update(&mut env, &lossy, Execution::Apply)).contains("not supported"));
     assert!(
-        reason(upgrade(&mut bench, "no.such.version", 1)).contains("does not support this feature")
+        reason(upgrade(&mut env, "no.such.version", 1)).contains("does not support this feature")
     );
-    assert!(reason(upgrade(&mut bench, "group.version", -1)).contains("negative"));
-    assert!(bench.controller.is_active() && bench.controller.faults().is_empty());
+    assert!(reason(upgrade(&mut env, "group.version", -1)).contains("negative"));
+    assert!(env.controller.is_active() && env.controller.faults().is_empty());
 }
 
 #[test]
-fn a_broker_that_does_not_support_it_stands_in_the_way() {
+fn an_incompatible_broker_blocks_an_upgrade() {
     let features = vec![BrokerFeature {
         name: "metadata.version".to_owned(),
         min_supported_version: 7,
@@ -132,15 +125,15 @@ fn a_broker_that_does_not_support_it_stands_in_the_way() {
         feature_record("metadata.version", 20),
         VersionedRecord::new(3, broker),
     ];
-    let mut bench = Bench::new(Release::V4_4_0, records);
-    bench.lead(1).unwrap();
-    bench.commit_all().unwrap();
+    let mut env = TestEnv::new(Release::V4_4_0, records);
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
     assert!(
-        reason(upgrade(&mut bench, "metadata.version", 33))
+        reason(upgrade(&mut env, "metadata.version", 33))
             .contains("broker 5 supports levels 7 to 25 only")
     );
     assert_eq!(
-        upgrade(&mut bench, "metadata.version", 25),
+        upgrade(&mut env, "metadata.version", 25),
         Ok(ControllerResponse::FeaturesUpdated)
     );
 }
@@ -152,11 +145,11 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
         ..config()
     };
     let records = vec![feature_record("metadata.version", 25)];
-    let mut bench = Bench::with(&Release::V4_4_0.rules(), config, records);
-    bench.lead(1).unwrap();
-    bench.commit_all().unwrap();
+    let mut env = TestEnv::with(&Release::V4_4_0.rules(), config, records);
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
     assert!(
-        reason(upgrade(&mut bench, "metadata.version", 33))
+        reason(upgrade(&mut env, "metadata.version", 33))
             .contains("controller 2 has not registered")
     );
 }
@@ -167,62 +160,59 @@ fn one_refused_feature_stops_all_from_4_0_on() {
         ("metadata.version", 99, UpgradeType::Upgrade),
         ("kraft.version", 1, UpgradeType::Upgrade),
     ];
-    let mut bench = active(Release::V3_9_2, 21);
-    let Ok(ControllerResponse::Features(results)) = update(&mut bench, &updates, Execution::Apply)
+    let mut env = active(Release::V3_9_2, 21);
+    let Ok(ControllerResponse::Features(results)) = update(&mut env, &updates, Execution::Apply)
     else {
         panic!("an answer for each");
     };
     assert!(results["metadata.version"].is_err() && results["kraft.version"].is_ok());
     assert_eq!(
-        bench.controller.image().features().level("kraft.version"),
+        env.controller.image().features().level("kraft.version"),
         1,
         "only pretended"
     );
-    let mut bench = active(Release::V4_4_0, 25);
-    assert!(update(&mut bench, &updates, Execution::Apply).is_err());
+    let mut env = active(Release::V4_4_0, 25);
+    assert!(update(&mut env, &updates, Execution::Apply).is_err());
     assert_eq!(
-        bench.raft.kraft_version, 1,
+        env.raft.kraft_version, 1,
         "kraft.version came first, and raft has it"
     );
 }
 
 #[test]
 fn kraft_version_goes_through_raft_from_4_1_on() {
-    let mut bench = active(Release::V4_1_2, 27);
+    let mut env = active(Release::V4_1_2, 27);
     assert_eq!(
-        upgrade(&mut bench, "kraft.version", 1),
+        upgrade(&mut env, "kraft.version", 1),
         Ok(ControllerResponse::FeaturesUpdated)
     );
-    assert_eq!(bench.raft.kraft_version, 1);
-    assert_eq!(bench.raft.names().last(), Some(&"NoOpRecord"));
+    assert_eq!(env.raft.kraft_version, 1);
+    assert_eq!(env.raft.names().last(), Some(&"NoOpRecord"));
     let down = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
-    assert!(reason(update(&mut bench, &down, Execution::Apply)).contains("cannot go down"));
-    let mut bench = active(Release::V4_0_2, 25);
+    assert!(reason(update(&mut env, &down, Execution::Apply)).contains("cannot go down"));
+    let mut env = active(Release::V4_0_2, 25);
     assert_eq!(
-        upgrade(&mut bench, "kraft.version", 1),
+        upgrade(&mut env, "kraft.version", 1),
         Ok(ControllerResponse::FeaturesUpdated)
     );
     assert_eq!(
-        bench.raft.kraft_version, 0,
+        env.raft.kraft_version, 0,
         "4.0 writes a record that changes nothing"
     );
-    assert_eq!(
-        bench.controller.image().features().level("kraft.version"),
-        0
-    );
+    assert_eq!(env.controller.image().features().level("kraft.version"), 0);
 }
 
 #[test]
 fn dependencies_count_from_4_0_on() {
-    let mut bench = active(Release::V4_4_0, 22);
-    let outcome = upgrade(&mut bench, "eligible.leader.replicas.version", 1);
+    let mut env = active(Release::V4_4_0, 22);
+    let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
     assert!(reason(outcome).contains("depends on metadata.version level 23"));
     let both = [
         ("metadata.version", 33, UpgradeType::Upgrade),
         ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),
     ];
     assert_eq!(
-        update(&mut bench, &both, Execution::Apply),
+        update(&mut env, &both, Execution::Apply),
         Ok(ControllerResponse::FeaturesUpdated)
     );
 }

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::support::{Bench, config};
+use crate::support::{TestEnv, config};
 use image::feature_record;
 use quorum_controller::{
     BootstrapMetadata, BootstrapSource, Controller, ControllerConfig, LogContent, Shape,
@@ -129,12 +129,12 @@ fn activations_of_real_kafka() {
                 min_insync_replicas,
                 ..config()
             };
-            let mut bench = Bench {
+            let mut env = TestEnv {
                 controller: Controller::new(config, rules, bootstrap),
-                ..Bench::new(release, own)
+                ..TestEnv::new(release, own)
             };
-            bench.lead(1).unwrap();
-            let activation = &bench.controller.activations()[0];
+            env.lead(1).unwrap();
+            let activation = &env.controller.activations()[0];
             let transaction = logged.contains("in metadata transaction");
             assert_eq!(activation.log, LogContent::Empty, "{name}");
             assert_eq!(activation.bootstrap_records, count, "{name}");
@@ -146,7 +146,7 @@ fn activations_of_real_kafka() {
                 activation.message.contains("ZooKeeper migration state"),
                 "{name}"
             );
-            let written: Vec<_> = bench.raft.records();
+            let written: Vec<_> = env.raft.records();
             let types: Vec<_> = written
                 .iter()
                 .map(|(_, record)| record.record.type_name())

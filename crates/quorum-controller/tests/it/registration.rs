@@ -133,7 +133,7 @@ fn waits_until_it_may_send() {
 }
 
 #[test]
-fn tries_again_later_and_later() {
+fn retries_with_exponential_backoff() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();

@@ -1,7 +1,7 @@
 //! BOOT-2: the memory of a controller must be equal to a replay of the committed log and of its own uncommitted
 //! records.
 
-use crate::support::{Bench, NODE, checkpoint, config, records_of};
+use crate::support::{NODE, TestEnv, checkpoint, config, records_of};
 use image::{Delta, Dialect, MetadataImage, feature_record};
 use listener::Event;
 use proptest::prelude::*;
@@ -76,49 +76,49 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 256, failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn memory_is_the_log(steps in steps()) {
+    fn the_state_equals_a_replay_of_the_log(steps in steps()) {
         for (release, level) in [(Release::V4_2_1, 25), (Release::V4_4_0, 33)] {
             let rules = release.rules();
-            let mut bench = Bench::new(release, vec![feature_record("metadata.version", level)]);
+            let mut env = TestEnv::new(release, vec![feature_record("metadata.version", level)]);
             let mut epoch = 0;
             let mut committed = 0;
             for step in &steps {
                 match *step {
                     Step::Write(n) => {
-                        bench.ask(registration(n));
-                        bench.run().unwrap();
+                        env.submit(registration(n));
+                        env.run().unwrap();
                     }
                     Step::Commit => {
-                        bench.commit(1).unwrap();
-                        committed = bench.raft.log.len().min(committed + 1);
+                        env.commit(1).unwrap();
+                        committed = env.raft.log.len().min(committed + 1);
                     }
                     Step::CommitAll => {
-                        bench.commit_all().unwrap();
-                        committed = bench.raft.log.len();
+                        env.commit_all().unwrap();
+                        committed = env.raft.log.len();
                     }
-                    Step::LoseLeadership if bench.controller.is_active() => {
+                    Step::LoseLeadership if env.controller.is_active() => {
                         epoch += 1;
-                        bench.raft.truncate();
-                        bench.follow(epoch).unwrap();
+                        env.raft.truncate();
+                        env.follow(epoch).unwrap();
                     }
-                    Step::Lead if !bench.controller.is_active() => {
+                    Step::Lead if !env.controller.is_active() => {
                         epoch += 1;
-                        bench.lead(epoch).unwrap();
-                        committed = bench.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
+                        env.lead(epoch).unwrap();
+                        committed = env.raft.log.iter().rposition(Batch::is_control).unwrap() + 1;
                     }
-                    Step::Replicate(n) if !bench.controller.is_active() => {
-                        bench.raft.replicate(epoch, &[record(n)]);
-                        bench.commit_all().unwrap();
-                        committed = bench.raft.log.len();
+                    Step::Replicate(n) if !env.controller.is_active() => {
+                        env.raft.replicate(epoch, &[record(n)]);
+                        env.commit_all().unwrap();
+                        committed = env.raft.log.len();
                     }
                     Step::LoseLeadership | Step::Lead | Step::Replicate(_) => {}
                 }
-                let known = if bench.controller.is_active() { bench.raft.log.len() } else { committed };
-                let expected = naive(&rules, &bench.raft.log[..known]);
-                prop_assert_eq!(bench.controller.image(), &expected, "{} after {:?}", release, step);
-                prop_assert_eq!(bench.controller.image().hash(), expected.hash());
-                prop_assert!(bench.controller.faults().is_empty());
-                prop_assert_eq!(bench.controller.is_active(), bench.raft.leader_and_epoch.is_leader(NODE));
+                let known = if env.controller.is_active() { env.raft.log.len() } else { committed };
+                let expected = naive(&rules, &env.raft.log[..known]);
+                prop_assert_eq!(env.controller.image(), &expected, "{} after {:?}", release, step);
+                prop_assert_eq!(env.controller.image().hash(), expected.hash());
+                prop_assert!(env.controller.faults().is_empty());
+                prop_assert_eq!(env.controller.is_active(), env.raft.leader_and_epoch.is_leader(NODE));
             }
         }
     }
@@ -135,19 +135,17 @@ fn the_record_after_a_checkpoint_survives_a_renunciation_only_without_the_bug() 
     let buggy = Release::V4_4_0.rules();
     let fixed = buggy.without("RECORD-AFTER-CHECKPOINT").unwrap();
     for (rules, level) in [(buggy, 0), (fixed, 1)] {
-        let mut bench = Bench::with(&rules, config(), vec![metadata_version()]);
-        bench.raft.replicate(1, &[metadata_version()]);
-        bench.raft.commit(1);
+        let mut env = TestEnv::with(&rules, config(), vec![metadata_version()]);
+        env.raft.replicate(1, &[metadata_version()]);
+        env.raft.commit(1);
         let id = OffsetAndEpoch::new(1, 1);
-        bench.tell(Event::LoadSnapshot(checkpoint(id, &[metadata_version()])));
-        bench.run().unwrap();
-        bench
-            .raft
-            .replicate(1, &[feature_record("group.version", 1)]);
-        bench.commit_all().unwrap();
-        bench.lead(2).unwrap();
-        bench.follow(3).unwrap();
-        let features = bench.controller.image().features();
+        env.deliver(Event::LoadSnapshot(checkpoint(id, &[metadata_version()])));
+        env.run().unwrap();
+        env.raft.replicate(1, &[feature_record("group.version", 1)]);
+        env.commit_all().unwrap();
+        env.lead(2).unwrap();
+        env.follow(3).unwrap();
+        let features = env.controller.image().features();
         assert_eq!(features.level("group.version"), level);
     }
 }

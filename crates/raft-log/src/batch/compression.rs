@@ -1,4 +1,4 @@
-//! Compressed batches. Kafka writes none into metadata files, but it reads them (`4.4:raft/…/RecordsIterator.java`).
+//! Compressed batches. Kafka never writes them to metadata files, but can read them (`4.4:raft/…/RecordsIterator.java`).
 
 use std::io::Read as _;
 
@@ -29,7 +29,7 @@ pub(super) enum CodecError {
 pub(super) fn decompressed(batch: &Batch) -> Result<Bytes, CodecError> {
     let (header, records) = batch.bytes().split_at(BATCH_OVERHEAD);
     match batch.compression() {
-        // A flipped bit in the attributes is not worth the buffers of a decoder.
+        // Check the magic first, so that a flipped attribute bit does not allocate a decoder.
         1 if records.starts_with(&GZIP_MAGIC) => {}
         2 => return Err(CodecError::Unsupported("snappy")),
         3 => return Err(CodecError::Unsupported("lz4")),
@@ -45,7 +45,7 @@ pub(super) fn decompressed(batch: &Batch) -> Result<Bytes, CodecError> {
     }
 }
 
-/// A batch that Kafka may well read, but this crate cannot. A simulation of its file would say nothing about Kafka.
+/// A batch that Kafka may be able to read, but this crate cannot. Its file cannot be simulated faithfully.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the batch at byte {position} has {cause}, which kraftsim cannot read")]
 pub struct UnsupportedBatch {

@@ -184,7 +184,7 @@ fn sizes_are_known_before_appending() {
 
 proptest! {
     #[test]
-    fn what_is_built_is_read(
+    fn batches_round_trip(
         base_offset in 0..i64::MAX / 2,
         epoch: i32,
         time: i64,

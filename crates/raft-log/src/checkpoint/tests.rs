@@ -132,7 +132,7 @@ fn a_checkpoint_is_read_back() {
 }
 
 #[test]
-fn a_cut_is_taken_for_the_end() {
+fn a_torn_batch_ends_the_checkpoint() {
     let whole = zero_checkpoint(KRaftRecords::Absent);
     for cut in (0..whole.bytes().len()).filter(|cut| !(1..17).contains(cut)) {
         let checkpoint = Checkpoint::new("cut", whole.id(), whole.bytes().slice(..cut));

@@ -48,7 +48,7 @@ impl Deletions {
         Ok(())
     }
 
-    /// All files will be removed so much later on the clock that counts the time.
+    /// Shifts all deletion deadlines, after a jump of the wall clock.
     pub(super) fn move_by(&mut self, ms: i64) {
         for waiting in &mut self.waiting {
             waiting.due_ms = waiting.due_ms.saturating_add(ms);

@@ -22,7 +22,7 @@ const LAST_OFFSET_DELTA_AT: usize = 23;
 impl MetadataLog {
     /// Removes segments with the suffix `.deleted`, and indexes without a segment. Completes an interrupted swap: it
     /// removes the segments that the swap replaces, and renames the `.swap` files. Checkpoints are cleaned up later.
-    pub(super) fn settle_leftovers(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
+    pub(super) fn clean_up_leftovers(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let swaps = self.remove_temporary_files(disk)?;
         self.complete_swaps(disk, &swaps)?;
         let names = self.file_names(disk)?;

@@ -123,7 +123,7 @@ impl MetadataLog {
         self.high_watermark = offset.clamp(self.start_offset, self.end_offset);
     }
 
-    /// The clock behind `now_ms` was moved by so many milliseconds. Files are removed when they would have been.
+    /// Shifts the deletion deadlines after a jump of the wall clock, so that the remaining delays stay the same.
     pub fn move_deletions(&mut self, by_ms: i64) {
         self.deletions.move_by(by_ms);
     }

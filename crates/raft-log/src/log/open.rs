@@ -50,10 +50,10 @@ impl MetadataLog {
             is_offline: false,
         };
         log.load_epochs(disk)?;
-        log.settle_leftovers(disk)?;
+        log.clean_up_leftovers(disk)?;
         log.load_segments(disk, now_ms)?;
-        log.settle_epochs(disk)?;
-        log.settle_producer_snapshots(disk)?;
+        log.reconcile_epochs(disk)?;
+        log.reconcile_producer_snapshots(disk)?;
         log.check_topic_id(disk)?;
         log.load_snapshots(disk)?;
         if let Some(id) = log.snapshot_ahead() {
@@ -205,7 +205,7 @@ impl MetadataLog {
         }
     }
 
-    fn settle_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
+    fn reconcile_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         if self.config.steps.complete_epochs == Step::Done {
             self.complete_epochs();
         }
@@ -220,7 +220,7 @@ impl MetadataLog {
         Ok(self.write_epochs(disk, changed)?)
     }
 
-    fn settle_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
+    fn reconcile_producer_snapshots(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let mut exists = false;
         for name in self
             .file_names(disk)?

@@ -105,18 +105,20 @@ impl MetadataLog {
     ) -> Result<(Vec<Batch>, Bytes), OffsetOutOfRange> {
         let batches = self.read(from_offset, max_bytes)?;
         let size: u64 = batches.iter().map(|batch| batch.size() as u64).sum();
-        let room = max_bytes.saturating_sub(size);
+        let remaining_bytes = max_bytes.saturating_sub(size);
         let next_offset = batches.last().map(|batch| batch.last_offset() + 1);
         let same_segment = self.segments.iter().rev().find(|segment| {
             let first = batches.first().map(Batch::base_offset);
             first.is_some_and(|first| segment.base_offset() <= first)
         });
         let next = same_segment
-            .zip(next_offset.filter(|_| room > 0))
+            .zip(next_offset.filter(|_| remaining_bytes > 0))
             .and_then(|(segment, offset)| segment.batches_from(offset).next());
         let cut = next.map_or_else(Bytes::new, |(_, batch)| {
             let bytes = batch.bytes();
-            let fits = usize::try_from(room).map_or(bytes.len(), |room| room.min(bytes.len()));
+            let fits = usize::try_from(remaining_bytes).map_or(bytes.len(), |remaining_bytes| {
+                remaining_bytes.min(bytes.len())
+            });
             bytes.slice(..fits)
         });
         Ok((batches, cut))

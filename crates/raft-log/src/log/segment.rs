@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn what_a_segment_can_hold() {
+    fn relative_offsets_are_limited() {
         let segment = Segment::new(10, 0);
         assert!(segment.can_hold(10) && segment.can_hold(10 + i64::from(i32::MAX)));
         assert!(!segment.can_hold(9) && !segment.can_hold(11 + i64::from(i32::MAX)));

@@ -85,7 +85,7 @@ impl Leader {
                 origin,
                 buffer,
             } = completed;
-            if origin == BatchOrigin::Listener && shared.buffers.still_reads(buffer, &batch) {
+            if origin == BatchOrigin::Listener && shared.buffers.is_intact(buffer, &batch) {
                 shared.commit_from_memory(&batch);
             }
         }

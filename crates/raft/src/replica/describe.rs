@@ -1,4 +1,4 @@
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use crate::message::{
     DescribeQuorumPartitionResponse, DescribeQuorumResponse, Errors, ReplicaStateInfo,
     VoterListeners,
@@ -9,14 +9,14 @@ impl Leader {
     /// Returns the progress of the voters and observers, according to their fetches.
     pub(super) fn handle_describe_quorum(
         &mut self,
-        asker: &Asker,
+        context: &RequestContext,
         now_ms: i64,
     ) -> DescribeQuorumResponse {
         let local = self.local_id();
         let info = |state: &ReplicaState| {
             let is_leader = state.key.id == local;
             let mut replica = state.key;
-            if asker.api_version < 2 {
+            if context.api_version < 2 {
                 replica.directory_id = None;
             }
             ReplicaStateInfo {
@@ -48,7 +48,7 @@ impl Leader {
             node_id: state.key.id,
             listeners: state.listeners.clone(),
         });
-        let nodes = if asker.api_version >= 2 {
+        let nodes = if context.api_version >= 2 {
             nodes.collect()
         } else {
             Vec::new()

@@ -5,12 +5,13 @@ use disk::DiskError;
 use raft_log::batch::Batch;
 use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
 use raft_log::log::{LogAppendError, Validity};
+use records::digest_text::Text as _;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
 use releases::raft::{FetchLimit, HighWatermarkNews, SnapshotAlignment, ZeroCheckpointOffer};
 
 use super::Replica;
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
 use super::waiting_fetch::WaitingFetch;
 use crate::message::Response;
@@ -28,7 +29,7 @@ impl Replica {
     pub(super) fn handle_fetch_request(
         &mut self,
         cx: &mut Cx<'_>,
-        asker: Asker,
+        context: RequestContext,
         request: FetchRequest,
     ) -> Result<Option<FetchResponse>, RaftFault> {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -38,16 +39,18 @@ impl Replica {
             && request.fetch_offset >= 0
             && (0..=request.current_leader_epoch).contains(&request.last_fetched_epoch);
         let is_too_old = mutant!(self.shared.rules, OldFetchRefused)
-            && super::mutants::fetch_lacks_directory_id(self, asker.api_version);
+            && super::mutants::fetch_lacks_directory_id(self, context.api_version);
         let leader = if is_valid && !is_too_old {
             self.leader_of(request.current_leader_epoch)
         } else {
             Err(Errors::INVALID_REQUEST)
         };
         match leader {
-            Ok((leader, shared)) => leader.handle_fetch(shared, cx, asker, request),
+            Ok((leader, shared)) => leader.handle_fetch(shared, cx, context, request),
             Err(error) => {
-                let response = self.shared.empty_fetch_response(&*self.role, &asker, error);
+                let response = self
+                    .shared
+                    .empty_fetch_response(&*self.role, &context, error);
                 Ok(Some(response))
             }
         }
@@ -65,11 +68,11 @@ impl Replica {
             return Ok(ResponseOutcome::Failed);
         };
         let endpoint = response.node_endpoint.as_ref();
-        let news = self
+        let hint = self
             .shared
-            .leader_news(partition.leader_id, partition.leader_epoch, endpoint);
+            .leader_hint(partition.leader_id, partition.leader_epoch, endpoint);
         let error = partition.error_code;
-        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &news)? {
+        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &hint)? {
             return Ok(outcome);
         }
         let (follower, shared) = self.follower_mut()?;
@@ -85,11 +88,11 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        asker: Asker,
+        context: RequestContext,
         request: FetchRequest,
     ) -> Result<Option<FetchResponse>, RaftFault> {
-        let response = self.try_complete_fetch(shared, cx, &asker, &request)?;
-        if request.max_wait_ms == 0 || shared.is_worth_an_answer(&request, &response) {
+        let response = self.try_complete_fetch(shared, cx, &context, &request)?;
+        if request.max_wait_ms == 0 || shared.should_respond_now(&request, &response) {
             return Ok(Some(response));
         }
         let deadline_ms = cx.now_ms.saturating_add(i64::from(request.max_wait_ms));
@@ -98,7 +101,7 @@ impl Leader {
             threshold,
             deadline_ms,
             WaitingFetch {
-                asker,
+                context,
                 request,
                 response,
             },
@@ -111,13 +114,13 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &FetchRequest,
     ) -> Result<FetchResponse, RaftFault> {
-        match self.complete_fetch(shared, cx, asker, request) {
+        match self.complete_fetch(shared, cx, context, request) {
             Ok(response) => Ok(response),
             Err(fault @ RaftFault::Disk(_)) => Err(fault),
-            Err(_) => Ok(shared.empty_fetch_response(self, asker, Errors::UNKNOWN_SERVER_ERROR)),
+            Err(_) => Ok(shared.empty_fetch_response(self, context, Errors::UNKNOWN_SERVER_ERROR)),
         }
     }
 
@@ -125,11 +128,11 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &FetchRequest,
     ) -> Result<FetchResponse, RaftFault> {
         if let Err(error) = self.check_request(shared, request.current_leader_epoch) {
-            return Ok(shared.empty_fetch_response(self, asker, error));
+            return Ok(shared.empty_fetch_response(self, context, error));
         }
         let newest = shared
             .log
@@ -145,7 +148,7 @@ impl Leader {
                 (verdict.validity, verdict.offset_and_epoch)
             }
         };
-        let mut response = shared.empty_fetch_response(self, asker, Errors::NONE);
+        let mut response = shared.empty_fetch_response(self, context, Errors::NONE);
         let (mut records, mut cut) = (Vec::new(), Bytes::new());
         if validity == Validity::Valid {
             match shared.log.check_readable(cx.disk, request.fetch_offset) {
@@ -155,7 +158,7 @@ impl Leader {
                 Err(_) => {
                     return Ok(shared.empty_fetch_response(
                         self,
-                        asker,
+                        context,
                         Errors::UNKNOWN_SERVER_ERROR,
                     ));
                 }
@@ -220,8 +223,8 @@ impl Leader {
         cx: &mut Cx<'_>,
         waiting: &WaitingFetch,
     ) -> Result<(), RaftFault> {
-        let response = self.try_complete_fetch(shared, cx, &waiting.asker, &waiting.request)?;
-        shared.reply(waiting.asker.token, Response::Fetch(response));
+        let response = self.try_complete_fetch(shared, cx, &waiting.context, &waiting.request)?;
+        shared.reply(waiting.context.token, Response::Fetch(response));
         Ok(())
     }
 }
@@ -233,7 +236,7 @@ impl Shared {
             || self.rules.raft.zero_checkpoint_offer == ZeroCheckpointOffer::Offered
     }
 
-    fn is_worth_an_answer(&self, request: &FetchRequest, response: &FetchResponse) -> bool {
+    fn should_respond_now(&self, request: &FetchRequest, response: &FetchResponse) -> bool {
         let Some(partition) = &response.partition else {
             return true;
         };
@@ -270,7 +273,7 @@ impl Shared {
     fn empty_fetch_response(
         &self,
         state: &dyn EpochState,
-        asker: &Asker,
+        context: &RequestContext,
         error_code: Errors,
     ) -> FetchResponse {
         let partition = FetchPartitionResponse {
@@ -287,14 +290,14 @@ impl Shared {
         FetchResponse {
             error_code: Errors::NONE,
             partition: Some(partition),
-            node_endpoint: leader_endpoint(state, asker, 17),
+            node_endpoint: leader_endpoint(state, context, 17),
         }
     }
 
     pub(super) fn fail_waiting_fetches(&mut self, state: &dyn EpochState, error: Errors) {
         while let Some(waiting) = self.waiting_fetches.pop_first() {
-            let response = self.empty_fetch_response(state, &waiting.asker, error);
-            self.reply(waiting.asker.token, Response::Fetch(response));
+            let response = self.empty_fetch_response(state, &waiting.context, error);
+            self.reply(waiting.context.token, Response::Fetch(response));
         }
     }
 
@@ -302,7 +305,7 @@ impl Shared {
     /// arrived.
     pub(super) fn expire_fetches(&mut self, now_ms: i64) {
         while let Some(waiting) = self.waiting_fetches.pop_expired(now_ms) {
-            self.reply(waiting.asker.token, Response::Fetch(waiting.response));
+            self.reply(waiting.context.token, Response::Fetch(waiting.response));
         }
     }
 }
@@ -348,8 +351,9 @@ impl Follower {
             .is_some_and(|hw| diverging.end_offset < hw)
         {
             return Err(RaftFault::illegal(format!(
-                "the leader asks for truncation to {}, below the high watermark {:?}",
-                diverging.end_offset, self.high_watermark
+                "the leader asks for truncation to {}, below the high watermark {}",
+                diverging.end_offset,
+                self.high_watermark.to_text()
             )));
         }
         let to = if diverging.epoch == 0 {

@@ -7,7 +7,7 @@ use releases::raft::FetchSnapshotError;
 use releases::raft::VotersAfterTruncation;
 
 use super::Replica;
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
 use crate::RaftFault;
 use crate::message::{
@@ -26,7 +26,7 @@ impl Replica {
     pub(super) fn handle_fetch_snapshot_request(
         &mut self,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &FetchSnapshotRequest,
     ) -> Result<FetchSnapshotResponse, RaftFault> {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -35,8 +35,8 @@ impl Replica {
             ));
         }
         match self.leader_of(request.current_leader_epoch) {
-            Ok((leader, shared)) => leader.handle_fetch_snapshot(shared, cx, asker, request),
-            Err(error) => Ok(fetch_snapshot_error(&*self.role, asker, error)),
+            Ok((leader, shared)) => leader.handle_fetch_snapshot(shared, cx, context, request),
+            Err(error) => Ok(fetch_snapshot_error(&*self.role, context, error)),
         }
     }
 
@@ -52,11 +52,11 @@ impl Replica {
             return Ok(ResponseOutcome::Failed);
         };
         let endpoint = response.node_endpoint.as_ref();
-        let news = self
+        let hint = self
             .shared
-            .leader_news(partition.leader_id, partition.leader_epoch, endpoint);
+            .leader_hint(partition.leader_id, partition.leader_epoch, endpoint);
         let error = partition.error_code;
-        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &news)? {
+        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &hint)? {
             return Ok(outcome);
         }
         let (follower, shared) = self.follower_mut()?;
@@ -66,7 +66,7 @@ impl Replica {
 
 fn fetch_snapshot_error(
     state: &dyn EpochState,
-    asker: &Asker,
+    context: &RequestContext,
     error_code: Errors,
 ) -> FetchSnapshotResponse {
     let partition = FetchSnapshotPartitionResponse {
@@ -81,7 +81,7 @@ fn fetch_snapshot_error(
     FetchSnapshotResponse {
         error_code: Errors::NONE,
         partition: Some(partition),
-        node_endpoint: leader_endpoint(state, asker, 1),
+        node_endpoint: leader_endpoint(state, context, 1),
     }
 }
 
@@ -90,7 +90,7 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &FetchSnapshotRequest,
     ) -> Result<FetchSnapshotResponse, RaftFault> {
         let is_replicated = shared.is_replicated(request.snapshot_id);
@@ -98,7 +98,7 @@ impl Leader {
         let Some(checkpoint) = checkpoint.filter(|_| is_replicated) else {
             return Ok(fetch_snapshot_error(
                 self,
-                asker,
+                context,
                 Errors::SNAPSHOT_NOT_FOUND,
             ));
         };
@@ -106,7 +106,7 @@ impl Leader {
         if !(0..size).contains(&request.position) {
             return Ok(fetch_snapshot_error(
                 self,
-                asker,
+                context,
                 Errors::POSITION_OUT_OF_RANGE,
             ));
         }
@@ -116,15 +116,15 @@ impl Leader {
         } else {
             request.position as u64
         };
-        let piece = checkpoint.slice(from, max_bytes);
+        let chunk = checkpoint.slice(from, max_bytes);
         let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
         self.update_check_quorum(key, cx.now_ms)?;
-        let mut response = fetch_snapshot_error(self, asker, Errors::NONE);
+        let mut response = fetch_snapshot_error(self, context, Errors::NONE);
         if let Some(partition) = &mut response.partition {
             partition.snapshot_id = request.snapshot_id;
             partition.size = size;
             partition.position = request.position;
-            partition.unaligned_records = piece;
+            partition.unaligned_records = chunk;
         }
         Ok(response)
     }
@@ -153,39 +153,39 @@ impl Follower {
         if checked && error != Errors::NONE {
             return Ok(ResponseOutcome::Failed);
         }
-        self.take_snapshot_piece(shared, cx, partition)?;
+        self.append_snapshot_chunk(shared, cx, partition)?;
         self.fetched_successfully(cx.now_ms);
         Ok(ResponseOutcome::Handled)
     }
 
-    fn take_snapshot_piece(
+    fn append_snapshot_chunk(
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
-        piece: &FetchSnapshotPartitionResponse,
+        chunk: &FetchSnapshotPartitionResponse,
     ) -> Result<(), RaftFault> {
         let Some(download) = &mut self.fetching_snapshot else {
             return Err(RaftFault::illegal(
                 "a piece of a checkpoint that was not asked for",
             ));
         };
-        if download.snapshot_id != piece.snapshot_id {
+        if download.snapshot_id != chunk.snapshot_id {
             return Err(RaftFault::illegal(format!(
                 "a piece of checkpoint {}, expected was {}",
-                piece.snapshot_id, download.snapshot_id
+                chunk.snapshot_id, download.snapshot_id
             )));
         }
-        if download.writer.size() as i64 != piece.position {
+        if download.writer.size() as i64 != chunk.position {
             return Err(RaftFault::illegal(format!(
                 "a piece of checkpoint {} at byte {}, expected was byte {}",
-                piece.snapshot_id,
-                piece.position,
+                chunk.snapshot_id,
+                chunk.position,
                 download.writer.size()
             )));
         }
-        download.writer.append(cx.disk, &piece.unaligned_records)?;
+        download.writer.append(cx.disk, &chunk.unaligned_records)?;
         let ends_early = mutant!(shared.rules, DownloadEndsEarly);
-        if download.writer.size() as i64 == piece.size || ends_early {
+        if download.writer.size() as i64 == chunk.size || ends_early {
             let download = self.fetching_snapshot.take();
             self.replace_log_by_snapshot(shared, cx, download)?;
         }

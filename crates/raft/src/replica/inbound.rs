@@ -6,7 +6,7 @@ use records::{NodeId, ReplicaKey, Uuid};
 use releases::raft::{LostFetchSnapshot, UnknownVoter};
 
 use super::Replica;
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use super::shared::{Cx, Shared};
 use crate::RaftFault;
 use crate::message::{DescribeQuorumResponse, Errors, Inbound, InboundRequest, Request, Response};
@@ -20,7 +20,7 @@ impl Replica {
     ) -> Result<(), RaftFault> {
         match inbound {
             Inbound::Request(request) => self.handle_request(cx, request),
-            Inbound::Response { response, .. } if self.is_never_made(&response) => Ok(()),
+            Inbound::Response { response, .. } if self.is_lost_by_channel(&response) => Ok(()),
             Inbound::Response {
                 source,
                 correlation_id,
@@ -41,8 +41,8 @@ impl Replica {
         }
     }
 
-    /// Whether this is an error response that the network channel of the release fails to make.
-    fn is_never_made(&self, response: &Response) -> bool {
+    /// Whether the release's network channel fails to build this error response, so that raft never receives it.
+    fn is_lost_by_channel(&self, response: &Response) -> bool {
         let of_channel = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
         self.shared.rules.raft.lost_fetch_snapshot == LostFetchSnapshot::TimesOut
             && matches!(response, Response::FetchSnapshot(fetch) if of_channel.contains(&fetch.error_code))
@@ -59,50 +59,52 @@ impl Replica {
             api_version,
             request,
         } = inbound;
-        let asker = Asker {
+        let context = RequestContext {
             token,
             listener_name,
             api_version,
         };
         let response = match request {
             Request::Vote(request) => Some(Response::Vote(
-                self.handle_vote_request(cx, &asker, &request)?,
+                self.handle_vote_request(cx, &context, &request)?,
             )),
             Request::BeginQuorumEpoch(request) => {
-                let response = self.handle_begin_quorum_epoch(cx, &asker, &request)?;
+                let response = self.handle_begin_quorum_epoch(cx, &context, &request)?;
                 Some(Response::BeginQuorumEpoch(response))
             }
             Request::EndQuorumEpoch(request) => {
-                let response = self.handle_end_quorum_epoch(cx, &asker, &request)?;
+                let response = self.handle_end_quorum_epoch(cx, &context, &request)?;
                 Some(Response::EndQuorumEpoch(response))
             }
             Request::Fetch(request) => self
-                .handle_fetch_request(cx, asker.clone(), request)?
+                .handle_fetch_request(cx, context.clone(), request)?
                 .map(Response::Fetch),
             Request::FetchSnapshot(request) => {
-                let response = self.handle_fetch_snapshot_request(cx, &asker, &request)?;
+                let response = self.handle_fetch_snapshot_request(cx, &context, &request)?;
                 Some(Response::FetchSnapshot(response))
             }
             Request::ApiVersions => Some(Response::ApiVersions(self.shared.answer_api_versions())),
             // If a change of the voters begins here, its response follows later.
             Request::AddRaftVoter(request) => self
                 .leader_for_voter_change(request.cluster_id.as_deref())
-                .and_then(|(leader, shared)| leader.begin_adding_voter(shared, cx, &asker, request))
+                .and_then(|(leader, shared)| {
+                    leader.begin_adding_voter(shared, cx, &context, request)
+                })
                 .err()
                 .map(Response::AddRaftVoter),
             Request::RemoveRaftVoter(request) => self
                 .leader_for_voter_change(request.cluster_id.as_deref())
                 .and_then(|(leader, shared)| {
-                    leader.begin_removing_voter(shared, cx, &asker, &request)
+                    leader.begin_removing_voter(shared, cx, &context, &request)
                 })
                 .err()
                 .map(Response::RemoveRaftVoter),
             Request::UpdateRaftVoter(request) => {
-                let response = self.handle_update_voter_request(cx, &asker, request)?;
+                let response = self.handle_update_voter_request(cx, &context, request)?;
                 Some(Response::UpdateRaftVoter(response))
             }
             Request::DescribeQuorum => Some(Response::DescribeQuorum(match &mut self.role {
-                State::Leader(leader) => leader.handle_describe_quorum(&asker, cx.now_ms),
+                State::Leader(leader) => leader.handle_describe_quorum(&context, cx.now_ms),
                 _ => DescribeQuorumResponse::partition_failed(Errors::NOT_LEADER_OR_FOLLOWER),
             })),
         };

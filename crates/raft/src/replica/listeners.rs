@@ -1,6 +1,6 @@
 //! The events that listeners receive, and their order.
 
-use listener::{BrokenContract, Event, ListenerId, ReadMode, SnapshotReader};
+use listener::{ContractViolation, Event, ListenerId, ReadMode, SnapshotReader};
 use raft_log::batch::Batch;
 use raft_log::checkpoint::Checkpoint;
 use releases::listener::{CommittedReadLimit, LeaderPromise, NewListener};
@@ -29,7 +29,7 @@ impl Replica {
     }
 
     /// Returns each violation of the listener contract once.
-    pub fn take_violation(&mut self) -> Option<BrokenContract> {
+    pub fn take_violation(&mut self) -> Option<ContractViolation> {
         self.shared
             .listeners
             .iter_mut()
@@ -74,7 +74,7 @@ impl Replica {
             && !rules.safeguards.resigned_leader_is_silent.is_present()
         {
             let leader = self.role.leader_and_epoch();
-            for dispatcher in self.shared.told_listeners() {
+            for dispatcher in self.shared.active_listeners() {
                 dispatcher.resigned_leader_changed(leader);
             }
         }
@@ -82,7 +82,7 @@ impl Replica {
 
     pub(super) fn announce_leader(&mut self) {
         let leader = self.role.leader_and_epoch();
-        for dispatcher in self.shared.told_listeners() {
+        for dispatcher in self.shared.active_listeners() {
             dispatcher.leader_changed(leader);
         }
     }
@@ -97,14 +97,14 @@ impl Leader {
             Safeguard::Present => start + 1,
             Safeguard::Missing => start,
         };
-        for dispatcher in shared.told_listeners() {
+        for dispatcher in shared.active_listeners() {
             dispatcher.local_leader_changed(self.leader_and_epoch(), start, needed);
         }
     }
 }
 
 impl Shared {
-    fn told_listeners(&mut self) -> &mut [listener::Dispatcher] {
+    fn active_listeners(&mut self) -> &mut [listener::Dispatcher] {
         &mut self.listeners[..self.registered]
     }
 
@@ -190,7 +190,7 @@ impl Shared {
         self.listeners[index].load(rule, reader);
     }
 
-    /// A planted bug: a listener that stands at the end of the latest checkpoint gets this checkpoint.
+    /// A mutant: a listener that is at the end of the latest checkpoint gets this checkpoint.
     fn load_again(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         for index in 0..self.registered {
             let next = self.listeners[index].next_expected_offset();

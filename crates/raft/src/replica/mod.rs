@@ -8,7 +8,6 @@
 //! can answer. `leader_of` in `inbound` lists the requests that need the leader of their epoch.
 
 mod append;
-mod asker;
 mod describe;
 mod fetch;
 mod fetch_snapshot;
@@ -19,14 +18,15 @@ mod open;
 mod poll;
 mod poll_follower;
 mod poll_leader;
+mod poll_outcome;
 mod poll_roles;
 mod quorum_epoch;
+mod request_context;
 mod response;
 mod role_changes;
 mod send;
 mod shared;
 mod snapshot;
-mod turn;
 mod update_voter;
 mod upgrade;
 mod vote;
@@ -187,7 +187,7 @@ impl Replica {
                 .raft_time_is_monotonic
                 .is_present()
         {
-            // Raft takes the new pace, and goes on from its own time.
+            // Raft adopts the new drift, but continues from its own current time.
             config.clock = clock.moved_by(jump_ms.saturating_neg());
             return;
         }
@@ -241,7 +241,7 @@ impl Replica {
     /// Whether Kafka's thread polls without waiting. The model skips those iterations.
     pub fn is_spinning(&self) -> bool {
         let schedule = &self.shared.schedule;
-        // Only `Turn::Spin` gives a poll without a timeout that is not due at once.
+        // Only `PollOutcome::Spin` gives a poll without a timeout that is not due at once.
         schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
     }
 

@@ -24,7 +24,7 @@ use crate::{Draws, RaftConfig, RaftFault, VoterSet};
 pub(super) const CLEANING_INTERVAL_MS: i64 = 60_000;
 
 impl Replica {
-    /// Opens the partition, reads all of it, and takes up the role that follows from the stored election state. If
+    /// Opens the partition, reads all of it, and assumes the role that follows from the stored election state. If
     /// this replica is the only voter, it already leads when this function returns. The first poll appends its first
     /// batch.
     ///
@@ -136,7 +136,7 @@ impl Replica {
         self.memory_transition_to(cx, state)?;
         match self.shared.rules.raft.single_voter_start {
             SingleVoterStart::CandidateAtStart => {
-                self.take_up_state(cx)?;
+                self.restore_state(cx)?;
                 if self.shared.is_only_voter() && self.role.role() != Role::Candidate {
                     self.transition_to_candidate(cx)?;
                 }
@@ -145,14 +145,14 @@ impl Replica {
                 if self.shared.is_only_voter() && self.role.role() != Role::Candidate {
                     self.stand_for_election(cx)?;
                 } else {
-                    self.take_up_state(cx)?;
+                    self.restore_state(cx)?;
                 }
             }
         }
         Ok(())
     }
 
-    fn take_up_state(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
+    fn restore_state(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match &self.role {
             State::Candidate(candidate) => {
                 let order = self.shared.rules.raft.granting_voters_order;

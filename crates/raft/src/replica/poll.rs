@@ -4,8 +4,8 @@ use releases::raft::RequestTracking;
 
 use super::Replica;
 use super::open::CLEANING_INTERVAL_MS;
+use super::poll_outcome::PollOutcome;
 use super::shared::Cx;
-use super::turn::Turn;
 use crate::role::State;
 use crate::{MessageQueue, RaftFault};
 
@@ -21,10 +21,10 @@ impl Replica {
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
         let cx = &mut self.begin_event(now, disk)?;
-        let Some(turn) = self.due_work(cx)? else {
+        let Some(outcome) = self.due_work(cx)? else {
             return Ok(());
         };
-        self.begin_wait(cx, now, turn)?;
+        self.begin_wait(cx, now, outcome)?;
         if self.end_wait(cx, queue)? {
             // Kafka's thread continues immediately.
             self.shared.schedule.due = now;
@@ -55,14 +55,14 @@ impl Replica {
                 return Ok(());
             }
         }
-        let Some(turn) = self.due_work(cx)? else {
+        let Some(outcome) = self.due_work(cx)? else {
             return Ok(());
         };
-        if waited && matches!(turn, Turn::Change(_)) {
+        if waited && matches!(outcome, PollOutcome::Change(_)) {
             self.shared.schedule.continue_at(now);
             return Ok(());
         }
-        self.begin_wait(cx, now, turn)
+        self.begin_wait(cx, now, outcome)
     }
 
     fn begin_event<'a>(&mut self, now: Time, disk: &'a mut dyn Disk) -> Result<Cx<'a>, RaftFault> {
@@ -72,7 +72,7 @@ impl Replica {
     }
 
     /// Does the due work of the role; `None` if the shutdown is complete.
-    fn due_work(&mut self, cx: &mut Cx<'_>) -> Result<Option<Turn>, RaftFault> {
+    fn due_work(&mut self, cx: &mut Cx<'_>) -> Result<Option<PollOutcome>, RaftFault> {
         if self.maybe_complete_shutdown(cx.now_ms) {
             return Ok(None);
         }
@@ -80,10 +80,15 @@ impl Replica {
     }
 
     /// Ends the first half of an iteration: changes the role if this is due, and computes how long the thread then waits for a message.
-    fn begin_wait(&mut self, cx: &mut Cx<'_>, now: Time, turn: Turn) -> Result<(), RaftFault> {
-        let (timeout_ms, due) = match turn {
-            Turn::Wait(timeout_ms) => (timeout_ms, later(now, timeout_ms)),
-            Turn::Spin(quiet_ms)
+    fn begin_wait(
+        &mut self,
+        cx: &mut Cx<'_>,
+        now: Time,
+        outcome: PollOutcome,
+    ) -> Result<(), RaftFault> {
+        let (timeout_ms, due) = match outcome {
+            PollOutcome::Wait(timeout_ms) => (timeout_ms, later(now, timeout_ms)),
+            PollOutcome::Spin(quiet_ms)
                 if self
                     .shared
                     .rules
@@ -93,8 +98,8 @@ impl Replica {
             {
                 (quiet_ms, later(now, quiet_ms))
             }
-            Turn::Spin(quiet_ms) => (0, later(now, quiet_ms)),
-            Turn::Change(change) => {
+            PollOutcome::Spin(quiet_ms) => (0, later(now, quiet_ms)),
+            PollOutcome::Change(change) => {
                 self.change_role(cx, change)?;
                 (0, now)
             }
@@ -160,7 +165,7 @@ impl Replica {
     }
 
     /// Does the due work of the role, without a change of the role.
-    fn poll_current_state(&mut self, cx: &mut Cx<'_>) -> Result<Turn, RaftFault> {
+    fn poll_current_state(&mut self, cx: &mut Cx<'_>) -> Result<PollOutcome, RaftFault> {
         let shared = &mut self.shared;
         match &mut self.role {
             State::Leader(leader) => leader.poll(shared, cx),

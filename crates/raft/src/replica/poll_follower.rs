@@ -7,8 +7,8 @@ use releases::raft::{
     RequestTracking, UpdateVoter, UpdateVoterIdle, VoterUpdateWakeup,
 };
 
+use super::poll_outcome::{PollOutcome, RoleChange};
 use super::shared::{Cx, Shared};
-use super::turn::{RoleChange, Turn};
 use crate::message::{
     AddRaftVoterRequest, FetchRequest, FetchSnapshotRequest, RemoveRaftVoterRequest, Request,
     UpdateRaftVoterRequest,
@@ -22,7 +22,11 @@ use crate::{AutoJoinSetting, RaftFault, VoterAbility};
 const FIXED_FETCH_BYTES: i32 = 8 * 1024 * 1024;
 
 impl Follower {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         if shared.is_voter() {
             self.poll_as_voter(shared, cx)
         } else {
@@ -30,11 +34,15 @@ impl Follower {
         }
     }
 
-    fn poll_as_voter(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    fn poll_as_voter(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         let backoff_ms = if shared.shutdown.is_some() {
             0
         } else if self.fetch_timer.is_expired(cx.now_ms) {
-            return Ok(Turn::Change(RoleChange::StandForElection));
+            return Ok(PollOutcome::Change(RoleChange::StandForElection));
         } else if self.update_voter_timer.is_expired(cx.now_ms) {
             self.end_update_voter_period(shared, cx)?
         } else if shared
@@ -53,7 +61,7 @@ impl Follower {
             VoterUpdateWakeup::Counted => self.update_voter_timer.remaining_ms(cx.now_ms),
             VoterUpdateWakeup::NotCounted => i64::MAX,
         };
-        Ok(Turn::Wait(backoff_ms.min(fetch_ms).min(update_ms)))
+        Ok(PollOutcome::Wait(backoff_ms.min(fetch_ms).min(update_ms)))
     }
 
     /// The period for voter updates has ended. Sends the voter information to the leader, if this is necessary.
@@ -104,15 +112,19 @@ impl Follower {
         }
     }
 
-    fn poll_as_observer(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    fn poll_as_observer(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         let rule = shared.rules.raft.observer_fetch_timeout;
         if rule == ObserverFetchTimeout::AsksBootstrapServers {
             if self.fetch_timer.is_expired(cx.now_ms) {
                 let wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
-                return Ok(Turn::Wait(wait_ms));
+                return Ok(PollOutcome::Wait(wait_ms));
             }
         } else if shared.shutdown.is_some() {
-            return Ok(Turn::Wait(0));
+            return Ok(PollOutcome::Wait(0));
         }
         let looks_for_leader = shared
             .rules
@@ -120,18 +132,18 @@ impl Follower {
             .joins_only_a_live_leader
             .is_present()
             && self.fetch_timer.is_expired(cx.now_ms);
-        let join_ms = if shared.joins_by_itself() && !looks_for_leader {
+        let join_ms = if shared.should_auto_join() && !looks_for_leader {
             self.update_voter_timer.remaining_ms(cx.now_ms)
         } else {
             i64::MAX
         };
         if join_ms == 0 {
-            return self.join_voters(shared, cx).map(Turn::Wait);
+            return self.join_voters(shared, cx).map(PollOutcome::Wait);
         }
         let backoff_ms = self.maybe_send_fetch_to_best_node(shared, cx)?;
         Ok(match self.fetch_timer.remaining_ms(cx.now_ms) {
-            0 => Turn::Spin(backoff_ms.min(join_ms)),
-            fetch_ms => Turn::Wait(backoff_ms.min(fetch_ms)),
+            0 => PollOutcome::Spin(backoff_ms.min(join_ms)),
+            fetch_ms => PollOutcome::Wait(backoff_ms.min(fetch_ms)),
         })
     }
 
@@ -231,7 +243,7 @@ impl Follower {
 }
 
 impl Shared {
-    fn joins_by_itself(&self) -> bool {
+    fn should_auto_join(&self) -> bool {
         self.rules.raft.auto_join == AutoJoin::Configurable
             && self.config.auto_join == AutoJoinSetting::Enabled
             && self.config.voter_ability == VoterAbility::CanBecomeVoter

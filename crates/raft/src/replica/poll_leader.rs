@@ -5,19 +5,23 @@ use records::ReplicaKey;
 use releases::mutant;
 use releases::raft::BeginQuorumEpochTargets;
 
+use super::poll_outcome::{PollOutcome, RoleChange};
 use super::shared::{Cx, Shared};
-use super::turn::{RoleChange, Turn};
 use crate::RaftFault;
 use crate::message::{BeginQuorumEpochRequest, Request};
 use crate::role::{EpochState, Leader};
 
 impl Leader {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &mut Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &mut Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         self.announce(shared);
         let check_quorum_ms = self.time_until_check_quorum_expires_ms(cx.now_ms);
         if shared.shutdown.is_some() || self.is_resign_requested() || check_quorum_ms == 0 {
             let preferred_successors = self.other_voters_by_descending_end_offset();
-            return Ok(Turn::Change(RoleChange::Resigned {
+            return Ok(PollOutcome::Change(RoleChange::Resigned {
                 preferred_successors,
             }));
         }
@@ -25,7 +29,9 @@ impl Leader {
         let flush_ms = self.maybe_append_batches(shared, cx)?;
         let begin_ms = self.maybe_send_begin_quorum_epoch(shared, cx)?;
         let waits_ms = [flush_ms, begin_ms, check_quorum_ms, voter_change_ms];
-        Ok(Turn::Wait(waits_ms.into_iter().fold(i64::MAX, i64::min)))
+        Ok(PollOutcome::Wait(
+            waits_ms.into_iter().fold(i64::MAX, i64::min),
+        ))
     }
 
     fn maybe_send_begin_quorum_epoch(

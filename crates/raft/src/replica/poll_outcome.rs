@@ -5,7 +5,7 @@ use crate::role::Elected;
 
 /// The result of a role's work in one poll.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Turn {
+pub(super) enum PollOutcome {
     /// The role has no work for this time in ms; `i64::MAX` means forever.
     Wait(i64),
     /// A timer of an observer has ended, and nothing follows from it. Kafka's thread then never waits, and repeats the same work. The

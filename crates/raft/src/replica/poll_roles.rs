@@ -5,8 +5,8 @@ use records::ReplicaKey;
 use releases::raft::{AfterResignation, ElectionBackoff, ElectionLoss, RequestOrder};
 use releases::{Rules, mutant};
 
+use super::poll_outcome::{PollOutcome, RoleChange};
 use super::shared::{Cx, Shared};
-use super::turn::{RoleChange, Turn};
 use crate::election::EpochElection;
 use crate::message::{EndQuorumEpochRequest, Node, Request, VoteRequest};
 use crate::role::{Candidate, Prospective, Resigned, Unattached, VoteKind};
@@ -16,43 +16,51 @@ use crate::{Endpoints, RaftFault};
 const RETRY_BACKOFF_BASE_MS: i32 = 50;
 
 impl Unattached {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         if shared.is_voter() {
             if let Some(remaining_ms) = shared.shutdown_remaining_ms(cx.now_ms) {
-                return Ok(Turn::Wait(remaining_ms));
+                return Ok(PollOutcome::Wait(remaining_ms));
             }
             if self.election_timer.is_expired(cx.now_ms) {
-                return Ok(Turn::Change(RoleChange::StandForElection));
+                return Ok(PollOutcome::Change(RoleChange::StandForElection));
             }
         }
         let election_ms = self.election_timer.remaining_ms(cx.now_ms);
         let rules = &shared.rules.safeguards;
         if !rules.only_voters_stand.is_present() && self.voted_key.is_some() && election_ms == 0 {
-            return Ok(Turn::Change(RoleChange::StandForElection));
+            return Ok(PollOutcome::Change(RoleChange::StandForElection));
         }
         if !rules.unattached_voter_fetches.is_present() && shared.is_voter() {
-            return Ok(Turn::Wait(election_ms));
+            return Ok(PollOutcome::Wait(election_ms));
         }
         let fetch_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
         Ok(match election_ms {
-            0 => Turn::Spin(fetch_ms),
-            _ => Turn::Wait(fetch_ms.min(election_ms)),
+            0 => PollOutcome::Spin(fetch_ms),
+            _ => PollOutcome::Wait(fetch_ms.min(election_ms)),
         })
     }
 }
 
 impl Prospective {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         let remaining_ms = match shared.shutdown_remaining_ms(cx.now_ms) {
             Some(remaining_ms) => remaining_ms,
             None if self.election_timer.is_expired(cx.now_ms) => {
-                return Ok(Turn::Change(self.loss(&shared.rules)));
+                return Ok(PollOutcome::Change(self.loss(&shared.rules)));
             }
             None => self.election_timer.remaining_ms(cx.now_ms),
         };
         let (epoch, election) = (self.epoch, &self.election);
         let vote_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::PreVote)?;
-        Ok(Turn::Wait(vote_ms.min(remaining_ms)))
+        Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
     }
 
     /// A prospective that would not win follows the known leader, or looks for one.
@@ -73,19 +81,23 @@ impl Prospective {
 }
 
 impl Candidate {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         let remaining_ms = if let Some(remaining_ms) = shared.shutdown_remaining_ms(cx.now_ms) {
             remaining_ms
         } else if self.is_backing_off {
             return Ok(match self.backoff_timer.remaining_ms(cx.now_ms) {
-                0 => Turn::Change(RoleChange::StandForElection),
-                remaining_ms => Turn::Wait(remaining_ms),
+                0 => PollOutcome::Change(RoleChange::StandForElection),
+                remaining_ms => PollOutcome::Wait(remaining_ms),
             });
         } else if self.election_timer.is_expired(cx.now_ms) {
             return Ok(match shared.rules.raft.election_loss {
-                ElectionLoss::BacksOff => Turn::Wait(self.start_backing_off(shared, cx)),
+                ElectionLoss::BacksOff => PollOutcome::Wait(self.start_backing_off(shared, cx)),
                 ElectionLoss::BacksOffAfterRejection | ElectionLoss::WaitsForTimeout => {
-                    Turn::Change(RoleChange::StandForElection)
+                    PollOutcome::Change(RoleChange::StandForElection)
                 }
             });
         } else {
@@ -93,7 +105,7 @@ impl Candidate {
         };
         let (epoch, election) = (self.epoch, &self.election);
         let vote_ms = shared.maybe_send_vote_requests(cx, epoch, election, VoteKind::Vote)?;
-        Ok(Turn::Wait(vote_ms.min(remaining_ms)))
+        Ok(PollOutcome::Wait(vote_ms.min(remaining_ms)))
     }
 
     /// A candidate that cannot win waits before its next election, in the releases that do so.
@@ -174,7 +186,11 @@ impl Shared {
 }
 
 impl Resigned {
-    pub(super) fn poll(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<Turn, RaftFault> {
+    pub(super) fn poll(
+        &mut self,
+        shared: &mut Shared,
+        cx: &Cx<'_>,
+    ) -> Result<PollOutcome, RaftFault> {
         let unacked = self.unacked_voters.iter();
         let mut nodes: Vec<Node> = unacked
             .map(|id| shared.voter_node(*id))
@@ -191,20 +207,24 @@ impl Resigned {
             request_ms = request_ms.min(sent.time_to_wait_ms);
         }
         if let Some(remaining_ms) = shared.shutdown_remaining_ms(cx.now_ms) {
-            return Ok(Turn::Wait(remaining_ms.min(request_ms)));
+            return Ok(PollOutcome::Wait(remaining_ms.min(request_ms)));
         }
         if !self.election_timer.is_expired(cx.now_ms) {
             let election_ms = self.election_timer.remaining_ms(cx.now_ms);
-            return Ok(Turn::Wait(election_ms.min(request_ms)));
+            return Ok(PollOutcome::Wait(election_ms.min(request_ms)));
         }
         // The epoch increases, so that no replica treats this replica as the leader any more.
-        Ok(Turn::Change(match shared.rules.raft.after_resignation {
-            AfterResignation::VoterBecomesCandidate if shared.is_voter() => RoleChange::Candidate,
-            _ => RoleChange::Unattached {
-                epoch: self.epoch.wrapping_add(1),
-                leader: None,
+        Ok(PollOutcome::Change(
+            match shared.rules.raft.after_resignation {
+                AfterResignation::VoterBecomesCandidate if shared.is_voter() => {
+                    RoleChange::Candidate
+                }
+                _ => RoleChange::Unattached {
+                    epoch: self.epoch.wrapping_add(1),
+                    leader: None,
+                },
             },
-        }))
+        ))
     }
 
     fn build_end_quorum_epoch(&self, shared: &Shared) -> Request {

@@ -4,8 +4,8 @@ use records::{NodeId, ReplicaKey};
 use releases::raft::UnnamedSuccessor;
 
 use super::Replica;
-use super::asker::Asker;
-use super::response::LeaderNews;
+use super::request_context::RequestContext;
+use super::response::LeaderHint;
 use super::shared::{Cx, leader_endpoint, leader_id_or_sentinel};
 use crate::message::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, Errors, Node, QuorumEpochPartitionResponse,
@@ -19,7 +19,7 @@ impl Replica {
     pub(super) fn handle_begin_quorum_epoch(
         &mut self,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &BeginQuorumEpochRequest,
     ) -> Result<QuorumEpochResponse, RaftFault> {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -27,7 +27,7 @@ impl Replica {
         }
         let (leader, epoch) = (request.leader_id, request.leader_epoch);
         if let Some(error) = self.validate_voter_only_request(leader, epoch) {
-            return Ok(self.quorum_epoch_response(asker, error));
+            return Ok(self.quorum_epoch_response(context, error));
         }
         let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
         self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
@@ -38,7 +38,7 @@ impl Replica {
         } else {
             Errors::INVALID_VOTER_KEY
         };
-        Ok(self.quorum_epoch_response(asker, error))
+        Ok(self.quorum_epoch_response(context, error))
     }
 
     /// The leader's endpoints from its request, or else from the voter set.
@@ -56,7 +56,7 @@ impl Replica {
     pub(super) fn handle_end_quorum_epoch(
         &mut self,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &EndQuorumEpochRequest,
     ) -> Result<QuorumEpochResponse, RaftFault> {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -64,7 +64,7 @@ impl Replica {
         }
         let (leader, epoch) = (request.leader_id, request.leader_epoch);
         if let Some(error) = self.validate_voter_only_request(leader, epoch) {
-            return Ok(self.quorum_epoch_response(asker, error));
+            return Ok(self.quorum_epoch_response(context, error));
         }
         let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
         self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
@@ -80,7 +80,7 @@ impl Replica {
                 .resignation_frees_pre_vote
                 .is_present();
         }
-        Ok(self.quorum_epoch_response(asker, Errors::NONE))
+        Ok(self.quorum_epoch_response(context, Errors::NONE))
     }
 
     /// The time to wait before an election after the leader resigned. The first preferred successor does not wait.
@@ -111,7 +111,11 @@ impl Replica {
         }
     }
 
-    fn quorum_epoch_response(&self, asker: &Asker, error_code: Errors) -> QuorumEpochResponse {
+    fn quorum_epoch_response(
+        &self,
+        context: &RequestContext,
+        error_code: Errors,
+    ) -> QuorumEpochResponse {
         let partition = QuorumEpochPartitionResponse {
             error_code,
             leader_id: leader_id_or_sentinel(&*self.role),
@@ -120,11 +124,11 @@ impl Replica {
         QuorumEpochResponse {
             error_code: Errors::NONE,
             partition: Some(partition),
-            node_endpoint: leader_endpoint(&*self.role, asker, 1),
+            node_endpoint: leader_endpoint(&*self.role, context, 1),
         }
     }
 
-    fn quorum_epoch_news(
+    fn quorum_epoch_hint(
         &mut self,
         cx: &mut Cx<'_>,
         response: &QuorumEpochResponse,
@@ -136,10 +140,10 @@ impl Replica {
             return Ok(Some(ResponseOutcome::Failed));
         };
         let endpoint = response.node_endpoint.as_ref();
-        let news: LeaderNews =
+        let hint: LeaderHint =
             self.shared
-                .leader_news(partition.leader_id, partition.leader_epoch, endpoint);
-        match self.maybe_handle_common_response(cx, partition.error_code, &news)? {
+                .leader_hint(partition.leader_id, partition.leader_epoch, endpoint);
+        match self.maybe_handle_common_response(cx, partition.error_code, &hint)? {
             Some(outcome) => Ok(Some(outcome)),
             None if partition.error_code != Errors::NONE => Ok(Some(ResponseOutcome::Failed)),
             None => Ok(None),
@@ -152,7 +156,7 @@ impl Replica {
         source: &Node,
         response: &QuorumEpochResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        if let Some(outcome) = self.quorum_epoch_news(cx, response)? {
+        if let Some(outcome) = self.quorum_epoch_hint(cx, response)? {
             return Ok(outcome);
         }
         if let State::Leader(leader) = &mut self.role
@@ -173,7 +177,7 @@ impl Replica {
         source: &Node,
         response: &QuorumEpochResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        if let Some(outcome) = self.quorum_epoch_news(cx, response)? {
+        if let Some(outcome) = self.quorum_epoch_hint(cx, response)? {
             return Ok(outcome);
         }
         let role = self.role.role();

@@ -1,8 +1,8 @@
 use crate::ListenerName;
 
-/// The receiver and the version of a response: the data of a request without its content.
+/// What is needed to respond to a request: its token, the listener that received it, and its version.
 #[derive(Clone, Debug)]
-pub(super) struct Asker {
+pub(super) struct RequestContext {
     pub(super) token: u64,
     pub(super) listener_name: ListenerName,
     pub(super) api_version: i16,

@@ -13,7 +13,7 @@ use crate::{Endpoints, RaftFault};
 
 /// The leader and the epoch in a response.
 #[derive(Clone, Debug)]
-pub(super) struct LeaderNews {
+pub(super) struct LeaderHint {
     pub(super) leader: Option<NodeId>,
     pub(super) epoch: i32,
     pub(super) endpoints: Endpoints,
@@ -84,20 +84,20 @@ impl Replica {
         &mut self,
         cx: &mut Cx<'_>,
         error: Errors,
-        news: &LeaderNews,
+        hint: &LeaderHint,
     ) -> Result<Option<ResponseOutcome>, RaftFault> {
-        let mut endpoints = news.endpoints.clone();
-        if let Some(leader) = news.leader.filter(|_| endpoints.is_empty()) {
+        let mut endpoints = hint.endpoints.clone();
+        if let Some(leader) = hint.leader.filter(|_| endpoints.is_empty()) {
             endpoints = self.shared.partition.last_voter_set().listeners(leader);
         }
         let current = self.role.epoch();
-        if news.epoch < current || error == Errors::UNKNOWN_LEADER_EPOCH {
+        if hint.epoch < current || error == Errors::UNKNOWN_LEADER_EPOCH {
             return Ok(Some(ResponseOutcome::Handled));
         }
         let is_stale =
             [Errors::FENCED_LEADER_EPOCH, Errors::NOT_LEADER_OR_FOLLOWER].contains(&error);
-        if news.epoch > current || is_stale {
-            self.maybe_transition(cx, news.leader, news.epoch, endpoints)?;
+        if hint.epoch > current || is_stale {
+            self.maybe_transition(cx, hint.leader, hint.epoch, endpoints)?;
             return Ok(Some(ResponseOutcome::Handled));
         }
         let lacks_address = self.shared.rules.safeguards.responding_leader_is_followed
@@ -105,12 +105,12 @@ impl Replica {
             && matches!(self.role, State::Unattached(_))
             && error == Errors::NONE
             && !endpoints.is_empty();
-        if let Some(leader) = news
+        if let Some(leader) = hint
             .leader
             .filter(|_| self.role.leader().is_none() || lacks_address)
         {
             // A response that also contains batches is used immediately after the transition.
-            self.transition_to_follower(cx, news.epoch, leader, endpoints)?;
+            self.transition_to_follower(cx, hint.epoch, leader, endpoints)?;
             return Ok((error != Errors::NONE).then_some(ResponseOutcome::Handled));
         }
         match error {
@@ -174,12 +174,12 @@ impl Shared {
     }
 
     /// The leader in a response. Its endpoint comes from the response, or else from the voter set.
-    pub(super) fn leader_news(
+    pub(super) fn leader_hint(
         &self,
         leader_id: i32,
         epoch: i32,
         endpoint: Option<&NodeEndpoint>,
-    ) -> LeaderNews {
+    ) -> LeaderHint {
         let leader = self.known_leader(leader_id);
         let endpoints = match (leader, endpoint) {
             (Some(leader), None) => self.partition.last_voter_set().listeners(leader),
@@ -188,7 +188,7 @@ impl Shared {
             }
             _ => Endpoints::empty(),
         };
-        LeaderNews {
+        LeaderHint {
             leader,
             epoch,
             endpoints,

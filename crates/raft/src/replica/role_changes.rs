@@ -5,8 +5,8 @@ use releases::mutant;
 use releases::raft::PreVote;
 
 use super::Replica;
+use super::poll_outcome::RoleChange;
 use super::shared::{Cx, Shared};
-use super::turn::RoleChange;
 use crate::accumulator::Accumulator;
 use crate::message::Errors;
 use crate::partition_state::is_reconfig_supported;

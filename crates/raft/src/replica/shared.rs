@@ -8,7 +8,7 @@ use raft_log::log::MetadataLog;
 use records::{OffsetAndEpoch, ReplicaKey};
 use releases::Rules;
 
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use super::waiting_fetch::WaitingFetch;
 use crate::accumulator::CompletedBatch;
 use crate::buffer_pool::BufferPool;
@@ -154,14 +154,14 @@ pub(super) fn leader_id_or_sentinel(state: &dyn EpochState) -> i32 {
 /// The leader's endpoint for a response, if the version has this field.
 pub(super) fn leader_endpoint(
     state: &dyn EpochState,
-    asker: &Asker,
+    context: &RequestContext,
     since_version: i16,
 ) -> Option<NodeEndpoint> {
     let leader = state
         .leader()
-        .filter(|_| asker.api_version >= since_version)?;
+        .filter(|_| context.api_version >= since_version)?;
     let endpoints = state.leader_endpoints();
-    let address = endpoints.address(&asker.listener_name)?.clone();
+    let address = endpoints.address(&context.listener_name)?.clone();
     Some(NodeEndpoint {
         node_id: leader.0,
         address,

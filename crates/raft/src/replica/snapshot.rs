@@ -123,7 +123,9 @@ impl Replica {
     ) -> Result<(), SnapshotWriterError> {
         let id = writer.id();
         let frozen = writer.freeze(disk, self.shared.config.clock.millis(now))?;
-        self.shared.buffers.passed_through(&frozen.buffer_steps);
+        self.shared
+            .buffers
+            .record_snapshot_use(&frozen.buffer_steps);
         let still_needed = match self.shared.rules.raft.voters_after_checkpoint {
             VotersAfterCheckpoint::LastInCheckpoint => id.offset - 1,
             VotersAfterCheckpoint::LastUpToEndOffset => id.offset,

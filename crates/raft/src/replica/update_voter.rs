@@ -6,8 +6,8 @@ use records::{NodeId, ReplicaKey};
 use releases::raft::{KRaftVersionUpgrade as UpgradeRule, UpdateVoterLeaderAddress};
 
 use super::Replica;
-use super::asker::Asker;
-use super::response::LeaderNews;
+use super::request_context::RequestContext;
+use super::response::LeaderHint;
 use super::shared::{Cx, Shared, leader_id_or_sentinel};
 use crate::message::{Errors, UpdateRaftVoterRequest, UpdateRaftVoterResponse};
 use crate::partition_state::is_reconfig_supported;
@@ -19,7 +19,7 @@ impl Replica {
     pub(super) fn handle_update_voter_request(
         &mut self,
         cx: &Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: UpdateRaftVoterRequest,
     ) -> Result<UpdateRaftVoterResponse, RaftFault> {
         let error = if self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -33,7 +33,7 @@ impl Replica {
         let leader_address = self
             .role
             .leader_endpoints()
-            .address(&asker.listener_name)
+            .address(&context.listener_name)
             .cloned();
         Ok(UpdateRaftVoterResponse {
             error_code: error,
@@ -59,13 +59,13 @@ impl Replica {
             (Some(_), Some(address)) => Endpoints::new([(listener, address)]),
             _ => Endpoints::empty(),
         };
-        let news = LeaderNews {
+        let hint = LeaderHint {
             leader,
             epoch: response.leader_epoch,
             endpoints,
         };
         let error = response.error_code;
-        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &news)? {
+        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &hint)? {
             return Ok(outcome);
         }
         if self.shared.rules.raft.kraft_version_upgrade == UpgradeRule::Absent {

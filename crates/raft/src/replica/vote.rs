@@ -2,12 +2,12 @@ use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::{Rules, mutant};
 
 use super::Replica;
-use super::asker::Asker;
 use super::mutants;
+use super::poll_outcome::RoleChange;
+use super::request_context::RequestContext;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
-use super::turn::RoleChange;
 use crate::RaftFault;
-use crate::election::VoteAnswer;
+use crate::election::VoteState;
 use crate::message::{Errors, Node, VotePartitionResponse, VoteRequest, VoteResponse};
 use crate::request_manager::ResponseOutcome;
 use crate::role::{Candidate, LogComparison, Prospective, Role, State, VoteKind};
@@ -17,7 +17,7 @@ impl Replica {
     pub(super) fn handle_vote_request(
         &mut self,
         cx: &mut Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &VoteRequest,
     ) -> Result<VoteResponse, RaftFault> {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
@@ -30,20 +30,20 @@ impl Replica {
             request.last_offset_epoch >= request.replica_epoch
         };
         if request.last_offset < 0 || request.last_offset_epoch < 0 || is_illegal_epoch {
-            return Ok(self.vote_response(asker, Errors::INVALID_REQUEST, false));
+            return Ok(self.vote_response(context, Errors::INVALID_REQUEST, false));
         }
         let (replica_id, epoch) = (request.replica_id, request.replica_epoch);
         if let Some(error) = self.validate_voter_only_request(replica_id, epoch) {
-            return Ok(self.vote_response(asker, error, false));
+            return Ok(self.vote_response(context, error, false));
         }
         if epoch > self.role.epoch() {
             self.transition_to_unattached(cx, epoch, None)?;
         }
         if !self.is_valid_voter_key(request.voter_id, request.voter_directory_id) {
-            return Ok(self.vote_response(asker, Errors::INVALID_VOTER_KEY, false));
+            return Ok(self.vote_response(context, Errors::INVALID_VOTER_KEY, false));
         }
         let granted = self.vote(cx, request)?;
-        Ok(self.vote_response(asker, Errors::NONE, granted))
+        Ok(self.vote_response(context, Errors::NONE, granted))
     }
 
     fn vote(&mut self, cx: &mut Cx<'_>, request: &VoteRequest) -> Result<bool, RaftFault> {
@@ -69,7 +69,12 @@ impl Replica {
         Ok(granted)
     }
 
-    fn vote_response(&self, asker: &Asker, error_code: Errors, vote_granted: bool) -> VoteResponse {
+    fn vote_response(
+        &self,
+        context: &RequestContext,
+        error_code: Errors,
+        vote_granted: bool,
+    ) -> VoteResponse {
         let partition = VotePartitionResponse {
             error_code,
             leader_id: leader_id_or_sentinel(&*self.role),
@@ -79,7 +84,7 @@ impl Replica {
         VoteResponse {
             error_code: Errors::NONE,
             partition: Some(partition),
-            node_endpoint: leader_endpoint(&*self.role, asker, 1),
+            node_endpoint: leader_endpoint(&*self.role, context, 1),
         }
     }
 
@@ -101,22 +106,22 @@ impl Replica {
         let Some(partition) = response.partition else {
             return Ok(ResponseOutcome::Failed);
         };
-        let news = self.shared.leader_news(
+        let hint = self.shared.leader_hint(
             partition.leader_id,
             partition.leader_epoch,
             response.node_endpoint.as_ref(),
         );
         let error = partition.error_code;
-        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &news)? {
+        if let Some(outcome) = self.maybe_handle_common_response(cx, error, &hint)? {
             return Ok(outcome);
         }
         if error != Errors::NONE {
             return Ok(ResponseOutcome::Failed);
         }
         let answer = if partition.vote_granted {
-            VoteAnswer::Granted
+            VoteState::Granted
         } else {
-            VoteAnswer::Rejected
+            VoteState::Rejected
         };
         self.record_vote(cx, NodeId(source.id), answer)?;
         Ok(ResponseOutcome::Handled)
@@ -126,7 +131,7 @@ impl Replica {
         &mut self,
         cx: &mut Cx<'_>,
         voter: NodeId,
-        answer: VoteAnswer,
+        answer: VoteState,
     ) -> Result<(), RaftFault> {
         tracing::debug!(%voter, epoch = self.role.epoch(), ?answer, "hears a vote");
         let change = match &mut self.role {
@@ -155,16 +160,16 @@ impl Prospective {
         &mut self,
         rules: &Rules,
         voter: NodeId,
-        answer: VoteAnswer,
+        answer: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
         let before = self.election.record(voter, answer);
         before.ok_or_else(|| not_a_voter(voter))?;
         Ok(match answer {
-            VoteAnswer::Granted => {
+            VoteState::Granted => {
                 let won = self.election.is_vote_granted() || mutant!(rules, OnePreVoteIsEnough);
                 won.then_some(RoleChange::Candidate)
             }
-            VoteAnswer::Rejected | VoteAnswer::Unrecorded => {
+            VoteState::Rejected | VoteState::Unrecorded => {
                 self.election.is_vote_rejected().then(|| self.loss(rules))
             }
         })
@@ -177,22 +182,22 @@ impl Candidate {
         shared: &mut Shared,
         cx: &Cx<'_>,
         voter: NodeId,
-        answer: VoteAnswer,
+        answer: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
         let before = self.election.answer(voter);
         let before = before.ok_or_else(|| not_a_voter(voter))?;
-        if before != VoteAnswer::Unrecorded && before != answer {
+        if before != VoteState::Unrecorded && before != answer {
             return Err(RaftFault::illegal(format!(
                 "voter {voter} changed its vote"
             )));
         }
         self.election.record(voter, answer);
         match answer {
-            VoteAnswer::Granted => {
+            VoteState::Granted => {
                 let elected = self.elected(shared.rules.raft.granting_voters_order);
                 return Ok(elected.map(RoleChange::Leader));
             }
-            VoteAnswer::Rejected | VoteAnswer::Unrecorded => self.after_rejection(shared, cx),
+            VoteState::Rejected | VoteState::Unrecorded => self.after_rejection(shared, cx),
         }
         Ok(None)
     }

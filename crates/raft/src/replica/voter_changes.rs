@@ -6,7 +6,7 @@ use records::{NodeId, ReplicaKey};
 use releases::mutant;
 
 use super::Replica;
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use super::shared::{Cx, Shared};
 use crate::buffer_pool::BufferPool;
 use crate::message::{
@@ -105,7 +105,7 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: AddRaftVoterRequest,
     ) -> Result<(), Refusal> {
         let invalid = |message: String| Refusal::because(Errors::INVALID_REQUEST, message);
@@ -140,7 +140,7 @@ impl Leader {
             voter_endpoints: request.listeners,
             ack_when_committed: request.ack_when_committed,
             timeout: Timer::new(cx.now_ms, sent.time_to_wait_ms),
-            token: Some(asker.token),
+            token: Some(context.token),
             last_offset: None,
         });
         Ok(())
@@ -213,7 +213,7 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         cx: &Cx<'_>,
-        asker: &Asker,
+        context: &RequestContext,
         request: &RemoveRaftVoterRequest,
     ) -> Result<(), Refusal> {
         let key = ReplicaKey::new(NodeId(request.voter_id), request.voter_directory_id);
@@ -230,7 +230,7 @@ impl Leader {
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &fewer);
         self.remove_voter = Some(RemoveVoter {
             timeout: Timer::new(cx.now_ms, timeout_ms),
-            token: asker.token,
+            token: context.token,
             last_offset,
         });
         if mutant!(shared.rules, RemovedVoterAnsweredEarly) {

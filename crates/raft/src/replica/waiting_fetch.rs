@@ -1,10 +1,10 @@
-use super::asker::Asker;
+use super::request_context::RequestContext;
 use crate::message::{FetchRequest, FetchResponse};
 
 /// A fetch that waits for new records.
 #[derive(Clone, Debug)]
 pub(super) struct WaitingFetch {
-    pub(super) asker: Asker,
+    pub(super) context: RequestContext,
     pub(super) request: FetchRequest,
     /// The response that is sent if there are no new records in time.
     pub(super) response: FetchResponse,

@@ -3,7 +3,7 @@ use records::{NodeId, ReplicaKey};
 
 use crate::Endpoints;
 
-/// The questions about the epoch that every role can answer.
+/// The state of the current epoch that every role exposes.
 ///
 /// Source: `4.4:raft/…/EpochState.java`.
 pub(crate) trait EpochState {

@@ -1,3 +1,4 @@
+use records::digest_text::Text as _;
 use records::{NodeId, ReplicaKey};
 
 use super::{EpochState, LogComparison, VoteKind};
@@ -60,8 +61,8 @@ impl Follower {
     pub(crate) fn update_high_watermark(&mut self, offset: i64) -> Result<bool, RaftFault> {
         if offset < 0 || self.high_watermark.is_some_and(|known| offset < known) {
             return Err(RaftFault::illegal(format!(
-                "the high watermark would go from {:?} to {offset}",
-                self.high_watermark
+                "the high watermark would go from {} to {offset}",
+                self.high_watermark.to_text()
             )));
         }
         let moved = self.high_watermark != Some(offset);

@@ -2,6 +2,7 @@ use std::collections::BTreeSet;
 
 use determinism::java::{HashTable, sort_as_immutable_set};
 use raft_log::log::LogPosition;
+use records::digest_text::Text as _;
 use records::{NodeId, ReplicaKey};
 use releases::raft::{CheckQuorum, CommitEpoch, LeaderOutsideVoters};
 use releases::{Mutants, Rules, Safeguard, mutant};
@@ -28,7 +29,7 @@ pub(crate) struct Leader {
     /// In the order of Kafka's map.
     observers: Vec<ReplicaState>,
     /// Maximum number of observers at the same time. It decides the size of Kafka's map of observers.
-    most_observers: usize,
+    peak_observers: usize,
     /// Voters that fetched since the last reset of the check-quorum timer.
     fetched_voters: BTreeSet<NodeId>,
     check_quorum_timer: Timer,
@@ -106,7 +107,7 @@ impl Leader {
             high_watermark_position: LogPosition::default(),
             voters: in_map_order(voters.collect()),
             observers: Vec::new(),
-            most_observers: 0,
+            peak_observers: 0,
             fetched_voters: BTreeSet::new(),
             resign_requested: false,
             accumulator,
@@ -165,8 +166,8 @@ impl Leader {
 
     fn add_observer(&mut self, state: ReplicaState) {
         self.observers.push(state);
-        self.most_observers = self.most_observers.max(self.observers.len());
-        let table = HashTable::new().holding(self.most_observers);
+        self.peak_observers = self.peak_observers.max(self.observers.len());
+        let table = HashTable::new().holding(self.peak_observers);
         table.sort(&mut self.observers, |state| state.key.hash_code());
     }
 
@@ -284,8 +285,8 @@ impl Leader {
         let state = self.replica_state_mut(local);
         if state.end_offset.is_some_and(|known| known > end_offset) {
             return Err(RaftFault::illegal(format!(
-                "the leader's end offset went from {:?} back to {end_offset}",
-                state.end_offset
+                "the leader's end offset went from {} back to {end_offset}",
+                state.end_offset.to_text()
             )));
         }
         state.end_offset = Some(end_offset);
@@ -317,7 +318,8 @@ impl Leader {
         let known = self.replica_state_mut(key).end_offset;
         if !self.start.rules.fetch_offset_may_go_back.is_present() && known > Some(fetch_offset) {
             return Err(RaftFault::illegal(format!(
-                "the fetch offset of {key} went from {known:?} back to {fetch_offset}"
+                "the fetch offset of {key} went from {} back to {fetch_offset}",
+                known.to_text()
             )));
         }
         self.replica_state_mut(key)

@@ -99,7 +99,7 @@ impl State {
     }
 }
 
-/// Gives access to the questions that every role can answer.
+/// Gives access to the state that all roles have in common.
 impl Deref for State {
     type Target = dyn EpochState;
 

@@ -32,7 +32,7 @@ impl VersionedRecord {
         VersionedRecord::new(version, record)
     }
 
-    /// The record of a real node for which this no-op record stands; `None` if kraftsim knows the type.
+    /// The unknown record that this no-op record wraps; `None` for any other record.
     #[doc(hidden)]
     pub fn carried(&self) -> Option<Carried<'_>> {
         let MetadataRecord::NoOp(record) = &self.record else {

@@ -3,7 +3,7 @@
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
 //! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
 //! of kraft.version depends on metadata.version 3.9-IV0.
-//! KAFKA-19719 removed this dependency, and the quirk of that number restores it.
+//! KAFKA-19719 removed this dependency, and the known bug of that number restores it.
 
 use super::feature_table::{Feature, FeatureLevel, FeatureTable};
 use super::metadata_version::MetadataChange::{self, Changed};

@@ -79,16 +79,16 @@ pub fn reduce_field<T: Wire>(
 pub fn read_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
-    at: &Path<'_>,
+    path: &Path<'_>,
     layout: Layout,
     reader: &mut Reader<'_>,
 ) -> Result<(), DecodeError> {
     if schema.tag.is_none() && schema.is_in(layout.version) {
         let from = reader.position();
-        let at = Path::Field(at, schema.name);
-        *value = T::read(&at, layout, reader)?;
+        let path = Path::Field(path, schema.name);
+        *value = T::read(&path, layout, reader)?;
         if reader.is_traced() {
-            found(value, schema, &at, layout, from, reader);
+            found(value, schema, &path, layout, from, reader);
         }
     }
     Ok(())
@@ -99,12 +99,12 @@ pub fn read_field<T: Wire>(
 fn found<T: Wire>(
     value: &T,
     schema: &FieldSchema,
-    at: &Path<'_>,
+    path: &Path<'_>,
     layout: Layout,
     from: usize,
     reader: &Reader<'_>,
 ) {
-    reader.found(at, from, schema.exposure.secrecy(), &|visitor| {
+    reader.found(path, from, schema.exposure.secrecy(), &|visitor| {
         value.visit(layout, visitor);
     });
 }
@@ -113,26 +113,26 @@ fn found<T: Wire>(
 pub fn read_tagged_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
-    at: &Path<'_>,
+    path: &Path<'_>,
     layout: Layout,
     position: usize,
     content: &mut Reader<'_>,
 ) -> Result<bool, DecodeError> {
-    let at = Path::Field(at, schema.name);
+    let path = Path::Field(path, schema.name);
     if !schema.is_in(layout.version) {
         // The generated readers of Kafka do the same.
         return Err(DecodeError::InvalidValue {
             position,
-            what: at.to_string(),
+            what: path.to_string(),
             expected: "a tag that this version has",
             found: format!("tag {}", schema.tag.unwrap_or_default()),
         });
     }
     let from = content.position();
-    *value = T::read(&at, layout, content)?;
-    content.finish(&at)?;
+    *value = T::read(&path, layout, content)?;
+    content.finish(&path)?;
     if content.is_traced() {
-        found(value, schema, &at, layout, from, content);
+        found(value, schema, &path, layout, from, content);
     }
     Ok(true)
 }
@@ -159,12 +159,12 @@ pub fn visit_field<T: Wire>(
 pub fn each_struct_of_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
-    at: &Path<'_>,
+    path: &Path<'_>,
     layout: Layout,
     callback: &mut EachStruct<'_>,
 ) {
     if schema.is_in(layout.version) {
-        value.each_struct(&Path::Field(at, schema.name), layout, callback);
+        value.each_struct(&Path::Field(path, schema.name), layout, callback);
     }
 }
 

@@ -16,7 +16,7 @@
 /// ```
 ///
 /// Without `default`, a field has the default value of its type. The fields are in the order of Kafka's schema. A
-/// field that later versions do not have is declared with `since 0 until 12`. A modifier may stand before the JSON
+/// field that later versions do not have is declared with `since 0 until 12`. A modifier may precede the JSON
 /// name. `ignorable`: a version without the field silently drops its value. (For all other fields, such a version can
 /// represent the struct only if the field has its default value.) `secret`: the field may contain a credential.
 /// `beside`: visitors do not see the field.
@@ -110,7 +110,7 @@ macro_rules! __message {
             }
 
             fn read_fields(
-                at: &$crate::wire::Path<'_>,
+                path: &$crate::wire::Path<'_>,
                 layout: $crate::wire::Layout,
                 reader: &mut $crate::wire::Reader<'_>,
             ) -> Result<Self, $crate::DecodeError> {
@@ -120,7 +120,7 @@ macro_rules! __message {
                     $crate::wire::read_field(
                         &mut message.$field,
                         $crate::wire::next_field(&mut schema),
-                        at,
+                        path,
                         layout,
                         reader,
                     )?;
@@ -133,7 +133,7 @@ macro_rules! __message {
                             return $crate::wire::read_tagged_field(
                                 &mut message.$field,
                                 field,
-                                at,
+                                path,
                                 layout,
                                 position,
                                 content,
@@ -142,7 +142,7 @@ macro_rules! __message {
                     )*
                     Ok(false)
                 };
-                let unknown = $crate::wire::read_tagged(at, layout.encoding, reader, known)?;
+                let unknown = $crate::wire::read_tagged(path, layout.encoding, reader, known)?;
                 message.unknown_tagged_fields = unknown;
                 Ok(message)
             }
@@ -182,7 +182,7 @@ macro_rules! __message {
 
             fn each_struct(
                 &mut self,
-                at: &$crate::wire::Path<'_>,
+                path: &$crate::wire::Path<'_>,
                 layout: $crate::wire::Layout,
                 callback: &mut $crate::wire::EachStruct<'_>,
             ) {
@@ -191,12 +191,12 @@ macro_rules! __message {
                     $crate::wire::each_struct_of_field(
                         &mut self.$field,
                         $crate::wire::next_field(&mut schema),
-                        at,
+                        path,
                         layout,
                         callback,
                     );
                 )*
-                callback(at, Self::SCHEMA, &mut self.unknown_tagged_fields);
+                callback(path, Self::SCHEMA, &mut self.unknown_tagged_fields);
             }
         }
     )*};

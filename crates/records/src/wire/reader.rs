@@ -48,13 +48,13 @@ impl<'a> Reader<'a> {
     /// Tells the trace that a field began at `from` and ends here.
     pub(crate) fn found(
         &self,
-        at: &Path<'_>,
+        path: &Path<'_>,
         from: usize,
         secrecy: Secrecy,
         show: &dyn Fn(&mut dyn Visitor),
     ) {
         if let Some(trace) = self.trace {
-            trace.field(at, from..self.position(), secrecy, show);
+            trace.field(path, from..self.position(), secrecy, show);
         }
     }
 
@@ -91,19 +91,19 @@ impl<'a> Reader<'a> {
 
     /// Checks that `len` bytes remain.
     #[inline]
-    fn expect(&self, at: &Path<'_>, len: u64) -> Result<(), DecodeError> {
+    fn expect(&self, path: &Path<'_>, len: u64) -> Result<(), DecodeError> {
         if len > self.remaining() as u64 {
-            return Err(self.ends_early(at, len));
+            return Err(self.ends_early(path, len));
         }
         Ok(())
     }
 
     /// This is a separate, rarely called function, so that `expect` stays small enough for inlining.
     #[cold]
-    fn ends_early(&self, at: &Path<'_>, len: u64) -> DecodeError {
+    fn ends_early(&self, path: &Path<'_>, len: u64) -> DecodeError {
         DecodeError::UnexpectedEnd {
             position: self.position(),
-            what: at.to_string(),
+            what: path.to_string(),
             expected: len,
             found: self.remaining(),
         }
@@ -111,16 +111,16 @@ impl<'a> Reader<'a> {
 
     /// The next `len` bytes.
     #[inline]
-    pub fn take(&mut self, at: &Path<'_>, len: u64) -> Result<&'a [u8], DecodeError> {
-        self.expect(at, len)?;
+    pub fn take(&mut self, path: &Path<'_>, len: u64) -> Result<&'a [u8], DecodeError> {
+        self.expect(path, len)?;
         let start = self.position;
         self.position += len as usize;
         Ok(&self.bytes[start..self.position])
     }
 
     /// The next `len` bytes. They share the caller's memory if possible.
-    pub fn take_bytes(&mut self, at: &Path<'_>, len: u64) -> Result<Bytes, DecodeError> {
-        let taken = self.take(at, len)?;
+    pub fn take_bytes(&mut self, path: &Path<'_>, len: u64) -> Result<Bytes, DecodeError> {
+        let taken = self.take(path, len)?;
         Ok(match self.shared {
             Some(shared) => shared.slice_ref(taken),
             None => Bytes::copy_from_slice(taken),
@@ -129,18 +129,18 @@ impl<'a> Reader<'a> {
 
     /// The next `N` bytes.
     #[inline]
-    pub fn array<const N: usize>(&mut self, at: &Path<'_>) -> Result<[u8; N], DecodeError> {
-        let taken = self.take(at, N as u64)?;
+    pub fn array<const N: usize>(&mut self, path: &Path<'_>) -> Result<[u8; N], DecodeError> {
+        let taken = self.take(path, N as u64)?;
         Ok(taken
             .try_into()
             .expect("take returns exactly as many bytes as were asked for"))
     }
 
     /// A reader for the next `len` bytes.
-    pub(crate) fn slice(&mut self, at: &Path<'_>, len: u64) -> Result<Reader<'a>, DecodeError> {
+    pub(crate) fn slice(&mut self, path: &Path<'_>, len: u64) -> Result<Reader<'a>, DecodeError> {
         let base = self.position();
         Ok(Reader {
-            bytes: self.take(at, len)?,
+            bytes: self.take(path, len)?,
             position: 0,
             base,
             shared: self.shared,
@@ -150,10 +150,10 @@ impl<'a> Reader<'a> {
     }
 
     /// An unsigned varint outside of the described fields.
-    pub(crate) fn number(&mut self, at: &Path<'_>) -> Result<u32, DecodeError> {
+    pub(crate) fn number(&mut self, path: &Path<'_>) -> Result<u32, DecodeError> {
         let from = self.position();
-        let value = self.uvarint(at)?;
-        self.found(at, from, Secrecy::Public, &|visitor| {
+        let value = self.uvarint(path)?;
+        self.found(path, from, Secrecy::Public, &|visitor| {
             visitor.integer(value.into());
         });
         Ok(value)
@@ -161,11 +161,11 @@ impl<'a> Reader<'a> {
 
     /// An unsigned varint of at most 32 bits.
     #[inline]
-    pub fn uvarint(&mut self, at: &Path<'_>) -> Result<u32, DecodeError> {
+    pub fn uvarint(&mut self, path: &Path<'_>) -> Result<u32, DecodeError> {
         let position = self.position();
         let mut value = 0_u64;
         for shift in (0..5).map(|group| group * 7) {
-            let [byte] = self.array(at)?;
+            let [byte] = self.array(path)?;
             value |= u64::from(byte & 0x7f) << shift;
             if byte & 0x80 == 0 {
                 // Kafka computes with 32 bits, so it drops the higher bits of the fifth byte.
@@ -174,7 +174,7 @@ impl<'a> Reader<'a> {
         }
         Err(DecodeError::InvalidValue {
             position,
-            what: at.to_string(),
+            what: path.to_string(),
             expected: "a varint of at most 5 bytes",
             found: "a longer one".to_owned(),
         })
@@ -183,31 +183,31 @@ impl<'a> Reader<'a> {
     /// The length of a string; `None` for null.
     pub(crate) fn text_len(
         &mut self,
-        at: &Path<'_>,
+        path: &Path<'_>,
         encoding: Encoding,
     ) -> Result<Option<usize>, DecodeError> {
         let position = self.position();
         let len = match encoding {
-            Encoding::Flexible => i64::from(self.uvarint(at)?) - 1,
-            Encoding::Plain => i16::from_be_bytes(self.array(at)?).into(),
+            Encoding::Flexible => i64::from(self.uvarint(path)?) - 1,
+            Encoding::Plain => i16::from_be_bytes(self.array(path)?).into(),
         };
-        checked_len(at, position, len)
+        checked_len(path, position, len)
     }
 
     /// The number of elements that follow, each with at least `min_size` bytes; `None` for null.
     pub(crate) fn count(
         &mut self,
-        at: &Path<'_>,
+        path: &Path<'_>,
         encoding: Encoding,
         min_size: usize,
     ) -> Result<Option<usize>, DecodeError> {
         let position = self.position();
         let len = match encoding {
-            Encoding::Flexible => i64::from(self.uvarint(at)?) - 1,
-            Encoding::Plain => i32::from_be_bytes(self.array(at)?).into(),
+            Encoding::Flexible => i64::from(self.uvarint(path)?) - 1,
+            Encoding::Plain => i32::from_be_bytes(self.array(path)?).into(),
         };
-        let len = checked_len(at, position, len)?;
-        self.expect(at, len.unwrap_or(0) as u64 * min_size as u64)?;
+        let len = checked_len(path, position, len)?;
+        self.expect(path, len.unwrap_or(0) as u64 * min_size as u64)?;
         Ok(len)
     }
 
@@ -224,13 +224,13 @@ impl<'a> Reader<'a> {
     }
 }
 
-fn checked_len(at: &Path<'_>, position: usize, len: i64) -> Result<Option<usize>, DecodeError> {
+fn checked_len(path: &Path<'_>, position: usize, len: i64) -> Result<Option<usize>, DecodeError> {
     match usize::try_from(len) {
         Ok(len) => Ok(Some(len)),
         Err(_) if len == -1 => Ok(None),
         Err(_) => Err(DecodeError::InvalidValue {
             position,
-            what: at.to_string(),
+            what: path.to_string(),
             expected: "a length of −1 or more",
             found: len.to_string(),
         }),

@@ -136,7 +136,7 @@ fn put(out: &mut Vec<u8>, (tag, content): (u32, &[u8])) {
 /// Reads the tagged fields of one struct, if the encoding has them. `known` reads the content of a tag that the
 /// schema defines, and returns whether it did so.
 pub fn read_tagged(
-    at: &Path<'_>,
+    path: &Path<'_>,
     encoding: Encoding,
     reader: &mut Reader<'_>,
     mut known: impl FnMut(u32, usize, &mut Reader<'_>) -> Result<bool, DecodeError>,
@@ -145,15 +145,15 @@ pub fn read_tagged(
     if encoding == Encoding::Plain {
         return Ok(unknown);
     }
-    let at = &Path::Field(at, "tagged fields");
-    let count = reader.number(at)?;
+    let path = &Path::Field(path, "tagged fields");
+    let count = reader.number(path)?;
     for _ in 0..count {
         let position = reader.position();
-        let tag = reader.uvarint(at)?;
-        let size = u64::from(reader.uvarint(at)?);
-        let mut content = reader.slice(at, size)?;
+        let tag = reader.uvarint(path)?;
+        let size = u64::from(reader.uvarint(path)?);
+        let mut content = reader.slice(path, size)?;
         if !known(tag, position, &mut content)? {
-            unknown.push(tag, content.take_bytes(at, size)?);
+            unknown.push(tag, content.take_bytes(path, size)?);
         }
     }
     Ok(unknown)

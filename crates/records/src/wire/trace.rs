@@ -9,7 +9,7 @@ pub trait FieldTrace: fmt::Debug {
     /// `bytes` is the range of the field in the bytes of the record, with its length. `show` shows the value to a visitor.
     fn field(
         &self,
-        at: &Path<'_>,
+        path: &Path<'_>,
         bytes: Range<usize>,
         secrecy: Secrecy,
         show: &dyn Fn(&mut dyn Visitor),

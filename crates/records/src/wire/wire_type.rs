@@ -31,7 +31,7 @@ pub trait Wire: Sized + PartialEq {
         out: &mut Vec<u8>,
     ) -> Result<(), EncodeError>;
     /// Reads a value and advances the reader.
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
     /// Shows the value to the visitor.
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor);
     /// Reduces the value to the content that a version can represent, as if it were written and read again.
@@ -52,21 +52,21 @@ pub trait NullableWire: Wire {
 
     /// Reads a value that may be null.
     fn read_nullable(
-        at: &Path<'_>,
+        path: &Path<'_>,
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Option<Self>, DecodeError>;
 
     /// Reads a value that must not be null.
     fn read_present(
-        at: &Path<'_>,
+        path: &Path<'_>,
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Self, DecodeError> {
         let position = reader.position();
-        Self::read_nullable(at, layout, reader)?.ok_or_else(|| DecodeError::InvalidValue {
+        Self::read_nullable(path, layout, reader)?.ok_or_else(|| DecodeError::InvalidValue {
             position,
-            what: at.to_string(),
+            what: path.to_string(),
             expected: "a value",
             found: "null".to_owned(),
         })
@@ -84,7 +84,7 @@ pub trait Described: Sized {
     fn write_fields(&self, layout: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError>;
     /// Reads the fields and advances the reader.
     fn read_fields(
-        at: &Path<'_>,
+        path: &Path<'_>,
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Self, DecodeError>;
@@ -93,11 +93,11 @@ pub trait Described: Sized {
     /// Reduces the fields to the content that a version can represent, as if they were written and read again.
     fn reduce(&mut self, version: i16) -> Result<(), EncodeError>;
     /// Calls the callback for the structs among the fields, then for this struct.
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);
+    fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>);
 }
 
 /// Minimum number of bytes of a value with a length.
-fn least(plain: usize, layout: Layout) -> usize {
+fn length_prefix_size(plain: usize, layout: Layout) -> usize {
     match layout.encoding {
         Encoding::Plain => plain,
         Encoding::Flexible => 1,
@@ -118,8 +118,8 @@ macro_rules! fixed_width {
                 Ok(())
             }
 
-            fn read(at: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-                Ok(Self::from_be_bytes(reader.array(at)?))
+            fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+                Ok(Self::from_be_bytes(reader.array(path)?))
             }
 
             fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
@@ -151,8 +151,8 @@ impl Wire for bool {
         Ok(())
     }
 
-    fn read(at: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        let [byte] = reader.array(at)?;
+    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        let [byte] = reader.array(path)?;
         Ok(byte != 0)
     }
 
@@ -173,8 +173,8 @@ impl Wire for Float64 {
         Ok(())
     }
 
-    fn read(at: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Ok(Self::from_bits(u64::from_be_bytes(reader.array(at)?)))
+    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(Self::from_bits(u64::from_be_bytes(reader.array(path)?)))
     }
 
     fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
@@ -194,8 +194,8 @@ impl Wire for Uuid {
         Ok(())
     }
 
-    fn read(at: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Ok(Uuid::from_bytes(reader.array(at)?))
+    fn read(path: &Path<'_>, _: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Ok(Uuid::from_bytes(reader.array(path)?))
     }
 
     fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
@@ -212,7 +212,7 @@ macro_rules! text {
             const KIND: FieldKind = FieldKind::String;
 
             fn min_size(layout: Layout) -> usize {
-                least(2, layout)
+                length_prefix_size(2, layout)
             }
 
             fn write(&self, field: &'static str, layout: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError> {
@@ -228,8 +228,8 @@ macro_rules! text {
                 Ok(())
             }
 
-            fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-                Self::read_present(at, layout, reader)
+            fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+                Self::read_present(path, layout, reader)
             }
 
             fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
@@ -243,11 +243,11 @@ macro_rules! text {
             const PLAIN_NULL: usize = 2;
 
             fn read_nullable(
-                at: &Path<'_>,
+                path: &Path<'_>,
                 layout: Layout,
                 reader: &mut Reader<'_>,
             ) -> Result<Option<Self>, DecodeError> {
-                Ok(read_text(at, layout, reader)?.map(Self::from))
+                Ok(read_text(path, layout, reader)?.map(Self::from))
             }
         }
     )*};
@@ -256,17 +256,17 @@ macro_rules! text {
 text! { String, Arc<str> }
 
 fn read_text<'a>(
-    at: &Path<'_>,
+    path: &Path<'_>,
     layout: Layout,
     reader: &mut Reader<'a>,
 ) -> Result<Option<&'a str>, DecodeError> {
     let position = reader.position();
-    let Some(len) = reader.text_len(at, layout.encoding)? else {
+    let Some(len) = reader.text_len(path, layout.encoding)? else {
         return Ok(None);
     };
     let invalid = |position, expected, found| DecodeError::InvalidValue {
         position,
-        what: at.to_string(),
+        what: path.to_string(),
         expected,
         found,
     };
@@ -275,7 +275,7 @@ fn read_text<'a>(
         return Err(invalid(position, expected, format!("one of {len}")));
     }
     let start = reader.position();
-    let bytes = reader.take(at, len as u64)?;
+    let bytes = reader.take(path, len as u64)?;
     std::str::from_utf8(bytes).map(Some).map_err(|error| {
         let valid = error.valid_up_to();
         invalid(
@@ -290,7 +290,7 @@ impl Wire for Bytes {
     const KIND: FieldKind = FieldKind::Bytes;
 
     fn min_size(layout: Layout) -> usize {
-        least(4, layout)
+        length_prefix_size(4, layout)
     }
 
     fn write(
@@ -304,8 +304,8 @@ impl Wire for Bytes {
         Ok(())
     }
 
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Self::read_present(at, layout, reader)
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Self::read_present(path, layout, reader)
     }
 
     fn visit(&self, _: Layout, visitor: &mut dyn Visitor) {
@@ -317,12 +317,12 @@ impl NullableWire for Bytes {
     const PLAIN_NULL: usize = 4;
 
     fn read_nullable(
-        at: &Path<'_>,
+        path: &Path<'_>,
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Option<Self>, DecodeError> {
-        match reader.count(at, layout.encoding, 1)? {
-            Some(len) => reader.take_bytes(at, len as u64).map(Some),
+        match reader.count(path, layout.encoding, 1)? {
+            Some(len) => reader.take_bytes(path, len as u64).map(Some),
             None => Ok(None),
         }
     }
@@ -332,7 +332,7 @@ impl<T: Element> Wire for Vec<T> {
     const KIND: FieldKind = FieldKind::Array(&T::KIND);
 
     fn min_size(layout: Layout) -> usize {
-        least(4, layout)
+        length_prefix_size(4, layout)
     }
 
     fn write(
@@ -346,8 +346,8 @@ impl<T: Element> Wire for Vec<T> {
             .try_for_each(|element| element.write(field, layout, out))
     }
 
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Self::read_present(at, layout, reader)
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Self::read_present(path, layout, reader)
     }
 
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor) {
@@ -363,9 +363,9 @@ impl<T: Element> Wire for Vec<T> {
             .try_for_each(|element| element.reduce(version))
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
+    fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
         for (index, element) in self.iter_mut().enumerate() {
-            element.each_struct(&Path::Element(at, index), layout, callback);
+            element.each_struct(&Path::Element(path, index), layout, callback);
         }
     }
 }
@@ -374,16 +374,16 @@ impl<T: Element> NullableWire for Vec<T> {
     const PLAIN_NULL: usize = 4;
 
     fn read_nullable(
-        at: &Path<'_>,
+        path: &Path<'_>,
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Option<Self>, DecodeError> {
-        let Some(len) = reader.count(at, layout.encoding, T::min_size(layout))? else {
+        let Some(len) = reader.count(path, layout.encoding, T::min_size(layout))? else {
             return Ok(None);
         };
         let mut elements = Vec::with_capacity(len.min(FIRST_CAPACITY));
         for index in 0..len {
-            elements.push(T::read(&Path::Element(at, index), layout, reader)?);
+            elements.push(T::read(&Path::Element(path, index), layout, reader)?);
         }
         Ok(Some(elements))
     }
@@ -410,8 +410,8 @@ impl<T: NullableWire> Wire for Option<T> {
         Ok(())
     }
 
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        T::read_nullable(at, layout, reader)
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        T::read_nullable(path, layout, reader)
     }
 
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor) {
@@ -425,9 +425,9 @@ impl<T: NullableWire> Wire for Option<T> {
         self.iter_mut().try_for_each(|value| value.reduce(version))
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
+    fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
         if let Some(value) = self {
-            value.each_struct(at, layout, callback);
+            value.each_struct(path, layout, callback);
         }
     }
 }
@@ -443,8 +443,8 @@ impl<T: Described + PartialEq> Wire for T {
         self.write_fields(layout, out)
     }
 
-    fn read(at: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
-        Self::read_fields(at, layout, reader)
+    fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
+        Self::read_fields(path, layout, reader)
     }
 
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor) {
@@ -455,8 +455,8 @@ impl<T: Described + PartialEq> Wire for T {
         Described::reduce(self, version)
     }
 
-    fn each_struct(&mut self, at: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
-        Described::each_struct(self, at, layout, callback);
+    fn each_struct(&mut self, path: &Path<'_>, layout: Layout, callback: &mut EachStruct<'_>) {
+        Described::each_struct(self, path, layout, callback);
     }
 }
 

@@ -316,7 +316,7 @@ fn defaults_match_every_row() {
 }
 
 #[test]
-fn names_mean_what_the_tool_makes_of_them() {
+fn version_names_resolve_as_in_the_tool() {
     use records::feature::Line::{V3_9, V4_0, V4_1, V4_4};
     let level = |line, text| {
         FeatureTable::of(line)

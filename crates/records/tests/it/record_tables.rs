@@ -116,11 +116,11 @@ fn metadata_record_schemas_match_every_row() {
 fn type_names_are_the_names_in_capitals() {
     for kind in RecordKind::ALL {
         let mut capitals = String::new();
-        for letter in kind.name().chars() {
-            if letter.is_ascii_uppercase() && !capitals.is_empty() {
+        for character in kind.name().chars() {
+            if character.is_ascii_uppercase() && !capitals.is_empty() {
                 capitals.push('_');
             }
-            capitals.push(letter.to_ascii_uppercase());
+            capitals.push(character.to_ascii_uppercase());
         }
         assert_eq!(kind.type_name(), capitals);
     }

@@ -191,7 +191,7 @@ fn for_every_kind(check: impl Fn(&[u8]) -> Result<(), TestCaseError>) {
 }
 
 #[test]
-fn every_record_in_every_version_comes_back() {
+fn every_record_round_trips_in_every_version() {
     for_every_kind(|bytes| {
         let record = VersionedRecord::decode(bytes)
             .map_err(|error| TestCaseError::fail(error.to_string()))?;
@@ -207,7 +207,7 @@ fn every_record_in_every_version_comes_back() {
 }
 
 #[test]
-fn every_cut_is_refused() {
+fn truncated_records_are_rejected() {
     for_every_kind(|bytes| {
         for len in 0..bytes.len() {
             let cut = VersionedRecord::decode(&bytes[..len]);
@@ -226,7 +226,7 @@ fn every_cut_is_refused() {
 }
 
 #[test]
-fn every_default_record_comes_back() {
+fn default_records_round_trip() {
     for (kind, version) in kinds_and_versions() {
         let record = VersionedRecord {
             version,
@@ -244,7 +244,7 @@ fn every_default_record_comes_back() {
 }
 
 #[test]
-fn every_control_record_comes_back() {
+fn control_records_round_trip() {
     for &kind in ControlKind::ALL {
         for version in 0..=kind.newest_version() {
             let key = [&[0, 0][..], &kind.type_id().to_be_bytes()].concat();
@@ -298,8 +298,8 @@ fn beyond(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
 fn value_of<'a>(json: &'a str, name: &str) -> Option<&'a str> {
     let start = json.find(&format!("\"{name}\":"))? + name.len() + 3;
     let mut depth = 0;
-    let end = json[start..].find(|letter| {
-        match letter {
+    let end = json[start..].find(|character| {
+        match character {
             '[' | '{' => depth += 1,
             ']' | '}' if depth > 0 => depth -= 1,
             ',' | '}' => return depth == 0,
@@ -385,7 +385,7 @@ proptest! {
     }
 
     #[test]
-    fn uuids_come_back(bytes in any::<[u8; 16]>()) {
+    fn uuids_round_trip(bytes in any::<[u8; 16]>()) {
         let uuid = Uuid::from_bytes(bytes);
         prop_assert_eq!(uuid.to_string().parse(), Ok(uuid));
         prop_assert_eq!(uuid.to_string().len(), 22);

@@ -157,7 +157,7 @@ fn unknown_tags_must_ascend_and_stay_unknown() {
 }
 
 #[test]
-fn what_cannot_be_written_says_why() {
+fn encoding_errors_name_their_cause() {
     let mut out = Vec::new();
     let long = metadata::TopicRecord {
         name: "x".repeat(32_768),

@@ -1,16 +1,16 @@
-//! Rules in which a patch release differs from its line, and for which there is no [`Quirk`](super::Quirk).
+//! Rules in which a patch release differs from its line, and for which there is no [`KnownBug`](super::KnownBug).
 
 use crate::raft::EmptyAppend;
 use crate::replication::{CordonedAssignment, LastKnownLeaderNote};
 use crate::storage::FormatKRaftVersion;
 use crate::{Release, Rules};
 
-/// One rule of one release. Unlike a quirk, it cannot be removed, or added to another release.
+/// One rule of one release. Unlike a known bug, it cannot be removed, or added to another release.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Patch {
     pub release: Release,
-    /// The rule, as `room.field`.
+    /// The affected rule, as `component.field`.
     pub field: &'static str,
     /// The change in Kafka that causes the difference.
     pub source: &'static str,
@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_patch_changes_its_rule_and_survives_changes_of_the_quirks() {
+    fn a_patch_changes_its_rule_and_survives_changes_of_known_bugs() {
         for patch in PATCHES {
             let row = |rules: &Rules| {
                 let mut rows = rules.rows().into_iter();

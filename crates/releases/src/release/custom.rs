@@ -46,7 +46,7 @@ impl Release {
         CustomRelease::interned(base, changes, name, None)
     }
 
-    /// The one of [`Release::ALL`] that it is, or whose rules it changes.
+    /// The release of [`Release::ALL`] on which this one is based; `self` unless it is custom.
     #[must_use]
     pub const fn base(self) -> Release {
         match self {

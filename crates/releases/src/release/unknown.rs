@@ -12,7 +12,7 @@ const OLDEST_READABLE: (u32, u32) = (3, 3);
 pub struct UnknownRelease {
     /// The given name.
     pub given: String,
-    /// The release with the most similar name. It is meant only if [`Self::not_modelled`] is `None`.
+    /// The release with the most similar name. Suggest it only if [`Self::not_modelled`] is `None`.
     pub nearest: Release,
 }
 

@@ -26,18 +26,21 @@ pub(super) fn unused<T: Debug + Default + PartialEq>(field: &str, value: T) -> R
 
 /// Checks that the results are about exactly the parts of the request. A part without a result would look like a success.
 pub(super) fn same_parts<K: Debug + Ord>(
-    asked: impl IntoIterator<Item = K>,
+    requested: impl IntoIterator<Item = K>,
     answered: impl IntoIterator<Item = K>,
 ) -> Read<()> {
-    let (asked, answered) = (BTreeSet::from_iter(asked), BTreeSet::from_iter(answered));
-    if let Some(missing) = asked.difference(&answered).next() {
+    let (requested, answered) = (
+        BTreeSet::from_iter(requested),
+        BTreeSet::from_iter(answered),
+    );
+    if let Some(missing) = requested.difference(&answered).next() {
         return Err(DecodeError::Content {
             field: "results".to_owned(),
             expected: "a result for each part of the request",
             found: format!("none for {missing:?}"),
         });
     }
-    match answered.difference(&asked).next() {
+    match answered.difference(&requested).next() {
         Some(other) => Err(unexpected("results", "only parts of the request", other)),
         None => Ok(()),
     }

@@ -31,12 +31,12 @@ const FIRST_WITH_COUNTS: i16 = 5;
 
 /// The results in the order of the response, unless the whole request has failed.
 fn outcomes<'a, K: Debug + Ord + 'a>(
-    asked: impl IntoIterator<Item = &'a K>,
+    request: impl IntoIterator<Item = &'a K>,
     parts: Vec<(K, Status)>,
     refusal: Option<Errors>,
 ) -> Result<Outcomes<K>, Failure> {
-    let asked: Vec<&K> = asked.into_iter().collect();
-    same_parts(asked, parts.iter().map(|(key, _)| key))?;
+    let request: Vec<&K> = request.into_iter().collect();
+    same_parts(request, parts.iter().map(|(key, _)| key))?;
     repeated(parts.iter().map(|(_, status)| status), refusal)?;
     let read = |(key, status): (K, Status)| Ok((key, status.of_part()?));
     parts.into_iter().map(read).collect()
@@ -60,15 +60,18 @@ fn in_order<'a, T>(
 }
 
 pub(super) fn created_topics(
-    asked: &CreateTopics,
+    request: &CreateTopics,
     form: &CreateTopicsResponse,
     version: i16,
 ) -> Answer {
-    let names = || asked.topics.iter().map(|it| &it.topic.name);
-    let parts = form.topics.iter().map(|it| (it.name.clone(), status!(it)));
+    let names = || request.topics.iter().map(|topic| &topic.topic.name);
+    let parts = form
+        .topics
+        .iter()
+        .map(|topic| (topic.name.clone(), status!(topic)));
     let results = outcomes(names(), parts.collect(), TOO_LARGE)?;
     let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
-    for topic in &asked.topics {
+    for topic in &request.topics {
         by_name.entry(&topic.topic.name).or_default().push(topic);
     }
     let mut created = Vec::new();
@@ -90,15 +93,15 @@ pub(super) fn created_topics(
 }
 
 fn properties(
-    asked: &ConfiguredTopic,
+    request: &ConfiguredTopic,
     form: &CreatedTopicForm,
     version: i16,
 ) -> Read<TopicProperties> {
     unused("topics.topicConfigErrorCode", form.topic_config_error_code)?;
-    let (partitions, factor) = match asked.assignments.first() {
+    let (partitions, factor) = match request.assignments.first() {
         _ if version >= FIRST_WITH_COUNTS => (form.num_partitions, form.replication_factor.into()),
-        Some((_, replicas)) => (asked.assignments.len() as i32, replicas.len() as i32),
-        None => (asked.topic.partitions, asked.topic.replication_factor),
+        Some((_, replicas)) => (request.assignments.len() as i32, replicas.len() as i32),
+        None => (request.topic.partitions, request.topic.replication_factor),
     };
     let count = |field, count: i32| {
         usize::try_from(count).map_err(|_| unexpected(field, "a known number", count))
@@ -138,53 +141,64 @@ fn effective_config(form: &CreatedConfig) -> Read<EffectiveConfig> {
 
 /// Kafka shuffles these results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
 pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> Answer {
-    let parts = form.responses.iter().map(|it| match &it.name {
-        Some(name) => Ok((name.clone(), status!(it))),
-        None => Err(unexpected("responses.name", "a name", &it.name)),
+    let parts = form.responses.iter().map(|topic| match &topic.name {
+        Some(name) => Ok((name.clone(), status!(topic))),
+        None => Err(unexpected("responses.name", "a name", &topic.name)),
     });
     let results = outcomes(names, parts.collect::<Read<_>>()?, None)?;
     Ok(ControllerResponse::TopicsDeleted(in_order(names, results)?))
 }
 
 pub(super) fn created_partitions(
-    asked: &CreatePartitions,
+    request: &CreatePartitions,
     form: &CreatePartitionsResponse,
 ) -> Answer {
-    let names = asked.topics.iter().map(|it| &it.topic);
-    let parts = form.results.iter().map(|it| (it.name.clone(), status!(it)));
+    let names = request.topics.iter().map(|topic| &topic.topic);
+    let parts = form
+        .results
+        .iter()
+        .map(|result| (result.name.clone(), status!(result)));
     outcomes(names, parts.collect(), TOO_LARGE).map(ControllerResponse::PartitionsCreated)
 }
 
 fn resource_outcomes(
-    asked: &[&ConfigResource],
+    request: &[&ConfigResource],
     form: &IncrementalAlterConfigsResponse,
     refusal: Option<Errors>,
 ) -> Result<Outcomes<ConfigResource>, Failure> {
-    let parts = form.responses.iter().map(|it| {
-        let mut kinds = asked.iter().map(|resource| resource.kind);
-        let kind = kinds.find(|kind| *kind as i8 == it.resource_type);
+    let parts = form.responses.iter().map(|result| {
+        let mut kinds = request.iter().map(|resource| resource.kind);
+        let kind = kinds.find(|kind| *kind as i8 == result.resource_type);
         let kind = kind.ok_or_else(|| {
             let expected = "a type from the request";
-            unexpected("responses.resourceType", expected, it.resource_type)
+            unexpected("responses.resourceType", expected, result.resource_type)
         })?;
-        let name = it.resource_name.clone();
-        Ok((ConfigResource { kind, name }, status!(it)))
+        let name = result.resource_name.clone();
+        Ok((ConfigResource { kind, name }, status!(result)))
     });
-    outcomes(asked.iter().copied(), parts.collect::<Read<_>>()?, refusal)
+    outcomes(
+        request.iter().copied(),
+        parts.collect::<Read<_>>()?,
+        refusal,
+    )
 }
 
-pub(super) fn set_configs(asked: &SetConfigs, form: &IncrementalAlterConfigsResponse) -> Answer {
-    let results = resource_outcomes(&[&asked.resource], form, None)?;
+pub(super) fn set_configs(request: &SetConfigs, form: &IncrementalAlterConfigsResponse) -> Answer {
+    let results = resource_outcomes(&[&request.resource], form, None)?;
     let [(resource, outcome)] = <[_; 1]>::try_from(results)
         .map_err(|all| unexpected("responses", "one result", all.len()))?;
     Ok(ControllerResponse::Configs { resource, outcome })
 }
 
 pub(super) fn altered_configs(
-    asked: &AlterConfigs,
+    request: &AlterConfigs,
     form: &IncrementalAlterConfigsResponse,
 ) -> Answer {
-    let resources: Vec<_> = asked.resources.iter().map(|(it, _)| it).collect();
+    let resources: Vec<_> = request
+        .resources
+        .iter()
+        .map(|(resource, _)| resource)
+        .collect();
     resource_outcomes(&resources, form, TOO_LARGE).map(ControllerResponse::ConfigsAltered)
 }
 
@@ -198,19 +212,19 @@ fn by_position(
     outcomes(&positions, parts.enumerate().collect(), refusal)
 }
 
-pub(super) fn created_acls(asked: &[AclBinding], form: &CreateAclsResponse) -> Answer {
-    let parts = form.results.iter().map(|it| status!(it));
-    let results = by_position(asked.len(), parts, TOO_LARGE)?;
+pub(super) fn created_acls(request: &[AclBinding], form: &CreateAclsResponse) -> Answer {
+    let parts = form.results.iter().map(|result| status!(result));
+    let results = by_position(request.len(), parts, TOO_LARGE)?;
     let results = results.into_iter().map(|(_, outcome)| outcome);
     Ok(ControllerResponse::AclsCreated(results.collect()))
 }
 
-pub(super) fn deleted_acls(asked: &[AclFilter], form: &DeleteAclsResponse) -> Answer {
+pub(super) fn deleted_acls(request: &[AclFilter], form: &DeleteAclsResponse) -> Answer {
     // A valid filter gets this code only if the whole request matches too many ACLs.
-    let too_many = asked.iter().any(is_valid);
+    let too_many = request.iter().any(is_valid);
     let too_many = too_many.then_some(Errors::INVALID_REQUEST);
-    let parts = form.filter_results.iter().map(|it| status!(it));
-    let results = by_position(asked.len(), parts, too_many)?;
+    let parts = form.filter_results.iter().map(|result| status!(result));
+    let results = by_position(request.len(), parts, too_many)?;
     let read = results.into_iter().map(|(position, outcome)| {
         let matching = &form.filter_results[position].matching_acls;
         Ok(match outcome {
@@ -234,34 +248,41 @@ fn is_valid(filter: &AclFilter) -> bool {
         && Release::ALL.into_iter().all(knows_operation)
 }
 
-fn deleted_acl(it: &DeleteAclsMatchingAcl) -> Read<AclBinding> {
-    unused("filterResults.matchingAcls.errorCode", it.error_code)?;
-    let (principal, host) = (it.principal.clone(), it.host.clone());
+fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> Read<AclBinding> {
+    unused("filterResults.matchingAcls.errorCode", acl.error_code)?;
+    let (principal, host) = (acl.principal.clone(), acl.host.clone());
     Ok(Acl::new(
-        (it.resource_type, it.resource_name.clone(), it.pattern_type),
-        (principal, host, it.operation, it.permission_type),
+        (
+            acl.resource_type,
+            acl.resource_name.clone(),
+            acl.pattern_type,
+        ),
+        (principal, host, acl.operation, acl.permission_type),
     ))
 }
 
 pub(super) fn altered_quotas(
-    asked: &AlterClientQuotas,
+    request: &AlterClientQuotas,
     form: &AlterClientQuotasResponse,
 ) -> Answer {
     let parts = form.entries.iter().map(|entry| {
         let names = entry.entity.iter();
-        let entity = names.map(|it| (it.entity_type.clone(), it.entity_name.clone()));
+        let entity = names.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
         (entity.collect::<QuotaEntity>(), status!(entry))
     });
-    let entities = asked.entries.iter().map(|(entity, _)| entity);
+    let entities = request.entries.iter().map(|(entity, _)| entity);
     outcomes(entities, parts.collect(), TOO_LARGE).map(ControllerResponse::ClientQuotasAltered)
 }
 
 pub(super) fn altered_credentials(
-    asked: &AlterScramCredentials,
+    request: &AlterScramCredentials,
     form: &AlterUserScramCredentialsResponse,
 ) -> Answer {
-    let deleted = asked.deletions.iter().map(|(user, _)| user);
-    let users = deleted.chain(asked.upsertions.iter().map(|it| &it.user));
-    let parts = form.results.iter().map(|it| (it.user.clone(), status!(it)));
+    let deleted = request.deletions.iter().map(|(user, _)| user);
+    let users = deleted.chain(request.upsertions.iter().map(|upsertion| &upsertion.user));
+    let parts = form
+        .results
+        .iter()
+        .map(|result| (result.user.clone(), status!(result)));
     outcomes(users, parts.collect(), None).map(ControllerResponse::ScramCredentialsAltered)
 }

@@ -1,4 +1,4 @@
-//! From the frame of a response to the payload that a modelled node would send.
+//! Converts a response frame to the payload that a modelled node would send.
 
 mod content;
 mod content_results;
@@ -17,11 +17,11 @@ use self::outcome::{other_api, outcome};
 use super::WireFault;
 use crate::controller::ControllerRequest;
 use crate::message::{ApiKey, ApiVersionsResponseForm, Errors};
-use crate::payload::{Payload, ToldFeatures};
+use crate::payload::{FinalizedFeatures, Payload};
 use crate::wire::frame::{Frame, ResponseHeader};
 use crate::wire::{Api, DecodeError, Message};
 
-/// The payload that a modelled node would send in place of `frame`, a response without its size. It answers `request`, which was
+/// The payload that a modelled node would send in place of `frame`, a response without its size prefix. It answers `request`, which was
 /// sent as `api` in `version`. The payload has the number of `request`, whatever the correlation id of the frame is.
 ///
 /// Errors keep their code. An error whose variant of [`RequestError`](crate::controller::RequestError) needs more than the wire
@@ -37,7 +37,8 @@ pub fn reply(
     frame: &Bytes,
 ) -> Result<Payload, WireFault> {
     let read = Frame::<ResponseHeader>::decode(api, version, frame)?;
-    let payload = without_unknown_fields(read).and_then(|it| payload(request, it, version, frame));
+    let payload =
+        without_unknown_fields(read).and_then(|message| payload(request, message, version, frame));
     Ok(payload.map_err(|mut error| {
         if let DecodeError::Content { field, .. } = &mut error {
             *field = format!("{}.{field}", api.response());
@@ -78,7 +79,7 @@ fn payload(request: &Payload, response: Message, version: i16, frame: &Bytes) ->
         {
             Payload::Features {
                 number: *number,
-                features: told_features(version, frame)?,
+                features: finalized_features(version, frame)?,
             }
         }
         (
@@ -110,7 +111,7 @@ fn payload(request: &Payload, response: Message, version: i16, frame: &Bytes) ->
 }
 
 /// Reads the frame again, because raft's type for this response does not keep the finalized features.
-fn told_features(version: i16, frame: &Bytes) -> Read<ToldFeatures> {
+fn finalized_features(version: i16, frame: &Bytes) -> Read<FinalizedFeatures> {
     let api = Api::from(ApiKey::ApiVersions);
     let layout = Layout::of(version, api.first_flexible_version());
     // In every version of this API, the header is only the correlation id.
@@ -133,5 +134,5 @@ fn told_features(version: i16, frame: &Bytes) -> Read<ToldFeatures> {
         }
     }
     let epoch = Some(form.finalized_features_epoch).filter(|epoch| *epoch != -1);
-    Ok(ToldFeatures { epoch, levels })
+    Ok(FinalizedFeatures { epoch, levels })
 }

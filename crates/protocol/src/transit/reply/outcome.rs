@@ -1,4 +1,4 @@
-//! From the form of a response to the outcome of its request (`4.4:core/…/server/ControllerApis.scala`).
+//! Converts a wire response to the typed outcome of its request (`4.4:core/…/server/ControllerApis.scala`).
 
 use super::content::{Read, same_parts, unexpected, unused};
 use super::content_results::{
@@ -8,8 +8,8 @@ use super::content_results::{
 use super::partition_results::{altered, assigned, elected, reassigned};
 use super::status::{Answer, Failure, Status, status};
 use crate::controller::{
-    BrokerHeartbeat, BrokerWish, ControllerRequest, ControllerResponse, HeartbeatReply,
-    RequestError, UpdateFeatures,
+    BrokerHeartbeat, ControllerRequest, ControllerResponse, HeartbeatReply, RequestError,
+    RequestedBrokerState, UpdateFeatures,
 };
 use crate::message::Errors;
 use crate::wire::controller_rpc::{
@@ -80,38 +80,42 @@ fn answer(request: &ControllerRequest, response: &ControllerMessage, version: i1
     use ControllerMessage as Form;
     use ControllerRequest as Req;
     match (request, response) {
-        (Req::CreateTopics(it), Form::CreateTopicsResponse(form)) => {
-            created_topics(&it.as_slice().into(), form, version)
+        (Req::CreateTopics(body), Form::CreateTopicsResponse(form)) => {
+            created_topics(&body.as_slice().into(), form, version)
         }
-        (Req::CreateConfiguredTopics(it), Form::CreateTopicsResponse(form)) => {
-            created_topics(it, form, version)
+        (Req::CreateConfiguredTopics(body), Form::CreateTopicsResponse(form)) => {
+            created_topics(body, form, version)
         }
-        (Req::DeleteTopics(it), Form::DeleteTopicsResponse(form)) => deleted_topics(it, form),
-        (Req::CreatePartitions(it), Form::CreatePartitionsResponse(form)) => {
-            created_partitions(it, form)
+        (Req::DeleteTopics(body), Form::DeleteTopicsResponse(form)) => deleted_topics(body, form),
+        (Req::CreatePartitions(body), Form::CreatePartitionsResponse(form)) => {
+            created_partitions(body, form)
         }
-        (Req::SetConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => set_configs(it, form),
-        (Req::AlterConfigs(it), Form::IncrementalAlterConfigsResponse(form)) => {
-            altered_configs(it, form)
+        (Req::SetConfigs(body), Form::IncrementalAlterConfigsResponse(form)) => {
+            set_configs(body, form)
         }
-        (Req::CreateAcls(it), Form::CreateAclsResponse(form)) => created_acls(it, form),
-        (Req::DeleteAcls(it), Form::DeleteAclsResponse(form)) => deleted_acls(it, form),
-        (Req::AlterClientQuotas(it), Form::AlterClientQuotasResponse(form)) => {
-            altered_quotas(it, form)
+        (Req::AlterConfigs(body), Form::IncrementalAlterConfigsResponse(form)) => {
+            altered_configs(body, form)
         }
-        (Req::AlterScramCredentials(it), Form::AlterUserScramCredentialsResponse(form)) => {
-            altered_credentials(it, form)
+        (Req::CreateAcls(body), Form::CreateAclsResponse(form)) => created_acls(body, form),
+        (Req::DeleteAcls(body), Form::DeleteAclsResponse(form)) => deleted_acls(body, form),
+        (Req::AlterClientQuotas(body), Form::AlterClientQuotasResponse(form)) => {
+            altered_quotas(body, form)
         }
-        (Req::ElectLeaders(it), Form::ElectLeadersResponse(form)) => elected(it, form, version),
-        (Req::Reassign(it), Form::AlterPartitionReassignmentsResponse(form)) => {
-            reassigned(it, form)
+        (Req::AlterScramCredentials(body), Form::AlterUserScramCredentialsResponse(form)) => {
+            altered_credentials(body, form)
         }
-        (Req::AlterPartition(it), Form::AlterPartitionResponse(form)) => altered(it, form),
-        (Req::AssignReplicas(it), Form::AssignReplicasToDirsResponse(form)) => assigned(it, form),
-        (Req::UpdateFeatures(it), Form::UpdateFeaturesResponse(form)) => {
-            updated_features(it, form, version)
+        (Req::ElectLeaders(body), Form::ElectLeadersResponse(form)) => elected(body, form, version),
+        (Req::Reassign(body), Form::AlterPartitionReassignmentsResponse(form)) => {
+            reassigned(body, form)
         }
-        (Req::BrokerHeartbeat(it), Form::BrokerHeartbeatResponse(form)) => heartbeat(it, form),
+        (Req::AlterPartition(body), Form::AlterPartitionResponse(form)) => altered(body, form),
+        (Req::AssignReplicas(body), Form::AssignReplicasToDirsResponse(form)) => {
+            assigned(body, form)
+        }
+        (Req::UpdateFeatures(body), Form::UpdateFeaturesResponse(form)) => {
+            updated_features(body, form, version)
+        }
+        (Req::BrokerHeartbeat(body), Form::BrokerHeartbeatResponse(form)) => heartbeat(body, form),
         (Req::RegisterBroker(_), Form::BrokerRegistrationResponse(form)) => {
             Status::new(form.error_code, None).of_request()?;
             let epoch = form.broker_epoch;
@@ -134,28 +138,32 @@ fn done(status: Status) -> Answer {
     status.of_request().map(|()| ControllerResponse::Done)
 }
 
-fn updated_features(asked: &UpdateFeatures, form: &UpdateFeaturesResponse, version: i16) -> Answer {
+fn updated_features(
+    request: &UpdateFeatures,
+    form: &UpdateFeaturesResponse,
+    version: i16,
+) -> Answer {
     status!(form).of_request()?;
     if version > LAST_WITH_RESULTS {
         return Ok(ControllerResponse::FeaturesUpdated);
     }
-    let names = asked.updates.iter().map(|it| &it.feature);
-    same_parts(names, form.results.iter().map(|it| &it.feature))?;
-    let results = form.results.iter().map(|it| {
-        let result = match it.error_code {
+    let names = request.updates.iter().map(|update| &update.feature);
+    same_parts(names, form.results.iter().map(|entry| &entry.feature))?;
+    let results = form.results.iter().map(|entry| {
+        let result = match entry.error_code {
             Errors::NONE => Ok(()),
-            _ => Err(status!(it).request_error()?),
+            _ => Err(status!(entry).request_error()?),
         };
-        Ok((it.feature.clone(), result))
+        Ok((entry.feature.clone(), result))
     });
     Ok(ControllerResponse::Features(results.collect::<Read<_>>()?))
 }
 
-fn heartbeat(asked: &BrokerHeartbeat, form: &BrokerHeartbeatResponse) -> Answer {
+fn heartbeat(request: &BrokerHeartbeat, form: &BrokerHeartbeatResponse) -> Answer {
     Status::new(form.error_code, None).of_request()?;
     let wants_to_stop = matches!(
-        asked.wish,
-        BrokerWish::ShutDown | BrokerWish::FenceAndShutDown
+        request.wish,
+        RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
     );
     Ok(ControllerResponse::Heartbeat(HeartbeatReply {
         is_caught_up: form.is_caught_up,

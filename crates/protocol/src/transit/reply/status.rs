@@ -1,4 +1,4 @@
-//! From error codes and messages to typed errors.
+//! Converts error codes and messages to typed errors.
 
 use super::content::{Read, unexpected};
 use crate::api_error::{ApiError, ErrorCode};
@@ -80,7 +80,7 @@ impl Status {
     fn api_error(self) -> Read<ApiError> {
         let code = self.code;
         let reason = self.reason();
-        match ErrorCode::ALL.iter().find(|it| it.code() == code.0) {
+        match ErrorCode::ALL.iter().find(|known| known.code() == code.0) {
             Some(error) => Ok(ApiError::new(*error, reason)),
             None => Err(unexpected(
                 "errorCode",
@@ -108,7 +108,7 @@ pub(super) fn repeated<'a>(
         first.code,
         Errors::NOT_CONTROLLER | Errors::REQUEST_TIMED_OUT | Errors::UNKNOWN_SERVER_ERROR
     );
-    if (is_general || refusal == Some(first.code)) && parts.all(|it| it.code == first.code) {
+    if (is_general || refusal == Some(first.code)) && parts.all(|part| part.code == first.code) {
         return Err(Failure::Request(first.clone()));
     }
     Ok(())

@@ -1,4 +1,4 @@
-//! From a typed request about topics, configs, ACLs, quotas or credentials to its form.
+//! Converts typed requests about topics, configs, ACLs, quotas and credentials to their wire structs.
 
 use records::wire::Wire;
 
@@ -14,12 +14,12 @@ use crate::controller::{
     CreatePartitions, CreateTopics, Execution,
 };
 
-/// A form with these fields, and defaults for the others.
+/// Builds a wire struct with these fields, and defaults for the others.
 macro_rules! form {
     ($form:ident { $($field:ident $(: $value:expr)?),* $(,)? }) => { $form { $($field $(: $value)?,)* ..Default::default() } };
 }
 
-/// The message with this form; returns `None` if the version cannot represent it.
+/// Wraps a wire struct in its message; returns `None` if the version cannot represent it.
 macro_rules! request {
     ($version:ident, $form:ident { $($fields:tt)* }) => {{
         let mut form = form!($form { $($fields)* });
@@ -30,30 +30,30 @@ macro_rules! request {
 
 pub(super) use {form, request};
 
-pub(super) fn each<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
+pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
     items.iter().map(convert).collect()
 }
 
-pub(super) fn create_topics(asked: &CreateTopics, version: i16) -> Option<ControllerMessage> {
-    let topics = asked.topics.iter().map(|it| {
+pub(super) fn create_topics(request: &CreateTopics, version: i16) -> Option<ControllerMessage> {
+    let topics = request.topics.iter().map(|new| {
         Some(form!(CreatableTopic {
-            name: it.topic.name.clone(),
-            num_partitions: it.topic.partitions,
-            replication_factor: it.topic.replication_factor.try_into().ok()?,
-            assignments: each(&it.assignments, |(index, replicas)| form!(
+            name: new.topic.name.clone(),
+            num_partitions: new.topic.partitions,
+            replication_factor: new.topic.replication_factor.try_into().ok()?,
+            assignments: map_all(&new.assignments, |(index, replicas)| form!(
                 CreatableAssignment {
                     partition_index: *index,
                     broker_ids: replicas.clone()
                 }
             )),
-            configs: each(&it.configs, |(name, value)| form!(CreatableConfig {
+            configs: map_all(&new.configs, |(name, value)| form!(CreatableConfig {
                 name: name.clone(),
                 value: value.clone()
             })),
         }))
     });
     let topics = topics.collect::<Option<_>>()?;
-    let validate_only = asked.execution == Execution::ValidateOnly;
+    let validate_only = request.execution == Execution::ValidateOnly;
     request!(
         version,
         CreateTopicsRequest {
@@ -64,7 +64,7 @@ pub(super) fn create_topics(asked: &CreateTopics, version: i16) -> Option<Contro
 }
 
 pub(super) fn create_partitions(
-    asked: &CreatePartitions,
+    request: &CreatePartitions,
     version: i16,
 ) -> Option<ControllerMessage> {
     let assignment = |replicas: &Vec<i32>| {
@@ -72,14 +72,17 @@ pub(super) fn create_partitions(
             broker_ids: replicas.clone()
         })
     };
-    let topics = each(&asked.topics, |it| {
+    let topics = map_all(&request.topics, |topic| {
         form!(CreatePartitionsTopic {
-            name: it.topic.clone(),
-            count: it.count,
-            assignments: it.assignments.as_ref().map(|all| each(all, assignment)),
+            name: topic.topic.clone(),
+            count: topic.count,
+            assignments: topic
+                .assignments
+                .as_ref()
+                .map(|all| map_all(all, assignment)),
         })
     });
-    let validate_only = asked.execution == Execution::ValidateOnly;
+    let validate_only = request.execution == Execution::ValidateOnly;
     request!(
         version,
         CreatePartitionsRequest {
@@ -89,19 +92,19 @@ pub(super) fn create_partitions(
     )
 }
 
-pub(super) fn alter_configs(asked: &AlterConfigs, version: i16) -> Option<ControllerMessage> {
-    let resources = each(&asked.resources, |(resource, changes)| {
+pub(super) fn alter_configs(request: &AlterConfigs, version: i16) -> Option<ControllerMessage> {
+    let resources = map_all(&request.resources, |(resource, changes)| {
         form!(AlterableResource {
             resource_type: resource.kind as i8,
             resource_name: resource.name.clone(),
-            configs: each(changes, |it| form!(AlterableConfig {
-                name: it.name.clone(),
-                config_operation: it.operation as i8,
-                value: it.value.clone()
+            configs: map_all(changes, |change| form!(AlterableConfig {
+                name: change.name.clone(),
+                config_operation: change.operation as i8,
+                value: change.value.clone()
             })),
         })
     });
-    let validate_only = asked.execution == Execution::ValidateOnly;
+    let validate_only = request.execution == Execution::ValidateOnly;
     request!(
         version,
         IncrementalAlterConfigsRequest {
@@ -112,44 +115,44 @@ pub(super) fn alter_configs(asked: &AlterConfigs, version: i16) -> Option<Contro
 }
 
 pub(super) fn create_acls(acls: &[AclBinding], version: i16) -> Option<ControllerMessage> {
-    let creations = each(acls, |it| {
+    let creations = map_all(acls, |acl| {
         form!(AclCreation {
-            resource_type: it.resource_type,
-            resource_name: it.resource_name.clone(),
-            resource_pattern_type: it.pattern_type,
-            principal: it.principal.clone(),
-            host: it.host.clone(),
-            operation: it.operation,
-            permission_type: it.permission_type,
+            resource_type: acl.resource_type,
+            resource_name: acl.resource_name.clone(),
+            resource_pattern_type: acl.pattern_type,
+            principal: acl.principal.clone(),
+            host: acl.host.clone(),
+            operation: acl.operation,
+            permission_type: acl.permission_type,
         })
     });
     request!(version, CreateAclsRequest { creations })
 }
 
 pub(super) fn delete_acls(filters: &[AclFilter], version: i16) -> Option<ControllerMessage> {
-    let filters = each(filters, |it| {
+    let filters = map_all(filters, |filter| {
         form!(DeleteAclsFilter {
-            resource_type_filter: it.resource_type,
-            resource_name_filter: it.resource_name.clone(),
-            pattern_type_filter: it.pattern_type,
-            principal_filter: it.principal.clone(),
-            host_filter: it.host.clone(),
-            operation: it.operation,
-            permission_type: it.permission_type,
+            resource_type_filter: filter.resource_type,
+            resource_name_filter: filter.resource_name.clone(),
+            pattern_type_filter: filter.pattern_type,
+            principal_filter: filter.principal.clone(),
+            host_filter: filter.host.clone(),
+            operation: filter.operation,
+            permission_type: filter.permission_type,
         })
     });
     request!(version, DeleteAclsRequest { filters })
 }
 
-pub(super) fn alter_quotas(asked: &AlterClientQuotas, version: i16) -> Option<ControllerMessage> {
-    let entries = each(&asked.entries, |(entity, changes)| {
+pub(super) fn alter_quotas(request: &AlterClientQuotas, version: i16) -> Option<ControllerMessage> {
+    let entries = map_all(&request.entries, |(entity, changes)| {
         let entity = entity.iter().map(|(kind, name)| {
             form!(QuotaEntityPart {
                 entity_type: kind.clone(),
                 entity_name: name.clone()
             })
         });
-        let ops = each(changes, |(key, value)| {
+        let ops = map_all(changes, |(key, value)| {
             form!(QuotaOp {
                 key: key.clone(),
                 value: value.unwrap_or_default(),
@@ -161,7 +164,7 @@ pub(super) fn alter_quotas(asked: &AlterClientQuotas, version: i16) -> Option<Co
             ops
         })
     });
-    let validate_only = asked.execution == Execution::ValidateOnly;
+    let validate_only = request.execution == Execution::ValidateOnly;
     request!(
         version,
         AlterClientQuotasRequest {
@@ -172,22 +175,22 @@ pub(super) fn alter_quotas(asked: &AlterClientQuotas, version: i16) -> Option<Co
 }
 
 pub(super) fn alter_credentials(
-    asked: &AlterScramCredentials,
+    request: &AlterScramCredentials,
     version: i16,
 ) -> Option<ControllerMessage> {
-    let deletions = each(&asked.deletions, |(user, mechanism)| {
+    let deletions = map_all(&request.deletions, |(user, mechanism)| {
         form!(ScramCredentialDeletion {
             name: user.clone(),
             mechanism: *mechanism
         })
     });
-    let upsertions = each(&asked.upsertions, |it| {
+    let upsertions = map_all(&request.upsertions, |upsertion| {
         form!(ScramCredentialUpsertion {
-            name: it.user.clone(),
-            mechanism: it.mechanism,
-            iterations: it.iterations,
-            salt: it.salt.clone(),
-            salted_password: it.salted_password.clone(),
+            name: upsertion.user.clone(),
+            mechanism: upsertion.mechanism,
+            iterations: upsertion.iterations,
+            salt: upsertion.salt.clone(),
+            salted_password: upsertion.salted_password.clone(),
         })
     });
     request!(

@@ -1,4 +1,4 @@
-//! From the form of a request to the typed request.
+//! Converts wire requests to typed requests.
 
 use records::NodeId;
 use records::feature::VersionRange;
@@ -13,14 +13,14 @@ use super::{
 use crate::controller::{
     Acl, AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm,
     AlterScramCredentials, AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
-    BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
+    ConfigChange, ConfigOperation, ConfigResource, ConfiguredTopic, ControllerRequest,
     CreatePartitions, CreateTopics, ElectLeaders, ElectionKind, Endpoint, Execution, FactorChange,
-    FeatureUpdate, InSync, NewPartitions, NewTopic, Reassign, ResourceKind, ScramUpsertion,
-    UpdateFeatures, UpgradeType,
+    FeatureUpdate, IsrChange, NewPartitions, NewTopic, Reassign, RequestedBrokerState,
+    ResourceKind, ScramUpsertion, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
-/// The content of a valid message that is not a request which the model implements.
+/// A valid message that is not a request, or that uses something the model does not implement.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("the model does not serve {0}")]
 #[non_exhaustive]
@@ -85,12 +85,12 @@ fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
         assignments: topic
             .assignments
             .into_iter()
-            .map(|it| (it.partition_index, it.broker_ids))
+            .map(|assignment| (assignment.partition_index, assignment.broker_ids))
             .collect(),
         configs: topic
             .configs
             .into_iter()
-            .map(|it| (it.name, it.value))
+            .map(|config| (config.name, config.value))
             .collect(),
     });
     ControllerRequest::CreateConfiguredTopics(CreateTopics::new(
@@ -101,9 +101,11 @@ fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
 
 fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
     let topics = form.topics.into_iter().map(|topic| {
-        let assignments = topic
-            .assignments
-            .map(|all| all.into_iter().map(|it| it.broker_ids).collect());
+        let assignments = topic.assignments.map(|all| {
+            all.into_iter()
+                .map(|assignment| assignment.broker_ids)
+                .collect()
+        });
         NewPartitions::new(topic.name, topic.count, assignments)
     });
     ControllerRequest::CreatePartitions(CreatePartitions::new(
@@ -113,28 +115,32 @@ fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
 }
 
 fn create_acls(form: CreateAclsRequest) -> ControllerRequest {
-    let acls = form.creations.into_iter().map(|it| {
+    let acls = form.creations.into_iter().map(|acl| {
         Acl::new(
-            (it.resource_type, it.resource_name, it.resource_pattern_type),
-            (it.principal, it.host, it.operation, it.permission_type),
+            (
+                acl.resource_type,
+                acl.resource_name,
+                acl.resource_pattern_type,
+            ),
+            (acl.principal, acl.host, acl.operation, acl.permission_type),
         )
     });
     ControllerRequest::CreateAcls(acls.collect())
 }
 
 fn delete_acls(form: DeleteAclsRequest) -> ControllerRequest {
-    let filters = form.filters.into_iter().map(|it| {
+    let filters = form.filters.into_iter().map(|filter| {
         Acl::new(
             (
-                it.resource_type_filter,
-                it.resource_name_filter,
-                it.pattern_type_filter,
+                filter.resource_type_filter,
+                filter.resource_name_filter,
+                filter.pattern_type_filter,
             ),
             (
-                it.principal_filter,
-                it.host_filter,
-                it.operation,
-                it.permission_type,
+                filter.principal_filter,
+                filter.host_filter,
+                filter.operation,
+                filter.permission_type,
             ),
         )
     });
@@ -146,7 +152,7 @@ fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
         let entity = entry
             .entity
             .into_iter()
-            .map(|it| (it.entity_type, it.entity_name));
+            .map(|part| (part.entity_type, part.entity_name));
         let changes = entry
             .ops
             .into_iter()
@@ -160,14 +166,17 @@ fn alter_quotas(form: AlterClientQuotasRequest) -> ControllerRequest {
 }
 
 fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerRequest {
-    let deletions = form.deletions.into_iter().map(|it| (it.name, it.mechanism));
-    let upsertions = form.upsertions.into_iter().map(|it| {
+    let deletions = form
+        .deletions
+        .into_iter()
+        .map(|deletion| (deletion.name, deletion.mechanism));
+    let upsertions = form.upsertions.into_iter().map(|upsertion| {
         ScramUpsertion::new(
-            it.name,
-            it.mechanism,
-            it.iterations,
-            it.salt,
-            it.salted_password,
+            upsertion.name,
+            upsertion.mechanism,
+            upsertion.iterations,
+            upsertion.salt,
+            upsertion.salted_password,
         )
     });
     ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
@@ -198,7 +207,7 @@ fn elect_leaders(form: ElectLeadersRequest) -> Read {
         .ok_or("an election for all partitions")?;
     let partitions = topics
         .into_iter()
-        .map(|it| (it.topic, it.partitions))
+        .map(|topic| (topic.topic, topic.partitions))
         .collect();
     Ok(ControllerRequest::ElectLeaders(ElectLeaders {
         kind,
@@ -250,7 +259,7 @@ fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
         let targets = topic
             .partitions
             .into_iter()
-            .map(|it| (it.partition_index, it.replicas));
+            .map(|partition| (partition.partition_index, partition.replicas));
         (topic.name, targets.collect())
     });
     ControllerRequest::Reassign(Reassign {
@@ -264,22 +273,22 @@ fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
 }
 
 fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
-    let in_sync = |it: IsrPartition| {
-        let with_epochs = it
+    let in_sync = |partition: IsrPartition| {
+        let with_epochs = partition
             .new_isr_with_epochs
             .iter()
-            .map(|one| (one.broker_id, one.broker_epoch));
-        InSync {
-            partition: it.partition_index,
-            leader_epoch: it.leader_epoch,
-            partition_epoch: it.partition_epoch,
-            isr: it
+            .map(|member| (member.broker_id, member.broker_epoch));
+        IsrChange {
+            partition: partition.partition_index,
+            leader_epoch: partition.leader_epoch,
+            partition_epoch: partition.partition_epoch,
+            isr: partition
                 .new_isr
                 .iter()
                 .map(|id| (*id, -1))
                 .chain(with_epochs)
                 .collect(),
-            recovery_state: it.leader_recovery_state,
+            recovery_state: partition.leader_recovery_state,
         }
     };
     let has_names = form.topics.iter().any(|topic| !topic.topic_name.is_empty());
@@ -341,10 +350,10 @@ fn heartbeat(form: BrokerHeartbeatRequest) -> ControllerRequest {
         broker_epoch: form.broker_epoch,
         metadata_offset: form.current_metadata_offset,
         wish: match (form.want_fence, form.want_shut_down) {
-            (false, false) => BrokerWish::Serve,
-            (true, false) => BrokerWish::Fence,
-            (false, true) => BrokerWish::ShutDown,
-            (true, true) => BrokerWish::FenceAndShutDown,
+            (false, false) => RequestedBrokerState::Serve,
+            (true, false) => RequestedBrokerState::Fence,
+            (false, true) => RequestedBrokerState::ShutDown,
+            (true, true) => RequestedBrokerState::FenceAndShutDown,
         },
         offline_log_dirs: form.offline_log_dirs,
         cordoned_log_dirs: form.cordoned_log_dirs,
@@ -359,7 +368,7 @@ fn assign_replicas(form: AssignReplicasToDirsRequest) -> ControllerRequest {
                 topic
                     .partitions
                     .iter()
-                    .map(|it| it.partition_index)
+                    .map(|partition| partition.partition_index)
                     .collect(),
             )
         });

@@ -1,14 +1,14 @@
-//! From the result of a request to the form of its response (`4.4:core/…/server/ControllerApis.scala`).
+//! Builds wire responses from the results of requests (`4.4:core/…/server/ControllerApis.scala`).
 
 use records::Uuid;
 
-use super::content_writing::{each, form};
+use super::content_writing::{form, map_all};
 #[allow(clippy::wildcard_imports, reason = "this module makes every response")]
 use super::*;
 use crate::api_error::ApiError;
 use crate::controller::{
     AclBinding, ConfigResource, ConfigSource, ControllerResponse, CreatedTopic, FactorChange,
-    PartitionOutcome, PartitionStanding, QuotaEntity, RequestError,
+    PartitionOutcome, PartitionState, QuotaEntity, RequestError,
 };
 use crate::message::Errors;
 use crate::payload::error_code;
@@ -23,7 +23,7 @@ fn status<T>(outcome: &Result<T, ApiError>) -> Status {
     }
 }
 
-/// A form with a [`Status`] and these other fields.
+/// Builds a wire struct from a [`Status`] and these other fields.
 macro_rules! part {
     ($status:expr, $form:ident { $($fields:tt)* }) => {{
         let (error_code, error_message): Status = $status;
@@ -41,7 +41,7 @@ macro_rules! response {
 }
 
 impl ControllerMessage {
-    /// The response to this request, which has succeeded; `None` if this is no request.
+    /// The successful response to this request; `None` if `self` is not a request.
     pub fn response(&self, result: &ControllerResponse) -> Option<Self> {
         use ControllerResponse as Done;
         Some(match result {
@@ -58,11 +58,11 @@ impl ControllerMessage {
                 should_shut_down: reply.should_shut_down,
             }),
             Done::TopicsCreated(topics) => response!(CreateTopicsResponse {
-                topics: each(topics, created_topic)
+                topics: map_all(topics, created_topic)
             }),
             Done::TopicsDeleted(topics) => response!(DeleteTopicsResponse {
-                responses: each(topics, |(name, it)| part!(
-                    status(it),
+                responses: map_all(topics, |(name, outcome)| part!(
+                    status(outcome),
                     DeletedTopic {
                         name: Some(name.clone())
                     }
@@ -72,12 +72,12 @@ impl ControllerMessage {
                 responses: vec![altered_resource(resource, outcome)]
             }),
             Done::ConfigsAltered(all) => response!(IncrementalAlterConfigsResponse {
-                responses: each(all, |(resource, outcome)| altered_resource(
+                responses: map_all(all, |(resource, outcome)| altered_resource(
                     resource, outcome
                 ))
             }),
             Done::LeadersElected(topics) => response!(ElectLeadersResponse {
-                replica_election_results: each(topics, elected_topic)
+                replica_election_results: map_all(topics, elected_topic)
             }),
             Done::PartitionsAltered(topics) => self.altered_partitions(topics),
             Done::Reassigned {
@@ -85,12 +85,12 @@ impl ControllerMessage {
                 topics,
             } => response!(AlterPartitionReassignmentsResponse {
                 allow_replication_factor_change: *replication_factor == FactorChange::Allowed,
-                responses: each(topics, reassigned_topic),
+                responses: map_all(topics, reassigned_topic),
             }),
             Done::ReplicasAssigned(directories) => response!(AssignReplicasToDirsResponse {
-                directories: each(directories, |(id, topics)| form!(DirectoryResult {
+                directories: map_all(directories, |(id, topics)| form!(DirectoryResult {
                     id: *id,
-                    topics: each(topics, assigned_topic)
+                    topics: map_all(topics, assigned_topic)
                 }))
             }),
             Done::ProducerIds { first, count } => response!(AllocateProducerIdsResponse {
@@ -98,91 +98,97 @@ impl ControllerMessage {
                 producer_id_len: *count
             }),
             Done::PartitionsCreated(all) => response!(CreatePartitionsResponse {
-                results: each(all, |(name, it)| part!(
-                    status(it),
+                results: map_all(all, |(name, outcome)| part!(
+                    status(outcome),
                     CreatePartitionsResult { name: name.clone() }
                 ))
             }),
             Done::AclsCreated(all) => response!(CreateAclsResponse {
-                results: each(all, |it| part!(status(it), AclCreationResult {}))
+                results: map_all(all, |outcome| part!(status(outcome), AclCreationResult {}))
             }),
             Done::AclsDeleted(all) => response!(DeleteAclsResponse {
-                filter_results: each(all, deleted_acls)
+                filter_results: map_all(all, deleted_acls)
             }),
             Done::ScramCredentialsAltered(all) => response!(AlterUserScramCredentialsResponse {
-                results: each(all, |(user, it)| part!(
-                    status(it),
+                results: map_all(all, |(user, outcome)| part!(
+                    status(outcome),
                     ScramCredentialResult { user: user.clone() }
                 ))
             }),
             Done::ClientQuotasAltered(all) => response!(AlterClientQuotasResponse {
-                entries: each(all, altered_quota)
+                entries: map_all(all, altered_quota)
             }),
         })
     }
 
-    /// The response that has this error for the whole request and for each of its parts; `None` if this is no request.
+    /// A response with this error for the whole request and for each of its parts; `None` if `self` is not a request.
     pub fn error_response(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
-            Self::CreateTopicsRequest(it) => response!(CreateTopicsResponse {
-                topics: each(&it.topics, |it| part!(
+            Self::CreateTopicsRequest(request) => response!(CreateTopicsResponse {
+                topics: map_all(&request.topics, |topic| part!(
                     error(),
                     CreatedTopicForm {
-                        name: it.name.clone()
+                        name: topic.name.clone()
                     }
                 ))
             }),
-            Self::DeleteTopicsRequest(it) => {
-                let old = it
+            Self::DeleteTopicsRequest(request) => {
+                let old = request
                     .topic_names
                     .iter()
-                    .map(|it| (Some(it.clone()), Uuid::ZERO));
-                let new = it.topics.iter().map(|it| (it.name.clone(), it.topic_id));
+                    .map(|name| (Some(name.clone()), Uuid::ZERO));
+                let new = request
+                    .topics
+                    .iter()
+                    .map(|topic| (topic.name.clone(), topic.topic_id));
                 let refused = |(name, topic_id)| part!(error(), DeletedTopic { name, topic_id });
                 response!(DeleteTopicsResponse {
                     responses: old.chain(new).map(refused).collect()
                 })
             }
-            Self::CreateAclsRequest(it) => response!(CreateAclsResponse {
-                results: each(&it.creations, |_| part!(error(), AclCreationResult {}))
+            Self::CreateAclsRequest(request) => response!(CreateAclsResponse {
+                results: map_all(&request.creations, |_| part!(error(), AclCreationResult {}))
             }),
-            Self::DeleteAclsRequest(it) => response!(DeleteAclsResponse {
-                filter_results: each(&it.filters, |_| part!(error(), DeleteAclsFilterResult {}))
+            Self::DeleteAclsRequest(request) => response!(DeleteAclsResponse {
+                filter_results: map_all(&request.filters, |_| part!(
+                    error(),
+                    DeleteAclsFilterResult {}
+                ))
             }),
-            Self::CreatePartitionsRequest(it) => response!(CreatePartitionsResponse {
-                results: each(&it.topics, |it| part!(
+            Self::CreatePartitionsRequest(request) => response!(CreatePartitionsResponse {
+                results: map_all(&request.topics, |topic| part!(
                     error(),
                     CreatePartitionsResult {
-                        name: it.name.clone()
+                        name: topic.name.clone()
                     }
                 ))
             }),
-            Self::IncrementalAlterConfigsRequest(it) => {
+            Self::IncrementalAlterConfigsRequest(request) => {
                 response!(IncrementalAlterConfigsResponse {
-                    responses: each(&it.resources, |it| part!(
+                    responses: map_all(&request.resources, |resource| part!(
                         error(),
                         AlteredResource {
-                            resource_type: it.resource_type,
-                            resource_name: it.resource_name.clone()
+                            resource_type: resource.resource_type,
+                            resource_name: resource.resource_name.clone()
                         }
                     ))
                 })
             }
-            Self::AlterClientQuotasRequest(it) => response!(AlterClientQuotasResponse {
-                entries: each(&it.entries, |it| part!(
+            Self::AlterClientQuotasRequest(request) => response!(AlterClientQuotasResponse {
+                entries: map_all(&request.entries, |entry| part!(
                     error(),
                     QuotaEntryResult {
-                        entity: it.entity.clone()
+                        entity: entry.entity.clone()
                     }
                 ))
             }),
-            Self::AlterUserScramCredentialsRequest(it) => {
-                let users = it
+            Self::AlterUserScramCredentialsRequest(request) => {
+                let users = request
                     .deletions
                     .iter()
-                    .map(|it| &it.name)
-                    .chain(it.upsertions.iter().map(|it| &it.name));
+                    .map(|deletion| &deletion.name)
+                    .chain(request.upsertions.iter().map(|upsertion| &upsertion.name));
                 let results =
                     users.map(|user| part!(error(), ScramCredentialResult { user: user.clone() }));
                 response!(AlterUserScramCredentialsResponse {
@@ -196,13 +202,13 @@ impl ControllerMessage {
     fn top_level_error(&self, error_code: Errors, message: Option<&str>) -> Option<Self> {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
-            Self::UpdateFeaturesRequest(it) => response!(
+            Self::UpdateFeaturesRequest(request) => response!(
                 error(),
                 UpdateFeaturesResponse {
-                    results: each(&it.feature_updates, |it| part!(
+                    results: map_all(&request.feature_updates, |update| part!(
                         error(),
                         UpdatedFeature {
-                            feature: it.feature.clone()
+                            feature: update.feature.clone()
                         }
                     ))
                 }
@@ -231,19 +237,18 @@ impl ControllerMessage {
     }
 
     /// Old versions name each topic as the request does.
-    fn altered_partitions(
-        &self,
-        topics: &[(Uuid, Vec<PartitionOutcome<PartitionStanding>>)],
-    ) -> Self {
+    fn altered_partitions(&self, topics: &[(Uuid, Vec<PartitionOutcome<PartitionState>>)]) -> Self {
         let name = |index: usize| match self {
-            Self::AlterPartitionRequest(it) => Some(it.topics.get(index)?.topic_name.clone()),
+            Self::AlterPartitionRequest(request) => {
+                Some(request.topics.get(index)?.topic_name.clone())
+            }
             _ => None,
         };
         let topics = topics.iter().enumerate().map(|(index, (id, partitions))| {
             form!(IsrTopicResult {
                 topic_name: name(index).unwrap_or_default(),
                 topic_id: *id,
-                partitions: each(partitions, altered_partition),
+                partitions: map_all(partitions, altered_partition),
             })
         });
         response!(AlterPartitionResponse {
@@ -276,7 +281,7 @@ fn created_topic(topic: &CreatedTopic) -> CreatedTopicForm {
     let Ok(created) = &topic.outcome else {
         return form;
     };
-    let configs = each(&created.configs, |config| {
+    let configs = map_all(&created.configs, |config| {
         form!(CreatedConfig {
             name: config.name.to_owned(),
             value: config.value.clone(),
@@ -308,30 +313,30 @@ fn altered_resource(resource: &ConfigResource, outcome: &Result<(), ApiError>) -
     )
 }
 
-fn altered_partition(it: &PartitionOutcome<PartitionStanding>) -> IsrPartitionResult {
+fn altered_partition(result: &PartitionOutcome<PartitionState>) -> IsrPartitionResult {
     let form = form!(IsrPartitionResult {
-        partition_index: it.partition,
-        error_code: status(&it.outcome).0
+        partition_index: result.partition,
+        error_code: status(&result.outcome).0
     });
-    let Ok(standing) = &it.outcome else {
+    let Ok(state) = &result.outcome else {
         return form;
     };
     IsrPartitionResult {
-        leader_id: standing.leader,
-        leader_epoch: standing.leader_epoch,
-        isr: standing.isr.clone(),
-        leader_recovery_state: standing.recovery_state,
-        partition_epoch: standing.partition_epoch,
+        leader_id: state.leader,
+        leader_epoch: state.leader_epoch,
+        isr: state.isr.clone(),
+        leader_recovery_state: state.recovery_state,
+        partition_epoch: state.partition_epoch,
         ..form
     }
 }
 
 fn elected_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> ElectedTopic {
-    let partition_result = each(partitions, |it| {
+    let partition_result = map_all(partitions, |result| {
         part!(
-            status(&it.outcome),
+            status(&result.outcome),
             ElectedPartition {
-                partition_id: it.partition
+                partition_id: result.partition
             }
         )
     });
@@ -342,11 +347,11 @@ fn elected_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> El
 }
 
 fn reassigned_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> ReassignedTopic {
-    let partitions = each(partitions, |it| {
+    let partitions = map_all(partitions, |result| {
         part!(
-            status(&it.outcome),
+            status(&result.outcome),
             ReassignedPartition {
-                partition_index: it.partition
+                partition_index: result.partition
             }
         )
     });
@@ -357,10 +362,10 @@ fn reassigned_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) ->
 }
 
 fn assigned_topic((id, partitions): &(Uuid, Vec<PartitionOutcome<()>>)) -> DirectoryTopicResult {
-    let partitions = each(partitions, |it| {
+    let partitions = map_all(partitions, |result| {
         form!(DirectoryPartitionResult {
-            partition_index: it.partition,
-            error_code: status(&it.outcome).0
+            partition_index: result.partition,
+            error_code: status(&result.outcome).0
         })
     });
     form!(DirectoryTopicResult {
@@ -370,15 +375,15 @@ fn assigned_topic((id, partitions): &(Uuid, Vec<PartitionOutcome<()>>)) -> Direc
 }
 
 fn deleted_acls(outcome: &Result<Vec<AclBinding>, ApiError>) -> DeleteAclsFilterResult {
-    let matching_acls = each(outcome.as_deref().unwrap_or_default(), |it| {
+    let matching_acls = map_all(outcome.as_deref().unwrap_or_default(), |acl| {
         form!(DeleteAclsMatchingAcl {
-            resource_type: it.resource_type,
-            resource_name: it.resource_name.clone(),
-            pattern_type: it.pattern_type,
-            principal: it.principal.clone(),
-            host: it.host.clone(),
-            operation: it.operation,
-            permission_type: it.permission_type,
+            resource_type: acl.resource_type,
+            resource_name: acl.resource_name.clone(),
+            pattern_type: acl.pattern_type,
+            principal: acl.principal.clone(),
+            host: acl.host.clone(),
+            operation: acl.operation,
+            permission_type: acl.permission_type,
         })
     });
     part!(status(outcome), DeleteAclsFilterResult { matching_acls })

@@ -1,11 +1,11 @@
-//! From a typed request to its form.
+//! Converts typed requests to their wire structs.
 
 use records::feature::VersionRange;
 use records::wire::Wire;
 
 use super::content_writing::{
     alter_configs, alter_credentials, alter_quotas, create_acls, create_partitions, create_topics,
-    delete_acls, each, form, request,
+    delete_acls, form, map_all, request,
 };
 use super::{
     AllocateProducerIdsRequest, AlterPartitionReassignmentsRequest, AlterPartitionRequest,
@@ -17,8 +17,8 @@ use super::{
 };
 use crate::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, BrokerHeartbeat, BrokerRegistration,
-    BrokerWish, ControllerRequest, ElectionKind, Endpoint, Execution, FactorChange, Reassign,
-    UpdateFeatures, UpgradeType,
+    ControllerRequest, ElectionKind, Endpoint, Execution, FactorChange, Reassign,
+    RequestedBrokerState, UpdateFeatures, UpgradeType,
 };
 use crate::message::{RegisteredFeature, RegisteredListener};
 
@@ -61,20 +61,22 @@ impl ControllerMessage {
     pub fn of_request(request: &ControllerRequest, version: i16) -> Option<Self> {
         match request {
             ControllerRequest::UpdateFeatures(update) => update_features(update, version),
-            ControllerRequest::RegisterBroker(it) => register_broker(it, version),
-            ControllerRequest::BrokerHeartbeat(it) => heartbeat(it, version),
+            ControllerRequest::RegisterBroker(body) => register_broker(body, version),
+            ControllerRequest::BrokerHeartbeat(body) => heartbeat(body, version),
             ControllerRequest::SetConfigs(configs) => alter_configs(&configs.into(), version),
-            ControllerRequest::AlterConfigs(it) => alter_configs(it, version),
+            ControllerRequest::AlterConfigs(body) => alter_configs(body, version),
             ControllerRequest::AlterPartition(alter) => alter_partition(alter, version),
             ControllerRequest::Reassign(reassignment) => reassign(reassignment, version),
             ControllerRequest::AssignReplicas(assignment) => assign_replicas(assignment, version),
-            ControllerRequest::CreateTopics(it) => create_topics(&it.as_slice().into(), version),
-            ControllerRequest::CreateConfiguredTopics(it) => create_topics(it, version),
-            ControllerRequest::CreatePartitions(it) => create_partitions(it, version),
+            ControllerRequest::CreateTopics(body) => {
+                create_topics(&body.as_slice().into(), version)
+            }
+            ControllerRequest::CreateConfiguredTopics(body) => create_topics(body, version),
+            ControllerRequest::CreatePartitions(body) => create_partitions(body, version),
             ControllerRequest::CreateAcls(acls) => create_acls(acls, version),
             ControllerRequest::DeleteAcls(filters) => delete_acls(filters, version),
-            ControllerRequest::AlterClientQuotas(it) => alter_quotas(it, version),
-            ControllerRequest::AlterScramCredentials(it) => alter_credentials(it, version),
+            ControllerRequest::AlterClientQuotas(body) => alter_quotas(body, version),
+            ControllerRequest::AlterScramCredentials(body) => alter_credentials(body, version),
             ControllerRequest::DeleteTopics(names) if version < 6 => request!(
                 version,
                 DeleteTopicsRequest {
@@ -84,16 +86,16 @@ impl ControllerMessage {
             ControllerRequest::DeleteTopics(names) => request!(
                 version,
                 DeleteTopicsRequest {
-                    topics: each(names, |name| form!(DeletableTopic {
+                    topics: map_all(names, |name| form!(DeletableTopic {
                         name: Some(name.clone())
                     })),
                 }
             ),
-            ControllerRequest::ElectLeaders(it) => request!(
+            ControllerRequest::ElectLeaders(body) => request!(
                 version,
                 ElectLeadersRequest {
-                    election_type: i8::from(it.kind == ElectionKind::Unclean),
-                    topic_partitions: Some(each(&it.partitions, |(topic, partitions)| {
+                    election_type: i8::from(body.kind == ElectionKind::Unclean),
+                    topic_partitions: Some(map_all(&body.partitions, |(topic, partitions)| {
                         form!(ElectionTopic {
                             topic: topic.clone(),
                             partitions: partitions.clone()
@@ -129,43 +131,50 @@ impl ControllerMessage {
     }
 }
 
-fn register_broker(it: &BrokerRegistration, version: i16) -> Option<ControllerMessage> {
+fn register_broker(registration: &BrokerRegistration, version: i16) -> Option<ControllerMessage> {
     request!(
         version,
         BrokerRegistrationRequest {
-            broker_id: it.broker_id.0,
-            incarnation_id: it.incarnation_id,
-            listeners: each(&it.endpoints, |endpoint| endpoint.into()),
-            features: each(&it.features, |feature| feature.into()),
-            log_dirs: it.log_dirs.clone(),
-            previous_broker_epoch: it.previous_epoch.unwrap_or(-1),
+            broker_id: registration.broker_id.0,
+            incarnation_id: registration.incarnation_id,
+            listeners: map_all(&registration.endpoints, |endpoint| endpoint.into()),
+            features: map_all(&registration.features, |feature| feature.into()),
+            log_dirs: registration.log_dirs.clone(),
+            previous_broker_epoch: registration.previous_epoch.unwrap_or(-1),
         }
     )
 }
 
-fn heartbeat(it: &BrokerHeartbeat, version: i16) -> Option<ControllerMessage> {
+fn heartbeat(heartbeat: &BrokerHeartbeat, version: i16) -> Option<ControllerMessage> {
     request!(
         version,
         BrokerHeartbeatRequest {
-            broker_id: it.broker_id.0,
-            broker_epoch: it.broker_epoch,
-            current_metadata_offset: it.metadata_offset,
-            want_fence: matches!(it.wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
-            want_shut_down: matches!(it.wish, BrokerWish::ShutDown | BrokerWish::FenceAndShutDown),
-            offline_log_dirs: it.offline_log_dirs.clone(),
-            cordoned_log_dirs: it.cordoned_log_dirs.clone(),
+            broker_id: heartbeat.broker_id.0,
+            broker_epoch: heartbeat.broker_epoch,
+            current_metadata_offset: heartbeat.metadata_offset,
+            want_fence: matches!(
+                heartbeat.wish,
+                RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
+            ),
+            want_shut_down: matches!(
+                heartbeat.wish,
+                RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
+            ),
+            offline_log_dirs: heartbeat.offline_log_dirs.clone(),
+            cordoned_log_dirs: heartbeat.cordoned_log_dirs.clone(),
         }
     )
 }
 
 fn update_features(update: &UpdateFeatures, version: i16) -> Option<ControllerMessage> {
-    let feature_updates = each(&update.updates, |it| {
+    let feature_updates = map_all(&update.updates, |change| {
         // Version 0 has a flag instead of the type.
-        let allow_downgrade = version == 0 && it.upgrade_type == UpgradeType::SafeDowngrade;
-        let upgrade_type = (1..=3).find(|code| UpgradeType::from_code(*code) == it.upgrade_type);
+        let allow_downgrade = version == 0 && change.upgrade_type == UpgradeType::SafeDowngrade;
+        let upgrade_type =
+            (1..=3).find(|code| UpgradeType::from_code(*code) == change.upgrade_type);
         form!(FeatureUpdateForm {
-            feature: it.feature.clone(),
-            max_version_level: it.level,
+            feature: change.feature.clone(),
+            max_version_level: change.level,
             allow_downgrade,
             upgrade_type: if allow_downgrade {
                 1
@@ -187,19 +196,22 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
     if (alter.form == AlterPartitionForm::ByName) != (version < 2) {
         return None;
     }
-    let topics = each(&alter.topics, |topic| {
-        let partitions = each(&topic.partitions, |it| {
-            let (plain, with_epochs) = it.isr.split_at(if version < 3 { it.isr.len() } else { 0 });
+    let topics = map_all(&alter.topics, |topic| {
+        let partitions = map_all(&topic.partitions, |state| {
+            let (plain, with_epochs) =
+                state
+                    .isr
+                    .split_at(if version < 3 { state.isr.len() } else { 0 });
             form!(IsrPartition {
-                partition_index: it.partition,
-                leader_epoch: it.leader_epoch,
-                new_isr: each(plain, |(id, _)| *id),
-                new_isr_with_epochs: each(with_epochs, |(id, epoch)| form!(IsrMember {
+                partition_index: state.partition,
+                leader_epoch: state.leader_epoch,
+                new_isr: map_all(plain, |(id, _)| *id),
+                new_isr_with_epochs: map_all(with_epochs, |(id, epoch)| form!(IsrMember {
                     broker_id: *id,
                     broker_epoch: *epoch
                 })),
-                leader_recovery_state: it.recovery_state,
-                partition_epoch: it.partition_epoch,
+                leader_recovery_state: state.recovery_state,
+                partition_epoch: state.partition_epoch,
             })
         });
         IsrTopic {
@@ -220,8 +232,8 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
 }
 
 fn reassign(reassignment: &Reassign, version: i16) -> Option<ControllerMessage> {
-    let topics = each(&reassignment.topics, |(name, targets)| {
-        let partitions = each(targets, |(index, replicas)| {
+    let topics = map_all(&reassignment.topics, |(name, targets)| {
+        let partitions = map_all(targets, |(index, replicas)| {
             form!(ReassignablePartition {
                 partition_index: *index,
                 replicas: replicas.clone()
@@ -244,9 +256,9 @@ fn reassign(reassignment: &Reassign, version: i16) -> Option<ControllerMessage> 
 }
 
 fn assign_replicas(assignment: &AssignReplicas, version: i16) -> Option<ControllerMessage> {
-    let directories = each(&assignment.directories, |(id, topics)| {
-        let topics = each(topics, |(id, indexes)| {
-            let partitions = each(indexes, |index| {
+    let directories = map_all(&assignment.directories, |(id, topics)| {
+        let topics = map_all(topics, |(id, indexes)| {
+            let partitions = map_all(indexes, |index| {
                 form!(DirectoryPartition {
                     partition_index: *index
                 })
@@ -274,12 +286,12 @@ fn assign_replicas(assignment: &AssignReplicas, version: i16) -> Option<Controll
 }
 
 impl From<&Endpoint> for RegisteredListener {
-    fn from(it: &Endpoint) -> Self {
+    fn from(endpoint: &Endpoint) -> Self {
         form!(Self {
-            name: it.name.clone(),
-            host: it.host.clone(),
-            port: it.port,
-            security_protocol: it.security_protocol
+            name: endpoint.name.clone(),
+            host: endpoint.host.clone(),
+            port: endpoint.port,
+            security_protocol: endpoint.security_protocol
         })
     }
 }

@@ -29,7 +29,7 @@ pub(crate) struct FakeRaft {
     pub log: Vec<Batch>,
     prepared: Option<Batch>,
     /// Number of batches that the controller has received.
-    handed_over: usize,
+    delivered: usize,
     pub resigned: Vec<i32>,
     pub closed: Vec<i64>,
     /// The next append fails with this error.
@@ -43,7 +43,7 @@ impl FakeRaft {
             leader_and_epoch: LeaderAndEpoch::UNKNOWN,
             log: Vec::new(),
             prepared: None,
-            handed_over: 0,
+            delivered: 0,
             resigned: Vec::new(),
             closed: Vec::new(),
             refuse: None,
@@ -69,14 +69,14 @@ impl FakeRaft {
 
     /// Truncates the batches that the controller has not received, like a follower with a diverging log.
     pub(crate) fn truncate(&mut self) {
-        self.log.truncate(self.handed_over);
+        self.log.truncate(self.delivered);
     }
 
     /// Commits the next `count` batches.
     pub(crate) fn commit(&mut self, count: usize) -> Option<Event> {
-        let from = self.handed_over;
+        let from = self.delivered;
         let to = self.log.len().min(from.saturating_add(count));
-        self.handed_over = to;
+        self.delivered = to;
         let batches = self.log[from..to].to_vec();
         let base_offset = batches.first()?.base_offset();
         Some(Event::Commit(CommittedBatches {
@@ -191,7 +191,7 @@ impl RaftClient for FakeRaft {
 
 /// A controller with its raft client.
 #[derive(Clone, Debug)]
-pub(crate) struct Bench {
+pub(crate) struct TestEnv {
     pub controller: Controller,
     pub raft: FakeRaft,
     pub now: Time,
@@ -212,7 +212,7 @@ pub(crate) fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     }
 }
 
-impl Bench {
+impl TestEnv {
     /// A controller with the bootstrap records of a legacy file.
     pub(crate) fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
         Self::with(&release.rules(), config(), records)
@@ -225,7 +225,7 @@ impl Bench {
     ) -> Self {
         let bootstrap = BootstrapMetadata::at_start(rules, Some(legacy(records)), None).unwrap();
         let controller = Controller::new(config, rules.clone(), bootstrap);
-        Bench {
+        TestEnv {
             controller,
             raft: FakeRaft::new(),
             now: Time::ZERO,
@@ -233,12 +233,12 @@ impl Bench {
     }
 
     /// Adds a request to the queue of the controller.
-    pub(crate) fn ask(&mut self, request: ControllerRequest) -> RequestId {
+    pub(crate) fn submit(&mut self, request: ControllerRequest) -> RequestId {
         let asked = self.controller.handle_request(self.now, request);
         asked.expect("only heartbeats are refused before they are queued")
     }
 
-    pub(crate) fn tell(&mut self, event: Event) {
+    pub(crate) fn deliver(&mut self, event: Event) {
         self.controller.handle_listener_event(self.now, event);
     }
 
@@ -253,7 +253,7 @@ impl Bench {
 
     pub(crate) fn commit(&mut self, batches: usize) -> Result<(), FatalFault> {
         if let Some(event) = self.raft.commit(batches) {
-            self.tell(event);
+            self.deliver(event);
         }
         self.run().map(|_| ())
     }
@@ -267,14 +267,14 @@ impl Bench {
     pub(crate) fn lead(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.lead(epoch);
         self.commit_all()?;
-        self.tell(Event::LeaderChange(self.raft.leader_and_epoch));
+        self.deliver(Event::LeaderChange(self.raft.leader_and_epoch));
         self.run().map(|_| ())
     }
 
     /// Another node becomes the leader.
     pub(crate) fn follow(&mut self, epoch: i32) -> Result<(), FatalFault> {
         self.raft.leader_and_epoch = LeaderAndEpoch::new(Some(NodeId(2)), epoch);
-        self.tell(Event::LeaderChange(self.raft.leader_and_epoch));
+        self.deliver(Event::LeaderChange(self.raft.leader_and_epoch));
         self.run().map(|_| ())
     }
 

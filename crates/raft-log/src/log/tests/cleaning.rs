@@ -17,13 +17,13 @@ fn clean(fixture: &mut Fixture, now_ms: i64) -> (bool, i64) {
 }
 
 #[test]
-fn without_limits_nothing_goes() {
+fn nothing_is_deleted_without_limits() {
     let mut fixture = three_checkpoints(SMALL);
     assert_eq!(clean(&mut fixture, i64::MAX), (false, 0));
 }
 
 #[test]
-fn the_oldest_go_by_age_and_the_latest_stays() {
+fn retention_by_age_keeps_the_latest_snapshot() {
     let mut fixture = three_checkpoints(LogConfig {
         retention_ms: 1_000,
         ..SMALL
@@ -48,7 +48,7 @@ fn the_oldest_go_by_age_and_the_latest_stays() {
 }
 
 #[test]
-fn the_oldest_go_by_size() {
+fn retention_by_size_deletes_the_oldest() {
     let all = 10 * 72 + 3 * 158;
     let mut fixture = three_checkpoints(LogConfig {
         retention_bytes: all,
@@ -68,7 +68,7 @@ fn the_oldest_go_by_size() {
 }
 
 #[test]
-fn what_is_not_committed_holds_cleaning_up() {
+fn uncommitted_records_block_cleaning() {
     let mut fixture = Fixture::new(LogConfig {
         retention_bytes: 0,
         ..SMALL

@@ -53,7 +53,7 @@ fn an_empty_swap_file_empties_its_segment() {
 }
 
 #[test]
-fn a_split_that_came_to_nothing_is_undone() {
+fn an_unfinished_split_is_undone() {
     let mut fixture = two_segments();
     fixture.put("00000000000000000003.log.cleaned", b"");
     fixture.put("00000000000000000003.log.swap", b"");

@@ -23,7 +23,7 @@ fn a_new_directory() {
 }
 
 #[test]
-fn what_was_appended_is_there_after_opening_again() {
+fn appends_survive_reopening() {
     let mut fixture = Fixture::new(SMALL);
     let batches: Vec<Batch> = [1, 1, 1, 2, 2, 4]
         .map(|epoch| fixture.append(epoch, 1))
@@ -90,7 +90,7 @@ fn a_log_cut_at_any_byte_ends_with_its_last_whole_batch() {
 }
 
 #[test]
-fn a_wrong_batch_goes_with_all_that_follows() {
+fn recovery_truncates_at_a_corrupt_batch() {
     let mut fixture = Fixture::new(SMALL);
     (0..9).for_each(|_| drop(fixture.append(1, 1)));
     let mut bytes = fixture.file("00000000000000000003.log").to_vec();
@@ -143,7 +143,7 @@ fn a_missing_or_stale_epoch_file_is_made_from_the_log() {
 }
 
 #[test]
-fn leftovers_go_and_indexes_with_a_segment_stay() {
+fn recovery_removes_leftovers_and_orphaned_indexes() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     let removed = [
@@ -179,7 +179,7 @@ fn leftovers_go_and_indexes_with_a_segment_stay() {
 }
 
 #[test]
-fn odd_names_end_it() {
+fn malformed_file_names_are_fatal() {
     for (name, found) in [
         ("x.checkpoint", "begin 0, end 20, length 12"),
         ("x.log", "x.log"),
@@ -294,7 +294,7 @@ fn a_checkpoint_under_another_name_cannot_be_removed() {
 }
 
 #[test]
-fn offsets_that_go_back_are_an_error_with_a_place() {
+fn decreasing_offsets_are_reported_with_their_position() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     fixture.append(1, 1);

@@ -41,7 +41,7 @@ fn a_segment_rolls_when_it_is_old() {
 }
 
 #[test]
-fn what_does_not_go_on_at_the_end_is_refused() {
+fn an_append_must_begin_at_the_log_end() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 2);
     let mut append = |batch, epoch| {
@@ -79,7 +79,7 @@ fn what_does_not_go_on_at_the_end_is_refused() {
 }
 
 #[test]
-fn batches_of_an_epoch_to_come_are_left_out() {
+fn batches_of_a_future_epoch_are_ignored() {
     let mut fixture = Fixture::new(LogConfig::default());
     let batches = [
         batch_at(0, 1, 1, 0),
@@ -157,7 +157,7 @@ fn truncation_takes_batches_segments_and_epochs() {
 }
 
 #[test]
-fn an_epoch_without_records_goes_by_truncating_to_the_end() {
+fn truncating_to_the_end_removes_an_empty_epoch() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     fixture
@@ -194,7 +194,7 @@ fn a_fetched_checkpoint_restarts_the_log() {
 }
 
 #[test]
-fn places_in_other_logs() {
+fn fetch_positions_are_validated() {
     let mut fixture = Fixture::new(LogConfig::default());
     for epoch in [2, 2, 4, 4, 4] {
         fixture.append(epoch, 1);
@@ -228,7 +228,7 @@ fn places_in_other_logs() {
 }
 
 #[test]
-fn a_checkpoint_is_made_of_what_is_committed() {
+fn a_checkpoint_covers_only_committed_records() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 3);
     fixture.log.update_high_watermark(3);

@@ -1,0 +1,3 @@
+//! Names of earlier releases.
+
+pub use crate::ContractViolation as BrokenContract;

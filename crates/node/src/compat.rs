@@ -1,0 +1,51 @@
+//! Names of earlier releases.
+
+use std::sync::Arc;
+
+use determinism::Digest;
+use quorum_controller::ControllerRng;
+use releases::Rules;
+
+pub use crate::{
+    Callback as Heard, FinalizedFeatures as ToldFeatures, Listener as Hearer,
+    RaftObserver as SeamWatcher,
+};
+use crate::{Node, NodeRng, NodeView};
+
+#[deprecated = "use `NodeRng`"]
+pub type NodeChance = NodeRng;
+
+#[doc(hidden)]
+impl Node {
+    #[deprecated = "use `rules`"]
+    pub fn shared_rules(&self) -> Arc<Rules> {
+        self.rules.clone()
+    }
+
+    pub fn told_features(&self) -> ToldFeatures {
+        self.finalized_features()
+    }
+
+    pub fn heard(&self) -> &[(Hearer, Heard)] {
+        self.callbacks()
+    }
+
+    pub fn standing(&self, digest: &mut Digest) {
+        self.digest_stable_state(digest);
+    }
+
+    pub fn controller_chance_mut(&mut self) -> Option<&mut ControllerRng> {
+        self.controller_rng_mut()
+    }
+}
+
+#[doc(hidden)]
+impl<'a> NodeView<'a> {
+    pub fn heard(self) -> &'a [(Hearer, Heard)] {
+        self.callbacks()
+    }
+
+    pub fn standing(self, digest: &mut Digest) {
+        self.digest_stable_state(digest);
+    }
+}

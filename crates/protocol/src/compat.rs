@@ -1,0 +1,6 @@
+//! Names of earlier releases.
+
+pub use crate::controller::{
+    IsrChange as InSync, PartitionState as PartitionStanding, RequestedBrokerState as BrokerWish,
+};
+pub use crate::payload::FinalizedFeatures as ToldFeatures;

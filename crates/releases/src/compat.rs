@@ -1,0 +1,16 @@
+//! Names of earlier releases.
+
+use crate::{KnownBug, Rules};
+
+pub mod quirk {
+    pub use crate::known_bugs::{
+        KNOWN_BUGS as QUIRKS, KnownBug as Quirk, PATCHES, Patch, UnknownBug as UnknownQuirk,
+    };
+}
+
+#[doc(hidden)]
+impl Rules {
+    pub fn quirks(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
+        self.active_bugs()
+    }
+}
