@@ -15,36 +15,41 @@ use crate::{Node, NodeRng, NodeView};
 #[deprecated = "use `NodeRng`"]
 pub type NodeChance = NodeRng;
 
-#[doc(hidden)]
 impl Node {
     #[deprecated = "use `rules`"]
+    #[doc(hidden)]
     pub fn shared_rules(&self) -> Arc<Rules> {
         self.rules.clone()
     }
 
+    #[doc(hidden)]
     pub fn told_features(&self) -> ToldFeatures {
         self.finalized_features()
     }
 
+    #[doc(hidden)]
     pub fn heard(&self) -> &[(Hearer, Heard)] {
         self.callbacks()
     }
 
+    #[doc(hidden)]
     pub fn standing(&self, digest: &mut Digest) {
         self.digest_stable_state(digest);
     }
 
+    #[doc(hidden)]
     pub fn controller_chance_mut(&mut self) -> Option<&mut ControllerRng> {
         self.controller_rng_mut()
     }
 }
 
-#[doc(hidden)]
 impl<'a> NodeView<'a> {
+    #[doc(hidden)]
     pub fn heard(self) -> &'a [(Hearer, Heard)] {
         self.callbacks()
     }
 
+    #[doc(hidden)]
     pub fn standing(self, digest: &mut Digest) {
         self.digest_stable_state(digest);
     }

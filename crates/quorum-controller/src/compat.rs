@@ -9,17 +9,19 @@ pub mod chance {
     pub type Chance = ControllerRng;
 }
 
-#[doc(hidden)]
 impl Controller {
     #[must_use]
+    #[doc(hidden)]
     pub fn with_chance(self, rng: ControllerRng) -> Self {
         self.with_rng(rng)
     }
 
+    #[doc(hidden)]
     pub fn chance_mut(&mut self) -> &mut ControllerRng {
         self.rng_mut()
     }
 
+    #[doc(hidden)]
     pub fn outlived_faults(&self) -> &[FatalFault] {
         self.survived_faults()
     }

@@ -17,6 +17,7 @@ use crate::{NodeId, ReplicaKey, TaggedField, TaggedFields, Uuid};
 /// Receives the text token by token.
 pub type Out<'a> = &'a mut dyn FnMut(&str);
 
+/// A value with a frozen text form.
 pub trait Text {
     fn write(&self, out: Out);
 

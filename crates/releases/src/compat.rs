@@ -8,8 +8,8 @@ pub mod quirk {
     };
 }
 
-#[doc(hidden)]
 impl Rules {
+    #[doc(hidden)]
     pub fn quirks(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
         self.active_bugs()
     }

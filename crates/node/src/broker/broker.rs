@@ -318,7 +318,7 @@ impl Broker {
         match self.replica_channel.poll(now, leader) {
             ChannelAction::Nothing => {}
             ChannelAction::Send(to, number, request) => {
-                requests.push((to, number * 2 + 1, request))
+                requests.push((to, number * 2 + 1, request));
             }
             ChannelAction::TimedOut => self.replicas_due = Some(now),
         }
