@@ -5,12 +5,10 @@ use records::{NodeId, Uuid};
 /// Why a record cannot be applied to an image. In a controller, each of these errors ends the process.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ApplyError {
-    /// This release does not know the metadata.version.
     #[error(
         "metadata.version level {level} is not known to this release, which knows levels {lowest} to {highest}"
     )]
     UnknownMetadataVersion {
-        /// The level in the record.
         level: i16,
         /// The lowest level that the release knows.
         lowest: i16,
@@ -19,9 +17,7 @@ pub enum ApplyError {
     /// The record changes a broker that is not registered.
     #[error("cannot {action} broker {broker}: it is not registered")]
     UnknownBroker {
-        /// The action of the record.
         action: &'static str,
-        /// The broker in the record.
         broker: NodeId,
     },
     /// The record changes a broker, but contains a different broker epoch.
@@ -29,21 +25,14 @@ pub enum ApplyError {
         "cannot {action} broker {broker}: the record names broker epoch {given}, the broker is at {current}"
     )]
     OtherBrokerEpoch {
-        /// The action of the record.
         action: &'static str,
-        /// The broker in the record.
         broker: NodeId,
-        /// The epoch in the record.
         given: i64,
         /// The epoch of the registration.
         current: i64,
     },
-    /// The broker registers a listener without a name.
     #[error("broker {broker} registers a listener without a name")]
-    UnnamedListener {
-        /// The broker in the record.
-        broker: NodeId,
-    },
+    UnnamedListener { broker: NodeId },
     /// The number of log directories does not match the number of replicas.
     #[error("a {record} names {directories} log directories for {replicas} replicas")]
     DirectoryCount {
@@ -53,35 +42,19 @@ pub enum ApplyError {
         /// Number of log directories.
         directories: usize,
     },
-    /// No topic has the id in the record.
     #[error("no topic has the id {id}, which a {record} names")]
-    UnknownTopicId {
-        /// The id in the record.
-        id: Uuid,
-        /// The type of the record.
-        record: &'static str,
-    },
-    /// No topic has the name in the record.
+    UnknownTopicId { id: Uuid, record: &'static str },
     #[error("no topic is called `{name}`, which a {record} names")]
-    UnknownTopic {
-        /// The name in the record.
-        name: String,
-        /// The type of the record.
-        record: &'static str,
-    },
+    UnknownTopic { name: String, record: &'static str },
     /// The record changes a partition that does not exist.
     #[error("topic {topic} has no partition {partition}, which a PartitionChangeRecord names")]
     UnknownPartition { topic: Uuid, partition: i32 },
     /// The record removes an access control entry that does not exist.
     #[error("no access control entry has the id {id}")]
-    UnknownAcl {
-        /// The id in the record.
-        id: Uuid,
-    },
+    UnknownAcl { id: Uuid },
     /// A field has a value without a meaning.
     #[error("{record} holds {value} in {field}, which has no meaning")]
     UnknownValue {
-        /// The type of the record.
         record: &'static str,
         /// Kafka's name of the field.
         field: &'static str,

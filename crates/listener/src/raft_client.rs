@@ -82,14 +82,10 @@ pub enum UpgradeMode {
 pub enum AppendError {
     /// `NotLeaderException`: the replica does not lead this epoch, or not any more.
     #[error("append failed: this replica does not lead epoch {epoch}")]
-    NotLeader {
-        /// The requested epoch.
-        epoch: i32,
-    },
+    NotLeader { epoch: i32 },
     /// The epoch has not begun yet.
     #[error("append to epoch {epoch}, which is after the current epoch {current}")]
     FutureEpoch {
-        /// The requested epoch.
         epoch: i32,
         /// The epoch that this replica leads.
         current: i32,
@@ -135,17 +131,10 @@ pub enum AppendError {
 pub enum ResignError {
     /// The epoch has not begun yet, or is negative.
     #[error("resignation from epoch {epoch}, the current epoch is {current}")]
-    WrongEpoch {
-        /// The requested epoch.
-        epoch: i32,
-        current: i32,
-    },
+    WrongEpoch { epoch: i32, current: i32 },
     /// Another replica leads.
     #[error("resignation from epoch {epoch}, which this replica does not lead")]
-    NotLeader {
-        /// The requested epoch.
-        epoch: i32,
-    },
+    NotLeader { epoch: i32 },
 }
 
 /// Why kraft.version was not raised.
@@ -154,19 +143,11 @@ pub enum UpgradeError {
     /// The release does not support this.
     #[error("this release cannot change kraft.version of a running cluster")]
     Unsupported,
-    /// The replica does not lead this epoch.
     #[error("kraft.version stays: this replica does not lead epoch {epoch}")]
-    NotLeader {
-        /// The requested epoch.
-        epoch: i32,
-    },
+    NotLeader { epoch: i32 },
     /// The epoch has not begun yet.
     #[error("kraft.version stays: epoch {epoch} is after the current epoch {current}")]
-    FutureEpoch {
-        /// The requested epoch.
-        epoch: i32,
-        current: i32,
-    },
+    FutureEpoch { epoch: i32, current: i32 },
     /// `IllegalStateException`: the leader's information about the voters contradicts its log.
     #[error(
         "kraft.version stays at {from}, {to} was asked for, and an assumption is broken: {reason}"
@@ -174,7 +155,6 @@ pub enum UpgradeError {
     IllegalState {
         /// The current level.
         from: i16,
-        /// The requested level.
         to: i16,
         reason: String,
     },
@@ -182,7 +162,6 @@ pub enum UpgradeError {
     Invalid {
         /// The current level.
         from: i16,
-        /// The requested level.
         to: i16,
         reason: String,
     },

@@ -29,11 +29,7 @@ pub enum DirectoryRefusal {
     },
     /// The `meta.properties` of the metadata directory cannot be read.
     #[error("the metadata log directory {dir} has an unreadable {FILE_NAME}: {reason}")]
-    MetadataDirectoryUnreadable {
-        dir: String,
-        /// Description of the error.
-        reason: String,
-    },
+    MetadataDirectoryUnreadable { dir: String, reason: String },
     /// Two directories belong to different clusters.
     #[error("{dir}/{FILE_NAME} has cluster.id {found}, the directories before it have {expected}")]
     OtherCluster {

@@ -62,11 +62,7 @@ pub enum StartRefusal {
     Directories(#[from] DirectoryRefusal),
     /// `bootstrap.checkpoint` cannot be read.
     #[error("cannot read {path}: {reason}")]
-    LegacyFile {
-        path: String,
-        /// Description of the error.
-        reason: String,
-    },
+    LegacyFile { path: String, reason: String },
     /// The bootstrap records are not valid for this release.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapRefusal),

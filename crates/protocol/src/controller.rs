@@ -311,13 +311,11 @@ impl ControllerResponse {
 /// Why a request failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RequestError {
-    /// This controller is not active.
     #[error("this is not the active controller{}", active.map(|id| format!("; node {id} is")).unwrap_or_default())]
     NotController {
         /// The active controller, if raft knows it.
         active: Option<NodeId>,
     },
-    /// The controller is shutting down.
     #[error("the controller is shutting down")]
     TimedOut,
     /// The current metadata.version does not support the operation.
@@ -332,7 +330,6 @@ pub enum RequestError {
     #[error("feature {feature} cannot go to level {level}: {reason}")]
     InvalidUpdateVersion {
         feature: String,
-        /// The requested level.
         level: i16,
         reason: String,
     },
@@ -342,7 +339,6 @@ pub enum RequestError {
     /// The request failed with one of Kafka's error codes.
     #[error(transparent)]
     Refused(#[from] ApiError),
-    /// The controller is not registered.
     #[error("controller {controller} is not registered")]
     ControllerIdNotRegistered { controller: NodeId },
     /// The request is not valid.

@@ -92,7 +92,6 @@ pub enum Payload {
         /// The registration data.
         registration: Box<ControllerRegistration>,
     },
-    /// The reply to a registration.
     RegistrationReply {
         /// The number from the request.
         number: u32,
@@ -102,7 +101,6 @@ pub enum Payload {
     UpdateFeatures {
         /// The sender's number for the request.
         number: u32,
-        /// The requested changes.
         update: UpdateFeatures,
     },
     /// The reply to a feature change.

@@ -76,7 +76,6 @@ pub enum BootstrapRefusal {
     /// No record contains a metadata.version.
     #[error("no metadata.version record among the {records} bootstrap records of {source_name}")]
     NoMetadataVersion {
-        /// Source of the records.
         source_name: String,
         /// Number of records.
         records: usize,
@@ -84,7 +83,6 @@ pub enum BootstrapRefusal {
     /// The release does not know the level.
     #[error("the bootstrap records of {source_name} are for another release: {reason}")]
     UnknownLevel {
-        /// Source of the records.
         source_name: String,
         /// The level, and the levels that the release knows.
         reason: ApplyError,
@@ -94,14 +92,12 @@ pub enum BootstrapRefusal {
         "the bootstrap records of {source_name} name metadata.version {found}, which is below the minimum {minimum}"
     )]
     BelowMinimum {
-        /// Source of the records.
         source_name: String,
         /// Name of the level.
         found: String,
         /// Name of the oldest allowed level.
         minimum: String,
     },
-    /// The release does not know the configured version.
     #[error("`inter.broker.protocol.version` is {0}, which this release does not know")]
     UnknownConfigured(String),
     /// The rules refuse state 4 of KIP-1170. The text is the path of the legacy file.

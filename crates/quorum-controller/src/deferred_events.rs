@@ -22,7 +22,6 @@ impl<E> Default for DeferredEvents<E> {
     "a result already waits for offset {highest}: none may be added that waits for the lower offset {offset}"
 )]
 pub struct OutOfOrder {
-    /// The requested offset.
     pub offset: i64,
     /// The highest offset for which a result waits.
     pub highest: i64,

@@ -93,6 +93,5 @@ pub enum CheckpointError {
 pub struct CountedFault {
     /// The event that was running.
     pub event: String,
-    /// Description of the fault.
     pub text: String,
 }

@@ -42,11 +42,7 @@ pub enum OffsetError {
     },
     /// A record ends or aborts a transaction, but there is no open transaction.
     #[error("a {record} at offset {offset} without an open transaction")]
-    NoOpenTransaction {
-        /// The type of the record.
-        record: &'static str,
-        offset: i64,
-    },
+    NoOpenTransaction { record: &'static str, offset: i64 },
     /// There is no state for a revert.
     #[error(transparent)]
     Timeline(#[from] TimelineError),

@@ -16,7 +16,6 @@ pub enum ReplayError {
     )]
     UnsupportedFeatureLevel {
         name: String,
-        /// The level in the record.
         level: i16,
         /// The lowest supported level.
         min: i16,
@@ -28,13 +27,11 @@ pub enum ReplayError {
     NotRegistered {
         /// `broker` or `controller`.
         kind: &'static str,
-        /// The node in the record.
         node: NodeId,
     },
     /// The log directory already belongs to a broker.
     #[error("broker {broker} names log directory {directory}, which broker {owner} has")]
     DirectoryTaken {
-        /// The broker in the record.
         broker: NodeId,
         directory: Uuid,
         /// The broker to which the directory belongs.
@@ -42,23 +39,15 @@ pub enum ReplayError {
     },
     /// The record removes the same log directory of a broker twice.
     #[error("broker {broker} was registered with log directory {directory} twice")]
-    DirectoryTwice {
-        /// The broker in the record.
-        broker: NodeId,
-        directory: Uuid,
-    },
+    DirectoryTwice { broker: NodeId, directory: Uuid },
     /// The name of the topic is already in use.
     #[error("there is a topic `{name}` already")]
     DuplicateTopic { name: String },
     /// The record configures a node, but its name is not a number (4.0+).
     #[error("`{name}` has a configuration as a node, but is no node id")]
-    NotANodeId {
-        /// The name in the record.
-        name: String,
-    },
+    NotANodeId { name: String },
     #[error("the next producer id becomes {given}, which is not above {current}")]
     ProducerIdsGoBack {
-        /// The id in the record.
         given: i64,
         /// The current id.
         current: i64,
@@ -66,17 +55,10 @@ pub enum ReplayError {
     /// The record removes an access control entry, but the removal of an entry with the same content has already
     /// removed this content.
     #[error("an access control entry with the content of {id} was removed before")]
-    AclRemovedBefore {
-        /// The id in the record.
-        id: Uuid,
-    },
+    AclRemovedBefore { id: Uuid },
     /// The record removes a SCRAM credential that does not exist.
     #[error("{user} has no SCRAM credential of mechanism {mechanism}")]
-    UnknownCredential {
-        user: String,
-        /// The mechanism in the record.
-        mechanism: i8,
-    },
+    UnknownCredential { user: String, mechanism: i8 },
     /// The index of in-sync or eligible replicas does not contain the entry to remove, because an earlier record
     /// contained a replica twice.
     #[error(

@@ -35,15 +35,12 @@ pub enum TimelineError {
         "an in-memory snapshot at offset {offset} cannot be created: there is one at the later offset {latest}"
     )]
     Behind {
-        /// The requested offset.
         offset: i64,
         /// The latest offset with a snapshot.
         latest: i64,
     },
-    /// There is no snapshot at this offset.
     #[error("no in-memory snapshot at offset {offset}; there are {}", known.iter().map(ToString::to_string).collect::<Vec<_>>().join(", "))]
     Missing {
-        /// The requested offset.
         offset: i64,
         /// The offsets with a snapshot.
         known: Vec<i64>,

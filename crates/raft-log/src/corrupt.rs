@@ -28,9 +28,7 @@ pub struct Corrupt {
     pub file: String,
     /// Position of the first wrong or missing byte, counted from the start of the file.
     pub position: u64,
-    /// The expected content.
     pub expected: String,
-    /// The found content.
     pub found: String,
     pub damage: Damage,
     pub flaw: Option<Flaw>,

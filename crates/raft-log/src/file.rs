@@ -15,7 +15,6 @@ pub enum Step {
 /// Why a file could not be read.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ReadError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// The content is wrong.

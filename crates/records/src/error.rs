@@ -109,13 +109,11 @@ pub enum EncodeError {
         "{record}: field {field} exists since version {since}; version {version} cannot carry a non-default value"
     )]
     FieldNotInVersion {
-        /// The record or struct.
         record: &'static str,
         /// The field, by its JSON name.
         field: &'static str,
         /// First version that has the field.
         since: i16,
-        /// The requested version.
         version: i16,
     },
     /// A string of more than 32767 bytes.
@@ -136,18 +134,13 @@ pub enum EncodeError {
     /// Unknown tagged fields that cannot be written together with the known fields.
     #[error("{record}: unknown tagged field {tag}: {problem}")]
     UnknownTag {
-        /// The record or struct.
         record: &'static str,
         tag: u32,
         problem: TagProblem,
     },
     /// Versions cannot be negative.
     #[error("{record}: version {version} does not exist")]
-    NegativeVersion {
-        record: &'static str,
-        /// The requested version.
-        version: i16,
-    },
+    NegativeVersion { record: &'static str, version: i16 },
 }
 
 /// Why an unknown tagged field cannot be written.

@@ -64,7 +64,6 @@ pub enum Default {
     Required,
     /// There is no value.
     Absent,
-    /// This value.
     Value(&'static str),
 }
 
@@ -75,20 +74,13 @@ pub enum Valid {
     Any,
     /// Whole numbers in a range, and possibly one more number.
     Whole {
-        /// Minimum.
         min: i64,
-        /// Maximum.
         max: i64,
         /// An additional allowed number.
         also: Option<i64>,
     },
     /// Decimal numbers in a range.
-    Decimal {
-        /// Minimum.
-        min: f64,
-        /// Maximum.
-        max: f64,
-    },
+    Decimal { min: f64, max: f64 },
     /// Text that is not empty.
     NonEmpty,
     /// One of these words.

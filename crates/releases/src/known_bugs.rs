@@ -28,7 +28,6 @@ pub const KNOWN_BUGS: &[KnownBug] = &{
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{}", self.text())]
 pub struct UnknownBug {
-    /// The given name.
     pub given: String,
     /// The known bug with the most similar name.
     pub nearest: &'static str,

@@ -15,21 +15,15 @@ pub use unknown::{UnknownRelease, nearest};
 /// Rules that several patch releases share. Known bugs and [patches](crate::known_bugs::PATCHES) describe the differences between them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum RuleSet {
-    /// Kafka 3.7.x.
     V3_7,
     /// Kafka 3.8.x, the last line without dynamic quorums (KIP-853).
     V3_8,
     /// Kafka 3.9.x, the last line with `ZooKeeper`.
     V3_9,
-    /// Kafka 4.0.x.
     V4_0,
-    /// Kafka 4.1.x.
     V4_1,
-    /// Kafka 4.2.x.
     V4_2,
-    /// Kafka 4.3.x.
     V4_3,
-    /// Kafka 4.4.x.
     V4_4,
     /// The first drafts of KIP-1170. All other rules are those of 4.4.
     Kip1170,
@@ -88,41 +82,23 @@ impl fmt::Display for RuleSet {
 /// A Kafka release, the drafts of KIP-1170, or one of these with other rules.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Release {
-    /// Kafka 3.7.2.
     V3_7_2,
-    /// Kafka 3.8.1.
     V3_8_1,
-    /// Kafka 3.9.0.
     V3_9_0,
-    /// Kafka 3.9.1.
     V3_9_1,
-    /// Kafka 3.9.2.
     V3_9_2,
-    /// Kafka 4.0.0.
     V4_0_0,
-    /// Kafka 4.0.1.
     V4_0_1,
-    /// Kafka 4.0.2.
     V4_0_2,
-    /// Kafka 4.1.0.
     V4_1_0,
-    /// Kafka 4.1.1.
     V4_1_1,
-    /// Kafka 4.1.2.
     V4_1_2,
-    /// Kafka 4.2.0.
     V4_2_0,
-    /// Kafka 4.2.1.
     V4_2_1,
-    /// Kafka 4.2.2.
     V4_2_2,
-    /// Kafka 4.3.0.
     V4_3_0,
-    /// Kafka 4.3.1.
     V4_3_1,
-    /// Kafka 4.3.2.
     V4_3_2,
-    /// Kafka 4.4.0.
     V4_4_0,
     /// KIP-1170 as first drafted; never released.
     Kip1170,

@@ -42,7 +42,6 @@ pub enum DynamicVotersError {
     /// The list is empty.
     #[error("no voter given: expected ID@HOST:PORT:DIRECTORY-ID, and more after commas")]
     Empty,
-    /// An id appears twice.
     #[error("node {id} appears twice among the voters: give each id once")]
     Twice { id: NodeId },
     /// The `field` of an item, its node id or its port, has an invalid value.
@@ -54,11 +53,7 @@ pub enum DynamicVotersError {
     },
     /// An item is malformed in another way.
     #[error("voter `{found}`: {problem}; expected ID@HOST:PORT:DIRECTORY-ID")]
-    Item {
-        found: String,
-        /// Description of the error.
-        problem: String,
-    },
+    Item { found: String, problem: String },
 }
 
 impl DynamicVoters {

@@ -168,7 +168,6 @@ pub enum Refusal {
         /// The first line that accepts it.
         since: &'static str,
     },
-    /// The metadata.version does not support a broker with several log directories.
     #[error(
         "metadata.version {found} does not support a broker with several log directories: choose 3.7-IV2 or a newer one"
     )]

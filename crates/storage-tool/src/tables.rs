@@ -18,7 +18,6 @@ pub enum TableRefusal {
     /// The release does not know the version.
     #[error("unknown release version {found}: expected one of {expected}")]
     UnknownVersion {
-        /// The requested version.
         found: String,
         /// The known versions.
         expected: String,

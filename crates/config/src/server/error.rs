@@ -44,10 +44,7 @@ pub enum ConfigError {
     NoQuorum,
     /// A config provider cannot return a value.
     #[error("config provider: {problem}")]
-    Provider {
-        /// Description of the error.
-        problem: String,
-    },
+    Provider { problem: String },
     /// The input exceeds `most`, a limit of kraftsim. Kafka might accept it.
     #[error("{what}, and at most {most} are read")]
     TooMuch {

@@ -15,11 +15,7 @@ pub enum FaultPolicy {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LoadingFault {
     #[error("cannot load the metadata record at offset {offset}: {reason}")]
-    LogRecord {
-        offset: i64,
-        /// Description of the error.
-        reason: RecordFault,
-    },
+    LogRecord { offset: i64, reason: RecordFault },
     /// A record of a snapshot cannot be applied.
     #[error(
         "cannot load metadata record {index} of the snapshot whose last offset is {last_contained_offset}: {reason}"
@@ -31,14 +27,12 @@ pub enum LoadingFault {
         last_contained_offset: i64,
         reason: ApplyError,
     },
-    /// A batch cannot be read.
     #[error("cannot read committed batches; the last image was at offset {image_offset}: {reason}")]
     UnreadableBatch {
         /// The offset of the last published or collected image.
         image_offset: i64,
         reason: String,
     },
-    /// A snapshot cannot be read.
     #[error("cannot read the snapshot whose last offset is {last_contained_offset}: {reason}")]
     UnreadableSnapshot {
         /// The offset of the last record that the snapshot covers.

@@ -86,7 +86,6 @@ macro_rules! rpc {
             pub struct $topic {
                 /// `__cluster_metadata`.
                 name: std::sync::Arc<str> = $topic_name, since 0;
-                /// The only partition of the topic.
                 partitions: Vec<$partition> = "partitions", since 0;
             }
 
@@ -184,7 +183,6 @@ macro_rules! response {
             pub struct $topic {
                 /// `__cluster_metadata`.
                 name: std::sync::Arc<str> = "topicName", since 0;
-                /// The only partition of the topic.
                 partitions: Vec<$partition> = "partitions", since 0;
             }
 

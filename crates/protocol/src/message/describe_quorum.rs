@@ -108,7 +108,6 @@ message! {
     pub struct DescribeQuorumResponseTopic {
         /// `__cluster_metadata`.
         name: Arc<str> = "topicName", since 0;
-        /// The only partition of the topic.
         partitions: Vec<DescribeQuorumResponsePartition> = "partitions", since 0;
     }
 

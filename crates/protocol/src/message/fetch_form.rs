@@ -48,7 +48,6 @@ message! {
         /// `__cluster_metadata`.
         name: Arc<str> = ignorable "topic", since 0 until 12;
         id: Uuid = ignorable "topicId", since 13;
-        /// The only partition of the topic.
         partitions: Vec<FetchPartition> = "partitions", since 0;
     }
 
@@ -98,7 +97,6 @@ message! {
         /// `__cluster_metadata`.
         name: Arc<str> = ignorable "topic", since 0 until 12;
         id: Uuid = ignorable "topicId", since 13;
-        /// The only partition of the topic.
         partitions: Vec<FetchResponsePartition> = "partitions", since 0;
     }
 

@@ -89,7 +89,6 @@ message! {
     pub struct FetchSnapshotResponseTopic {
         /// `__cluster_metadata`.
         name: Arc<str> = "name", since 0;
-        /// The only partition of the topic.
         partitions: Vec<FetchSnapshotResponsePartition> = "partitions", since 0;
     }
 

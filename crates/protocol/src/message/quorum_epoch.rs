@@ -58,7 +58,6 @@ message! {
     pub struct EndQuorumEpochTopic {
         /// `__cluster_metadata`.
         name: Arc<str> = "topicName", since 0;
-        /// The only partition of the topic.
         partitions: Vec<EndQuorumEpochPartition> = "partitions", since 0;
     }
 

@@ -35,7 +35,6 @@ pub(crate) enum Content {
         field: &'static str,
         /// The values that raft accepts.
         expected: &'static str,
-        /// The value of the field.
         found: String,
     },
     Records(CorruptBatch),

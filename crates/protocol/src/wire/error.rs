@@ -8,11 +8,7 @@ use crate::message::{Content, UnsupportedVersion};
 pub enum EncodeError {
     /// No release supports this version of the API.
     #[error("{api} has no version {version}")]
-    NoSuchVersion {
-        api: Api,
-        /// The requested version.
-        version: i16,
-    },
+    NoSuchVersion { api: Api, version: i16 },
     /// The header of a frame does not match its message.
     #[error("the header announces {expected}, the message is {found}")]
     OtherMessage {
@@ -73,7 +69,6 @@ pub enum DecodeError {
         field: String,
         /// The values that raft accepts.
         expected: &'static str,
-        /// The value of the field.
         found: String,
     },
     /// The batches in a fetch response are damaged. Positions count from the first batch.

@@ -13,7 +13,6 @@ pub enum Message {
     Response(Response),
     /// A controller asks the active controller to register it.
     ControllerRegistrationRequest(ControllerRegistrationRequest),
-    /// The response to a controller registration.
     ControllerRegistrationResponse(ControllerRegistrationResponse),
     /// Any other request or response of the controller.
     Controller(ControllerMessage),

@@ -109,9 +109,7 @@ pub struct RecordError {
     pub base_offset: i64,
     /// Position within the batch.
     pub position: usize,
-    /// The expected content.
     pub expected: String,
-    /// The found content.
     pub found: String,
 }
 

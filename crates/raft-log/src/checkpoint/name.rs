@@ -36,7 +36,6 @@ pub struct SnapshotName {
      {reason}"
 )]
 pub struct NameError {
-    /// The file's name.
     pub name: String,
     /// The reason why Kafka cannot read the name.
     pub reason: String,

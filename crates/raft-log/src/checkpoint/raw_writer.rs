@@ -99,7 +99,6 @@ impl RawSnapshotWriter {
 /// Why a checkpoint could not be written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotWriterError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// The records cannot be written.

@@ -9,7 +9,6 @@ use crate::{Corrupt, ReadError};
 /// The log cannot be opened. Real Kafka does not start either.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum OpenError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// A file cannot be read, and the recovery does not repair it.
@@ -20,10 +19,7 @@ pub enum OpenError {
     SnapshotName(#[from] NameError),
     /// The name of a file ends like the name of a segment, but does not begin with an offset.
     #[error("{name}: the name of a segment begins with its base offset")]
-    SegmentName {
-        /// The file's name.
-        name: String,
-    },
+    SegmentName { name: String },
     /// `partition.metadata` contains another topic id.
     #[error("{file}: expected topic id {expected}, found {found}")]
     InconsistentTopicId {
@@ -58,7 +54,6 @@ impl From<ReadError> for OpenError {
 /// Why batches cannot be appended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum LogAppendError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// There is nothing to append.
@@ -102,7 +97,6 @@ pub enum LogAppendError {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("offset {offset} is outside the log, which holds {start_offset} up to {end_offset}")]
 pub struct OffsetOutOfRange {
-    /// The requested offset.
     pub offset: i64,
     /// Log start offset.
     pub start_offset: i64,
@@ -127,37 +121,29 @@ pub struct NoLastEpoch {
 /// Why the log cannot be truncated.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TruncateError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// The truncation would remove committed records.
     #[error(
         "attempt to truncate to offset {offset}, which is below the high watermark {high_watermark}"
     )]
-    BelowHighWatermark {
-        /// The requested offset.
-        offset: i64,
-        high_watermark: i64,
-    },
+    BelowHighWatermark { offset: i64, high_watermark: i64 },
 }
 
 /// Why a checkpoint cannot be created.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SnapshotError {
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// The checkpoint would contain uncommitted records.
     #[error("cannot create a checkpoint {id} beyond the high watermark {high_watermark}")]
     BeyondHighWatermark {
-        /// The requested id.
         id: OffsetAndEpoch,
         high_watermark: i64,
     },
     /// The log has no such epoch, or the epoch ended before this offset.
     #[error("checkpoint id {id} is not valid according to the log, which ends that epoch at {end}")]
     NotInLog {
-        /// The requested id.
         id: OffsetAndEpoch,
         /// The end of the largest epoch in the log that is not above the requested epoch.
         end: OffsetAndEpoch,

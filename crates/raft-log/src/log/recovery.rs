@@ -11,7 +11,6 @@ use crate::Corrupt;
 pub enum RecoveryStep {
     /// The segment ended in invalid or incomplete bytes, which were removed.
     TruncatedSegment {
-        /// Name of the file.
         name: String,
         /// Number of remaining bytes.
         valid_bytes: u64,
@@ -22,26 +21,19 @@ pub enum RecoveryStep {
     },
     /// The segment followed a truncated segment, so it was removed.
     DroppedSegment {
-        /// Name of the file.
         name: String,
         /// Its size in bytes.
         size: u64,
     },
     /// The file was a leftover of an interrupted deletion or write, or an index without a segment. It was removed.
-    RemovedFile {
-        /// Name of the file.
-        name: String,
-    },
+    RemovedFile { name: String },
     /// A swap was interrupted before its file replaced the old segments. It is now complete.
     CompletedSwap {
         /// Name of the file without `.swap`.
         name: String,
     },
     /// The checkpoint was unfinished, was being deleted, or ended before the start of the log. It was removed.
-    RemovedSnapshot {
-        /// Name of the file.
-        name: String,
-    },
+    RemovedSnapshot { name: String },
     /// The latest checkpoint was ahead of the log. The log was discarded, and restarts at this checkpoint.
     RestartedAtSnapshot { id: OffsetAndEpoch },
 }

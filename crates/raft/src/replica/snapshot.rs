@@ -19,13 +19,11 @@ pub enum CreateSnapshotError {
     /// The id does not belong to the committed log.
     #[error(transparent)]
     Id(SnapshotError),
-    /// The disk failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
     /// The checkpoint would end inside a batch (4.0+). A follower could not continue from there.
     #[error("cannot create a checkpoint {id}: the batch with that offset begins at {base_offset}")]
     InsideBatch {
-        /// The requested id.
         id: OffsetAndEpoch,
         /// Base offset of this batch.
         base_offset: i64,

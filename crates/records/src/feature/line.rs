@@ -6,21 +6,13 @@ use std::str::FromStr;
 /// A minor release of Kafka with all its patch releases, which share schemas and feature levels.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Line {
-    /// 3.7.x
     V3_7,
-    /// 3.8.x
     V3_8,
-    /// 3.9.x
     V3_9,
-    /// 4.0.x
     V4_0,
-    /// 4.1.x
     V4_1,
-    /// 4.2.x
     V4_2,
-    /// 4.3.x
     V4_3,
-    /// 4.4.x
     V4_4,
 }
 

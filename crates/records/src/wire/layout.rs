@@ -52,7 +52,6 @@ pub enum Path<'a> {
     Root(&'static str),
     /// A field of a struct.
     Field(&'a Path<'a>, &'static str),
-    /// An element of an array.
     Element(&'a Path<'a>, usize),
 }
 

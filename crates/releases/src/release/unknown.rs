@@ -10,7 +10,6 @@ const OLDEST_READABLE: (u32, u32) = (3, 3);
 /// There is no release with this name.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub struct UnknownRelease {
-    /// The given name.
     pub given: String,
     /// The release with the most similar name. Suggest it only if [`Self::not_modelled`] is `None`.
     pub nearest: Release,
