@@ -66,14 +66,12 @@ pub(crate) fn update_features(
         .collect();
     proposed.insert(METADATA_VERSION.to_owned(), version.0);
     let updates = in_map_order(&update.updates);
-    proposed.extend(
-        updates
-            .iter()
-            .map(|update| (update.feature.clone(), update.level)),
-    );
+    for change in &updates {
+        proposed.insert(change.feature.clone(), change.level);
+    }
     let has_side_effect = update.execution == Execution::Apply
         && updates.len() > 1
-        && updates.iter().any(|update| update.feature == KRAFT_VERSION)
+        && updates.iter().any(|change| change.feature == KRAFT_VERSION)
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
     if has_side_effect && view.rules.safeguards.update_is_checked_first.is_present() {
         let check = UpdateFeatures {

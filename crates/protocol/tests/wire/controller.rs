@@ -231,7 +231,7 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
                 let general = request.general_form().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
             }
-            if let Some(again) = library(api, Side::Request)
+            if let Some(reencode) = library(api, Side::Request)
                 .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(

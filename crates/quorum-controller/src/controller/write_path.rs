@@ -205,17 +205,10 @@ impl Controller {
             ControllerRequest::CreateTopics(topics) => {
                 self.create_topics(&topics.as_slice().into())?
             }
-            ControllerRequest::CreateConfiguredTopics(requested) => {
-                self.create_topics(requested)?
-            }
-            ControllerRequest::CreatePartitions(requested) => {
+            ControllerRequest::CreateConfiguredTopics(body) => self.create_topics(body)?,
+            ControllerRequest::CreatePartitions(body) => {
                 let (view, active) = self.parts()?;
-                partition_control::create_partitions(
-                    view,
-                    active.heartbeats,
-                    active.rng,
-                    requested,
-                )?
+                partition_control::create_partitions(view, active.heartbeats, active.rng, body)?
             }
             ControllerRequest::DeleteTopics(names) => {
                 let stable = self.offsets.last_stable_offset();
@@ -223,26 +216,22 @@ impl Controller {
                 topic_control::delete_topics(view, stable, names)
             }
             ControllerRequest::SetConfigs(change) => config_control::set_configs(view, change),
-            ControllerRequest::AlterConfigs(requested) => {
-                config_control::alter_configs(view, requested)?
-            }
+            ControllerRequest::AlterConfigs(body) => config_control::alter_configs(view, body)?,
             ControllerRequest::CreateAcls(acls) => self.create_acls(acls)?,
             ControllerRequest::DeleteAcls(filters) => acl_control::delete_acls(view, filters)?,
-            ControllerRequest::AlterScramCredentials(requested) => {
-                scram_control::alter_credentials(view, requested)
+            ControllerRequest::AlterScramCredentials(body) => {
+                scram_control::alter_credentials(view, body)
             }
             ControllerRequest::AlterClientQuotas(body) => quota_control::alter_quotas(view, body)?,
             ControllerRequest::AllocateProducerIds {
                 broker,
                 broker_epoch,
             } => broker_control::allocate_producer_ids(view, *broker, *broker_epoch)?,
-            ControllerRequest::ElectLeaders(requested) => election::elect_leaders(view, requested)?,
+            ControllerRequest::ElectLeaders(body) => election::elect_leaders(view, body)?,
             ControllerRequest::AlterPartition(body) => {
                 alter_partition::alter_partition(view, body)?
             }
-            ControllerRequest::Reassign(requested) => {
-                reassignment_control::reassign(view, requested)?
-            }
+            ControllerRequest::Reassign(body) => reassignment_control::reassign(view, body)?,
             ControllerRequest::AssignReplicas(body) => {
                 alter_partition::assign_replicas(view, body)?
             }
