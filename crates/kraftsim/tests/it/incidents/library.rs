@@ -82,7 +82,8 @@ fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
 #[test]
 fn a_step_that_recreates_a_deleted_topic_makes_the_restart_unsafe() {
     let incident = Incident(tempfile::tempdir().unwrap());
-    let scenario = "version 3\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
+    // With the seed of the rehearsal, the new topic would get the id of the old one.
+    let scenario = "version 3\nseed 77\nrelease 4.4.0\ncontrollers 1\nbrokers 11\nformat all\nstart all\nrun until unfenced brokers within 30s\n\
                     create-topic orders config retention.ms 1000\nrun 1s\ndelete-topic orders\nrun 1s\nstop 11\nstop 1\n";
     std::fs::write(incident.0.path().join("a.scenario"), scenario).unwrap();
     let mut command = std::process::Command::new(env!("CARGO_BIN_EXE_kraftsim"));
