@@ -189,11 +189,7 @@ impl Cluster {
                 .map(|_| true)
         };
         let wait = |cluster: &mut Self, id| {
-            let mut facts = vec![
-                Fact::Running(Nodes::statement(id)),
-                Fact::Working,
-                Fact::Quiet,
-            ];
+            let mut facts = vec![Fact::Running(Nodes::one(id)), Fact::Working, Fact::Quiet];
             facts.extend(RollingRestart::broker_is_back(cluster.session.run(), id));
             cluster.run_until(&Condition::all(facts).to_string(), STEP_LIMIT)
         };

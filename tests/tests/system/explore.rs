@@ -222,7 +222,7 @@ fn refused(args: &[&str]) -> String {
 #[test]
 fn bad_arguments_are_reported() {
     let quorum = ["--profile", "quorum", "--kafka", "4.4.0"];
-    for (args, told) in [
+    for (args, phrase) in [
         (&["--jobs", "0"][..], "0 is not in 1..=1024"),
         (&["--jobs", "70000"], "70000 is not in 1..=1024"),
         (&["--seeds", "9..3"], "the range is empty"),
@@ -243,7 +243,7 @@ fn bad_arguments_are_reported() {
         (&["--for=-2s"], "`-2s` is negative"),
     ] {
         let printed = refused(&[&quorum[..], args].concat());
-        assert!(printed.contains(told), "{args:?}: {printed}");
+        assert!(printed.contains(phrase), "{args:?}: {printed}");
     }
     let bootstrap = ["--profile", "bootstrap", "--kafka", "4.4.0", "--table"];
     assert!(refused(&bootstrap).contains("--table is for --profile quorum"));
@@ -267,7 +267,7 @@ fn paths_are_tried_before_the_first_seed() {
         "--seeds",
         "1..1000000000000",
     ];
-    for (args, told) in [
+    for (args, phrase) in [
         (
             &["--failures", &file][..],
             "--failures needs a folder, but this is a file",
@@ -293,7 +293,7 @@ fn paths_are_tried_before_the_first_seed() {
     ] {
         let printed = refused(&[&endless[..], args].concat());
         assert!(
-            printed.contains(told) && printed.contains("hint:"),
+            printed.contains(phrase) && printed.contains("hint:"),
             "{args:?}: {printed}"
         );
     }

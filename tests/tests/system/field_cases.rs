@@ -286,10 +286,10 @@ fn get(work: &Path, file: &str, key: &str) -> String {
 
 /// The disks of nodes 1 and 2 have each other's id.
 fn swapped_ids(work: &Path) {
-    let [argument, two] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
-    let ids = [argument, two].map(|file| get(work, file, "directory.id"));
-    set(work, argument, "directory.id", &ids[1]);
-    set(work, two, "directory.id", &ids[0]);
+    let [first, second] = ["node-1/data/meta.properties", "node-2/data/meta.properties"];
+    let ids = [first, second].map(|file| get(work, file, "directory.id"));
+    set(work, first, "directory.id", &ids[1]);
+    set(work, second, "directory.id", &ids[0]);
 }
 
 /// The file of node 2 names no cluster.
