@@ -4,6 +4,7 @@
 //! events), [`playback`] (executes a scenario and compares its output), [`judge`] (the verdict on a run),
 //! [`describe`] (records and files as text).
 
+mod compat;
 pub mod describe;
 pub mod judge;
 pub mod observer;

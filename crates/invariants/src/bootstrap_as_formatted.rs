@@ -87,7 +87,11 @@ impl BootstrapAsFormatted {
                 .push((activation.epoch, activation.written.len()));
         }
         let (epoch, used) = (activation.epoch, activation.source);
-        let Some(expected) = activation.expected.iter().find(|one| one.source == used) else {
+        let Some(expected) = activation
+            .expected
+            .iter()
+            .find(|expected| expected.source == used)
+        else {
             // A second activation in one epoch violates CB-1, and cannot append anything.
             if self.expected.contains_key(&epoch) {
                 return Ok(());
@@ -95,7 +99,7 @@ impl BootstrapAsFormatted {
             let expected = activation
                 .expected
                 .first()
-                .map_or(SourceKind::None, |one| one.source);
+                .map_or(SourceKind::None, |expected| expected.source);
             return Err(Breach::OtherBootstrapSource {
                 epoch,
                 used,
@@ -256,7 +260,7 @@ mod tests {
     }
 
     #[test]
-    fn written_is_what_was_formatted() {
+    fn the_formatted_records_must_be_written() {
         let formatted = [metadata_version(20), metadata_version(21)];
         let [first, second] = formatted.clone();
         let mut bench = Bench::<BootstrapAsFormatted>::new();

@@ -86,9 +86,9 @@ breaches! {
     EpochNotStored "epoch-not-stored" { epoch: i32, stored: i32 } => (
         "the process is in epoch {epoch}, and quorum-state says epoch {stored}");
     LeaderNotStored "leader-not-stored" { epoch: i32, leader: Option<NodeId>, stored: Option<NodeId> } => (
-        "the leader of epoch {epoch} is {}, and quorum-state says {}", who(*leader), who(*stored));
+        "the leader of epoch {epoch} is {}, and quorum-state says {}", node_name(*leader), node_name(*stored));
     VoteNotStored "vote-not-stored" { epoch: i32, vote: Option<NodeId>, stored: Option<NodeId> } => (
-        "the process voted for {} in epoch {epoch}, and quorum-state says {}", who(*vote), who(*stored));
+        "the process voted for {} in epoch {epoch}, and quorum-state says {}", node_name(*vote), node_name(*stored));
     LogEndNotStored "log-end-not-stored" { end: i64, stored: i64 } => (
         "the log of the process ends at {end}, and its files end at {stored}");
     FeaturesGuessed "features-guessed" { name: String, level: i16 } => (
@@ -232,6 +232,6 @@ impl Breach {
     }
 }
 
-fn who(node: Option<NodeId>) -> String {
+fn node_name(node: Option<NodeId>) -> String {
     node.map_or("nobody".to_owned(), |id| id.to_string())
 }

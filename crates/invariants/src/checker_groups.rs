@@ -7,10 +7,11 @@ use super::logs::Logs;
 use super::strict::{exits, process, raft_requests, snapshots};
 use super::{Breach, Checker, Compared, Invariant, Observation};
 use super::{
-    acknowledged_is_durable, answers_are_true, bootstrap_as_formatted, brokers, callback_contract,
-    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_asked, image_ladder,
-    leader_is_heard, log_matching, majority_holds, memory_is_stored, metadata_version_first,
-    monotonic_epoch, one_voter_change, partitions, single_leader, told_features, versions_allowed,
+    acknowledged_is_durable, bootstrap_as_formatted, brokers, callback_contract, check_quorum,
+    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_requested, image_ladder,
+    log_matching, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
+    one_voter_change, partitions, reported_features, responses_match_log, single_leader,
+    versions_allowed,
 };
 
 /// A checker, and whether it has compared anything.
@@ -79,12 +80,12 @@ checkers! {
     acknowledged_is_durable: acknowledged_is_durable::AcknowledgedIsDurable,
     memory_is_stored: memory_is_stored::MemoryIsStored,
     versions_allowed: versions_allowed::VersionsAllowed,
-    told_features: told_features::ToldFeatures,
-    formatted_as_asked: formatted_as_asked::FormattedAsAsked,
+    reported_features: reported_features::ReportedFeatures,
+    formatted_as_requested: formatted_as_requested::FormattedAsRequested,
     single_leader: single_leader::SingleLeader,
     monotonic_epoch: monotonic_epoch::MonotonicEpoch,
-    leader_is_heard: leader_is_heard::LeaderIsHeard,
-    answers_are_true: answers_are_true::AnswersAreTrue,
+    check_quorum: check_quorum::CheckQuorum,
+    responses_match_log: responses_match_log::ResponsesMatchLog,
     committed_is_kept: committed_is_kept::CommittedIsKept,
     log_matching: log_matching::LogMatching,
     majority_holds: majority_holds::MajorityHolds,

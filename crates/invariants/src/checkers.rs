@@ -11,7 +11,7 @@ use super::checker_groups::{Checkers, StrictCheckers, definition};
 use super::compared::{Compared, Comparison};
 use super::history::History;
 use super::inspection::{Exit, Inspection};
-use super::invariant::OwnInvariant;
+use super::invariant::CustomInvariant;
 use super::known_failures::{
     Circumstance, clears_elr_after_deletion, disables_elr, only_pretends_an_upgrade,
 };
@@ -34,7 +34,7 @@ pub struct Invariants {
     own: Vec<Custom>,
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<Pedantic>,
-    reports: Reports,
+    pub(crate) reports: Reports,
     /// Nodes that have run with their current disks, and nodes whose disks were replaced since then.
     nodes: BTreeSet<NodeId>,
     replaced: BTreeSet<NodeId>,
@@ -44,8 +44,8 @@ pub struct Invariants {
 #[derive(Clone, Debug)]
 struct Custom {
     /// Its initial state, which is restored when all disks are replaced.
-    fresh: Box<dyn OwnInvariant>,
-    now: Box<dyn OwnInvariant>,
+    fresh: Box<dyn CustomInvariant>,
+    now: Box<dyn CustomInvariant>,
     /// Whether it has received an observation. Only the caller knows which ones it needs.
     compared: Compared,
 }
@@ -83,7 +83,7 @@ impl Invariants {
             strict: Some(Box::default()),
             ..Invariants::default()
         };
-        invariants.checkers.answers_are_true.checker.0 = History::strict();
+        invariants.checkers.responses_match_log.checker.0 = History::strict();
         invariants
     }
 
@@ -116,7 +116,8 @@ impl Invariants {
             strict.inspect(&self.logs, node, seen, &mut report);
         }
         self.checkers.inspect(&self.logs, node, seen, &mut report);
-        if let Some((property, what)) = self.checkers.answers_are_true.checker.0.take_stricter() {
+        if let Some((property, what)) = self.checkers.responses_match_log.checker.0.take_stricter()
+        {
             report(property.definition(), what);
         }
         if let Some(pedantic) = &mut self.pedantic {
@@ -131,13 +132,6 @@ impl Invariants {
         self.violations().len() - before
     }
 
-    /// Adds to [`Remarks::circumstances`].
-    #[doc(hidden)]
-    #[deprecated = "each exit has its own circumstances: see `process_exits`"]
-    pub fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
-        self.reports.remarks.circumstances.extend(circumstances);
-    }
-
     /// Records an exit, and in a strict run checks it. Returns its violation if that belongs in the journal.
     #[doc(hidden)]
     pub fn exited(&mut self, now: Time, node: NodeId, exit: &Exit) -> Option<Violation> {
@@ -146,7 +140,7 @@ impl Invariants {
         self.reports.report_exit(node, exit)
     }
 
-    /// Every exit of a process by itself and every refused start so far, in order, also if the run is not strict.
+    /// Every spontaneous exit and every refused start so far, in order, even if the run is not strict.
     pub fn process_exits(&self) -> &[ProcessExit] {
         &self.reports.remarks.process_exits
     }
@@ -195,7 +189,7 @@ impl Invariants {
         ];
         remarks
             .skipped
-            .extend(skips.iter().filter(|it| it.1).map(|it| it.0));
+            .extend(skips.iter().filter(|skip| skip.1).map(|skip| skip.0));
         remarks
     }
 
@@ -205,7 +199,12 @@ impl Invariants {
             .chain(self.checkers.all())
             .map(|(checker, compared)| (checker.id(), compared));
         let custom = self.own.iter().map(|own| (own.now.id(), own.compared));
-        let stricter = self.checkers.answers_are_true.checker.0.checked_stricter();
+        let stricter = self
+            .checkers
+            .responses_match_log
+            .checker
+            .0
+            .checked_stricter();
         built_in
             .chain(custom)
             .filter_map(|(id, compared)| compared.is_marked().then_some(id))
@@ -224,7 +223,7 @@ impl Invariants {
             Comparison::ListenerPosition => all.load.compared.mark(),
             Comparison::ActiveListener => all.while_active.compared.mark(),
             Comparison::Activation => all.activates.compared.mark(),
-            Comparison::AdvertisedFeatures => all.told_features.compared.mark(),
+            Comparison::AdvertisedFeatures => all.reported_features.compared.mark(),
         }
     }
 
@@ -263,11 +262,11 @@ impl Invariants {
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
     pub fn exact_checks(&self) -> (u64, u64) {
-        self.checkers.answers_are_true.checker.0.exact_checks()
+        self.checkers.responses_match_log.checker.0.exact_checks()
     }
 
     /// Adds a custom invariant, which receives all later observations.
-    pub fn add(&mut self, invariant: impl OwnInvariant + 'static) {
+    pub fn add(&mut self, invariant: impl CustomInvariant + 'static) {
         self.own.push(Custom {
             fresh: invariant.copied(),
             now: Box::new(invariant),
@@ -287,7 +286,8 @@ impl Invariants {
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, seen, &mut report);
             }
-            if let Some((property, what)) = self.checkers.answers_are_true.checker.0.take_stricter()
+            if let Some((property, what)) =
+                self.checkers.responses_match_log.checker.0.take_stricter()
             {
                 report(property.definition(), what);
             }
@@ -407,7 +407,7 @@ impl Invariants {
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
-                        self.checkers.answers_are_true.checker.0 = History::strict();
+                        self.checkers.responses_match_log.checker.0 = History::strict();
                     }
                     for own in &mut self.own {
                         own.now = own.fresh.clone();

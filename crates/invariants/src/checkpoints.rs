@@ -124,7 +124,7 @@ mod tests {
     }
 
     #[test]
-    fn of_what_is_committed_with_its_epoch_on_a_boundary() {
+    fn a_snapshot_ends_at_a_committed_batch_boundary() {
         use SnapshotAlignment::{AnyOffset, BatchBoundary};
         let mut bench = Bench::<CheckpointOfCommitted>::new();
         for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {

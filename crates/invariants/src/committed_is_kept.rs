@@ -211,7 +211,7 @@ mod tests {
     }
 
     #[test]
-    fn truncation_below_it() {
+    fn truncation_below_the_high_watermark() {
         assert_eq!(committed().see(1, Observed::Truncated(2)), Ok(()));
         assert!(committed().see(1, Observed::Truncated(1)).is_err());
     }

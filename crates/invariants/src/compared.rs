@@ -22,7 +22,7 @@ impl Compared {
     }
 }
 
-/// This text enters fingerprints, and the mark has no effect on the rest of a run.
+/// Hides the mark from state fingerprints, because it does not affect the rest of a run.
 impl fmt::Debug for Compared {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("_")
@@ -33,14 +33,14 @@ impl fmt::Debug for Compared {
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Comparison {
-    /// DUR-1: the written files with the durable ones.
+    /// DUR-1: the written files were compared with the durable ones.
     Durability,
-    /// CB-1: a callback with the position of its listener.
+    /// CB-1: a callback was compared with the position of its listener.
     ListenerPosition,
-    /// CB-2: a callback of an active controller with those that it may receive.
+    /// CB-2: an active controller received a callback.
     ActiveListener,
-    /// CB-3: the leadership of raft with that of the controller.
+    /// CB-3: raft's leadership was compared with the controller's.
     Activation,
-    /// FEAT-1: the features that a node advertises with those that it has loaded.
+    /// FEAT-1: a node's advertised features were compared with its loaded ones.
     AdvertisedFeatures,
 }

@@ -95,7 +95,7 @@ pub struct Exit {
     pub damage: BTreeSet<Damage>,
     /// Whether the committed log or its own files have a feature level that is too new for its release.
     pub has_too_new_level: bool,
-    /// Whether the quorum was unavailable to it, until too recently for a retry.
+    /// Whether the quorum was unavailable to it so recently that it could not have retried.
     pub had_outage: bool,
     pub circumstances: BTreeSet<Circumstance>,
 }

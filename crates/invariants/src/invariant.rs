@@ -69,19 +69,25 @@ impl<T: Checker> Invariant for T {
 }
 
 /// A custom invariant. Every [`Invariant`] that can be cloned implements this trait.
-pub trait OwnInvariant: Invariant + fmt::Debug + Send + Sync {
+pub trait CustomInvariant: Invariant + fmt::Debug + Send + Sync {
     /// Clones the invariant with its state. Cloning a run clones its invariants.
-    fn copied(&self) -> Box<dyn OwnInvariant>;
+    fn clone_box(&self) -> Box<dyn CustomInvariant> {
+        self.copied()
+    }
+
+    /// The released name of [`Self::clone_box`]. It stays the required method, because existing implementations define it.
+    #[doc(hidden)]
+    fn copied(&self) -> Box<dyn CustomInvariant>;
 }
 
-impl<T: Invariant + fmt::Debug + Clone + Send + Sync + 'static> OwnInvariant for T {
-    fn copied(&self) -> Box<dyn OwnInvariant> {
+impl<T: Invariant + fmt::Debug + Clone + Send + Sync + 'static> CustomInvariant for T {
+    fn copied(&self) -> Box<dyn CustomInvariant> {
         Box::new(self.clone())
     }
 }
 
-impl Clone for Box<dyn OwnInvariant> {
+impl Clone for Box<dyn CustomInvariant> {
     fn clone(&self) -> Self {
-        (**self).copied()
+        (**self).clone_box()
     }
 }

@@ -51,7 +51,7 @@ pub enum Circumstance {
     LeaderOutsideVoters,
     /// Releases of more than one line have run.
     MixedReleases,
-    /// A stopped controller that is no voter is still registered, and does not support an awaited feature level.
+    /// A stopped non-voting controller is still registered, and does not support an awaited feature level.
     RetiredController,
     /// ELRs were cleared, and every partition that lacks a replica has no candidate for a clean election.
     ClearedElr,

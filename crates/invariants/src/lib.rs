@@ -14,12 +14,12 @@
 //! | CB-1, CB-2, CB-3 | [`callback_contract`] | `LeaderNeverLoadSnapshot` (CB-2) |
 //! | DUR-1 | [`acknowledged_is_durable`] | `CommittedIsDurable` |
 //! | DUR-2 | [`memory_is_stored`] | |
-//! | FEAT-1 | [`told_features`] | |
+//! | FEAT-1 | [`reported_features`] | |
 //! | FEAT-2 | [`versions_allowed`] | |
 //! | LDR-1 | [`single_leader`] | `SingleLeader`, `ElectionSafety`, `NeverTwoLeadersInSameEpoch` |
 //! | LDR-2 | [`monotonic_epoch`] | `MonotonicEpoch` |
-//! | LDR-4 | [`leader_is_heard`] | |
-//! | LIN-1 | [`answers_are_true`] | |
+//! | LDR-4 | [`check_quorum`] | |
+//! | LIN-1 | [`responses_match_log`] | |
 //! | LOG-1 | [`committed_is_kept`] | `MonotonicHighWatermark`, `LeaderHasAllAckedValues`, `LeaderCompleteness` |
 //! | LOG-2 | [`log_matching`] | `LogMatching`, `NoLogDivergence` |
 //! | LOG-3 | [`majority_holds`] | `MajorityReachedHighWatermark` |
@@ -27,7 +27,7 @@
 //! | SNAP-1, SNAP-2 | [`checkpoints`] | `SnapshotAtLogStart` (SNAP-2) |
 //! | SNAP-3 | [`image_ladder`] | `ConsistentCommittedData` |
 //! | SNAP-4 | [`checkpoint_voters`] | |
-//! | TOOL-1 | [`formatted_as_asked`] | |
+//! | TOOL-1 | [`formatted_as_requested`] | |
 //! | TXN-1 | [`image_ladder`] | |
 //!
 //! No single event can violate LDR-3 and LIVE-1 to LIVE-4. An agent that waits for something checks them ([`LIVENESS_PROPERTIES`]).
@@ -46,24 +46,25 @@
 
 pub mod acknowledged_is_durable;
 pub mod admin_model;
-pub mod answers_are_true;
 mod audit;
 pub mod bootstrap_as_formatted;
 mod breach;
 mod brokers;
 mod by_offset;
 pub mod callback_contract;
+pub mod check_quorum;
 mod checker_groups;
 mod checkers;
 pub mod checkpoint_voters;
 pub mod checkpoints;
 pub mod committed_is_kept;
 mod compared;
+mod compat;
 mod config_value;
 mod content;
 pub mod controller_model;
 pub mod format_model;
-pub mod formatted_as_asked;
+pub mod formatted_as_requested;
 mod history;
 pub mod image_ladder;
 mod image_replays;
@@ -71,7 +72,6 @@ mod image_replays;
 pub mod inspection;
 mod invariant;
 pub mod known_failures;
-pub mod leader_is_heard;
 mod likely;
 mod liveness_property;
 pub mod log_matching;
@@ -92,9 +92,11 @@ mod process_exit;
 mod record_difference;
 mod remarks;
 mod replica_log;
+pub mod reported_features;
 mod reports;
 #[cfg(test)]
 mod response_tests;
+pub mod responses_match_log;
 mod shared_batches;
 mod signature;
 pub mod single_leader;
@@ -102,21 +104,24 @@ mod strict;
 mod strict_property;
 #[cfg(test)]
 mod testing;
-pub mod told_features;
 mod unknown_records;
 pub mod versions_allowed;
 mod violation;
-mod wording;
 
 pub use breach::{Breach, Symptom};
 pub use checkers::Invariants;
 use compared::Compared;
 #[doc(hidden)]
 pub use compared::Comparison;
+#[doc(hidden)]
+pub use compat::{
+    OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
+    told_features,
+};
 pub use content::CommittedBatch;
 pub use content::{is_no_op, records, sets_metadata_version};
 use invariant::Checker;
-pub use invariant::{Invariant, OwnInvariant};
+pub use invariant::{CustomInvariant, Invariant};
 pub use likely::{bugs_of_real_nodes, can_follow, likely_causes};
 pub use liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 pub use observation::{ExpectedBootstrap, Observation, Observed, ObservedActivation};
@@ -127,4 +132,3 @@ pub use shared_batches::SharedBatches;
 pub use signature::signature;
 pub use strict_property::StrictProperty;
 pub use violation::Violation;
-pub use wording::standard_wording;

@@ -141,7 +141,7 @@ impl LogMatching {
             .flat_map(|batch| [batch.position.0, batch.position.0.saturating_add(1)])
             .collect();
         for known in &self.ranges {
-            offsets.extend(meeting_points(
+            offsets.extend(offsets_to_compare(
                 &held.batches,
                 &known.held.batches,
                 logs.forgotten_before(),
@@ -160,17 +160,17 @@ impl LogMatching {
 /// The offsets to compare, among the positions that both ranges have from `offset` on: the start of each run of equal batches, and the
 /// first position with different batches. The offset after a run is included too, because from there on the comparison may be with a
 /// third log, whose prefix is known.
-fn meeting_points(one: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
+fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: i64) -> Vec<i64> {
     let mut points = Vec::new();
-    while let (Some(one), Some(other)) = (one.suffix(offset), other.suffix(offset)) {
-        let (a, b) = (one.first(), other.first());
+    while let (Some(first), Some(other)) = (first.suffix(offset), other.suffix(offset)) {
+        let (a, b) = (first.first(), other.first());
         if a.leader_epoch() != b.leader_epoch() {
             let epoch_end =
                 |range: &SharedBatches| range.batch(range.epoch_end(0) - 1).next_offset();
-            offset = epoch_end(&one).min(epoch_end(&other));
+            offset = epoch_end(&first).min(epoch_end(&other));
         } else if a.last_offset() == b.last_offset() {
             points.push(a.last_offset());
-            let Some(end) = one.common_end(&other, a.last_offset()) else {
+            let Some(end) = first.common_end(&other, a.last_offset()) else {
                 break;
             };
             points.push(end);
@@ -229,7 +229,7 @@ mod tests {
     use super::{LogMatching, Observed};
 
     #[test]
-    fn logs_that_part_and_meet_again() {
+    fn logs_that_diverge_and_then_match() {
         let mut bench = Bench::<LogMatching>::new();
         let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
         let later = data(1, 2, &[no_op()]);
@@ -245,7 +245,7 @@ mod tests {
     }
 
     #[test]
-    fn another_epoch_may_say_something_else() {
+    fn another_epoch_may_have_other_records() {
         let mut bench = Bench::<LogMatching>::new();
         assert_eq!(
             bench.see(1, Observed::Appended(&data(0, 1, &[no_op()]))),

@@ -213,10 +213,11 @@ fn between(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches
 
 /// Removes and returns the no-op batches at these offsets. The first and the last batch stay, because they mark the bounds of the log.
 fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) -> Vec<T> {
-    let place = |offset| log.partition_point(|one| batch(one).last_offset() < offset);
+    let place = |offset| log.partition_point(|entry| batch(entry).last_offset() < offset);
     let places = place(offsets.start).max(1)..place(offsets.end).min(log.len().saturating_sub(1));
     if places.is_empty() {
         return Vec::new();
     }
-    log.extract_if(places, |one| is_no_op(batch(one))).collect()
+    log.extract_if(places, |entry| is_no_op(batch(entry)))
+        .collect()
 }

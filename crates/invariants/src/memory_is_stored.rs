@@ -56,9 +56,9 @@ fn difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
             stored,
         });
     }
-    let voted = |beliefs: &ElectionState| beliefs.voted.map(|key| key.id);
+    let voted = |state: &ElectionState| state.voted.map(|key| key.id);
     // quorum-state contains no directory id while kraft.version is 0.
-    let directory = |beliefs: &ElectionState| beliefs.voted.and_then(|key| key.directory_id);
+    let directory = |state: &ElectionState| state.voted.and_then(|key| key.directory_id);
     let other_directory = directory(files).is_some() && directory(files) != directory(memory);
     if voted(memory) != voted(files) || other_directory {
         let (vote, stored) = (voted(memory), voted(files));

@@ -295,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_may_hold_it() {
+    fn a_snapshot_may_set_the_version() {
         let mut bench = Bench::<MetadataVersionFirst>::new();
         let with = SnapshotContent::WithMetadataVersion;
         assert_eq!(bench.see(1, Observed::SnapshotLoaded(with)), Ok(()));

@@ -85,8 +85,16 @@ fn check_change(
     before: (i64, &Members),
     after: (i64, &Members),
 ) -> Result<(), Breach> {
-    let gone = before.1.iter().filter(|one| !after.1.contains(one)).count();
-    let new = after.1.iter().filter(|one| !before.1.contains(one)).count();
+    let gone = before
+        .1
+        .iter()
+        .filter(|voter| !after.1.contains(voter))
+        .count();
+    let new = after
+        .1
+        .iter()
+        .filter(|voter| !before.1.contains(voter))
+        .count();
     let (at, was_at) = (after.0, before.0);
     if gone + new > 1 {
         return Err(Breach::SeveralVoterChanges {

@@ -90,8 +90,8 @@ impl Partitions {
             image
                 .cluster()
                 .brokers()
-                .filter(|one| !one.fenced)
-                .map(|one| one.broker_id)
+                .filter(|broker| !broker.fenced)
+                .map(|broker| broker.broker_id)
                 .collect()
         };
         let (was_unfenced, mut is_unfenced) = (unfenced(before), unfenced(now));
@@ -99,7 +99,7 @@ impl Partitions {
             image
                 .cluster()
                 .broker(NodeId(id))
-                .map(|one| one.broker_epoch)
+                .map(|broker| broker.broker_epoch)
         };
         let is_replaced = |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(now, **id);
         self.replaced

@@ -1,4 +1,4 @@
-//! The checks of a run that declares `pedantic`. They object to defects that lose no data, and that published releases have.
+//! The checks of a run that declares `pedantic`. They report defects of published releases that lose no data.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use crate::inspection::Inspection;
 use crate::liveness_property::PROMPTNESS;
 use crate::{Breach, StrictProperty};
 
-/// How much longer a raft thread may have polled without waiting than it has waited, in any period.
+/// The maximum by which a raft thread's busy-polling time may exceed its waiting time, over any interval.
 const MAX_SPIN: Time = Time::from_millis(500);
 
 #[derive(Clone, Debug, Default)]

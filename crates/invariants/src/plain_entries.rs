@@ -61,7 +61,7 @@ impl fmt::Display for Key {
     }
 }
 
-type Each<'a> = dyn FnMut(Key<&str>, u64) + 'a;
+type Visitor<'a> = dyn FnMut(Key<&str>, u64) + 'a;
 
 fn hash(value: impl Hash) -> u64 {
     let mut digest = Digest::new();
@@ -69,48 +69,59 @@ fn hash(value: impl Hash) -> u64 {
     digest.value()
 }
 
-fn entry(key: Key<&str>, value: impl Hash, each: &mut Each<'_>) {
-    each(key, hash((key, value)));
+fn entry(key: Key<&str>, value: impl Hash, visit: &mut Visitor<'_>) {
+    visit(key, hash((key, value)));
 }
 
 /// Passes the entry of a controller registration. The order of listeners and features is ignored.
-fn controller(record: &RegisterControllerRecord, each: &mut Each<'_>) {
-    let listeners = record
-        .end_points
-        .iter()
-        .map(|it| hash((&it.name, &it.host, it.port, it.security_protocol)));
-    let features = record
-        .features
-        .iter()
-        .map(|it| hash((&it.name, it.min_supported_version, it.max_supported_version)));
+fn controller(record: &RegisterControllerRecord, visit: &mut Visitor<'_>) {
+    let listeners = record.end_points.iter().map(|listener| {
+        hash((
+            &listener.name,
+            &listener.host,
+            listener.port,
+            listener.security_protocol,
+        ))
+    });
+    let features = record.features.iter().map(|feature| {
+        hash((
+            &feature.name,
+            feature.min_supported_version,
+            feature.max_supported_version,
+        ))
+    });
     let sum = listeners.chain(features).fold(0, u64::wrapping_add);
     entry(
         Key::Controller(record.controller_id),
         (record.incarnation_id, record.zk_migration_ready, sum),
-        each,
+        visit,
     );
 }
 
-fn broker(record: &RegisterBrokerRecord, each: &mut Each<'_>) {
+fn broker(record: &RegisterBrokerRecord, visit: &mut Visitor<'_>) {
     entry(
         Key::Broker(record.broker_id),
         (record.incarnation_id, record.broker_epoch),
-        each,
+        visit,
     );
-    entry(Key::Fencing(record.broker_id), record.fenced, each);
+    entry(Key::Fencing(record.broker_id), record.fenced, visit);
 }
 
-fn credential(record: &UserScramCredentialRecord, each: &mut Each<'_>) {
+fn credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>) {
     let value = (
         &record.salt,
         &record.stored_key,
         &record.server_key,
         record.iterations,
     );
-    entry(Key::Credential(record.mechanism, &record.name), value, each);
+    entry(
+        Key::Credential(record.mechanism, &record.name),
+        value,
+        visit,
+    );
 }
 
-pub(crate) fn entries_of_image(image: &MetadataImage, each: &mut Each<'_>) {
+pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
     let version = image
         .features()
         .metadata_version()
@@ -121,65 +132,65 @@ pub(crate) fn entries_of_image(image: &MetadataImage, each: &mut Each<'_>) {
         .filter(|(name, _)| *name != KRAFT_VERSION)
         .chain(version)
     {
-        entry(Key::Feature(name), level, each);
+        entry(Key::Feature(name), level, visit);
     }
     image
         .cluster()
         .controllers()
-        .for_each(|record| controller(record, each));
+        .for_each(|record| controller(record, visit));
     image
         .cluster()
         .brokers()
-        .for_each(|record| broker(record, each));
+        .for_each(|record| broker(record, visit));
     for topic in image.topics().iter() {
-        entry(Key::Topic(topic.id()), topic.name(), each);
+        entry(Key::Topic(topic.id()), topic.name(), visit);
         for record in topic.partitions() {
-            entry(Key::Partition(topic.id(), record.partition_id), (), each);
+            entry(Key::Partition(topic.id(), record.partition_id), (), visit);
         }
     }
     for (kind, owner, name, value) in image.configs().iter() {
-        entry(Key::Config(kind, owner, name), value, each);
+        entry(Key::Config(kind, owner, name), value, visit);
     }
     image
         .scram()
         .iter()
-        .for_each(|record| credential(record, each));
+        .for_each(|record| credential(record, visit));
     if let Some(next) = image.producer_ids().next_producer_id() {
-        entry(Key::NextProducerId, next, each);
+        entry(Key::NextProducerId, next, visit);
     }
 }
 
 /// Passes the entries that a record sets. Returns false if the record removes entries instead.
-pub(crate) fn entries_of_record(record: &MetadataRecord, each: &mut Each<'_>) -> bool {
+pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>) -> bool {
     match record {
         MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
         MetadataRecord::FeatureLevel(record) if record.feature_level != 0 => {
-            entry(Key::Feature(&record.name), record.feature_level, each);
+            entry(Key::Feature(&record.name), record.feature_level, visit);
         }
-        MetadataRecord::RegisterController(record) => controller(record, each),
-        MetadataRecord::RegisterBroker(record) => broker(record, each),
-        MetadataRecord::FenceBroker(record) => entry(Key::Fencing(record.id), true, each),
-        MetadataRecord::UnfenceBroker(record) => entry(Key::Fencing(record.id), false, each),
+        MetadataRecord::RegisterController(record) => controller(record, visit),
+        MetadataRecord::RegisterBroker(record) => broker(record, visit),
+        MetadataRecord::FenceBroker(record) => entry(Key::Fencing(record.id), true, visit),
+        MetadataRecord::UnfenceBroker(record) => entry(Key::Fencing(record.id), false, visit),
         MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
-            entry(Key::Fencing(record.broker_id), record.fenced > 0, each);
+            entry(Key::Fencing(record.broker_id), record.fenced > 0, visit);
         }
-        MetadataRecord::Topic(record) => entry(Key::Topic(record.topic_id), &record.name, each),
+        MetadataRecord::Topic(record) => entry(Key::Topic(record.topic_id), &record.name, visit),
         MetadataRecord::Partition(record) => entry(
             Key::Partition(record.topic_id, record.partition_id),
             (),
-            each,
+            visit,
         ),
         MetadataRecord::Config(record) => match &record.value {
             Some(value) => entry(
                 Key::Config(record.resource_type, &record.resource_name, &record.name),
                 value,
-                each,
+                visit,
             ),
             None => return false,
         },
-        MetadataRecord::UserScramCredential(record) => credential(record, each),
+        MetadataRecord::UserScramCredential(record) => credential(record, visit),
         MetadataRecord::ProducerIds(record) => {
-            entry(Key::NextProducerId, record.next_producer_id, each);
+            entry(Key::NextProducerId, record.next_producer_id, visit);
         }
         MetadataRecord::FeatureLevel(_)
         | MetadataRecord::UnregisterController(_)

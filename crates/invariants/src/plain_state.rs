@@ -277,12 +277,12 @@ mod tests {
 
     #[test]
     fn differences_are_named() {
-        let one = PlainState::of_records(&[metadata_version(20)]);
+        let first = PlainState::of_records(&[metadata_version(20)]);
         let other = PlainState::of_records(&[metadata_version(21)]);
         let none = PlainState::default();
-        assert_eq!(one.difference(&one), None);
-        assert!(one.difference(&other).unwrap().contains("another value"));
-        assert!(one.difference(&none).unwrap().contains("missing"));
-        assert!(none.difference(&one).unwrap().contains("should not"));
+        assert_eq!(first.difference(&first), None);
+        assert!(first.difference(&other).unwrap().contains("another value"));
+        assert!(first.difference(&none).unwrap().contains("missing"));
+        assert!(none.difference(&first).unwrap().contains("should not"));
     }
 }

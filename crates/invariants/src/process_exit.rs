@@ -9,7 +9,7 @@ use crate::violation::Violation;
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProcessExit {
-    /// The violation of EXIT-1 that it is, or that it would be in a strict run and without its excuse.
+    /// The exit as a violation of EXIT-1. It is reported only in a strict run, and only without an excuse.
     pub violation: Violation,
     pub is_refused_start: bool,
     /// `None` if nothing that happened to this process justifies its exit.

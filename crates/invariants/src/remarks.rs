@@ -25,7 +25,7 @@ pub struct Remarks {
     pub checked: BTreeSet<&'static str>,
     /// Whether the [strict properties](crate::StrictProperty) were switched on.
     pub is_strict: bool,
-    /// Every exit of a process by itself and every refused start, in order, also if the run is not strict.
+    /// Every spontaneous exit and every refused start, in order, even if the run is not strict.
     pub process_exits: Vec<ProcessExit>,
     /// Why the jars of a real node could not be driven. Nothing else about the run means anything then.
     pub driver_failure: Option<String>,

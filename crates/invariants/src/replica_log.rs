@@ -123,14 +123,14 @@ impl ReplicaLog {
         self.range_at(offset)?.batches.common_end(batches, offset)
     }
 
-    /// The offset after the last batch for which `is_one` returns false.
-    pub fn end_before(&self, is_one: impl Fn(&Batch) -> bool) -> i64 {
-        let last = self.held.iter().rev().find(|held| !is_one(&held.batch));
+    /// The offset after the last batch for which `is_ignored` returns false.
+    pub fn end_before(&self, is_ignored: impl Fn(&Batch) -> bool) -> i64 {
+        let last = self.held.iter().rev().find(|held| !is_ignored(&held.batch));
         let end = last.map_or(self.start, |held| held.batch.next_offset());
         let shared = self.ranges.iter().flat_map(|range| range.batches.batches());
         let mut later = shared.rev().take_while(|batch| batch.next_offset() > end);
         later
-            .find(|batch| !is_one(batch))
+            .find(|batch| !is_ignored(batch))
             .map_or(end, Batch::next_offset)
     }
 

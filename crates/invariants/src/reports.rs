@@ -23,11 +23,11 @@ pub(crate) struct Reports {
     pub(crate) violations: Vec<Violation>,
     pub(crate) remarks: Remarks,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose EXIT-1, EXIT-2, DUR-3 and SNAP-6 the run hashes of 0.1.2 do not cover.
+    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 are left out of run hashes, as in 0.1.2.
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
 }
 
-/// This text enters fingerprints. The other remarks have no effect on the rest of a run, and would keep equal states apart.
+/// State fingerprints use this output. It omits the remarks that do not affect the rest of a run, so that equal states compare equal.
 impl fmt::Debug for Reports {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("Reports")
@@ -112,8 +112,8 @@ impl Reports {
         });
     }
 
-    /// Reports the exit that was recorded last. Returns it if it belongs in the journal, which stored transcripts show: that has the
-    /// exit that the hash covers, and for each reason the first of those that it cannot cover.
+    /// Reports the last recorded exit, and returns it if it belongs in the journal. Stored transcripts fix which ones do: the exit that
+    /// the hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
         if let Some(excuse) = last.excuse {
@@ -152,13 +152,13 @@ impl Reports {
 /// Whether the run hashes of 0.1.2 leave out such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
     is_outside_version_1(exit.reason, &exit.circumstances)
-        // Only an ignored sync does this damage to a node that is hashed.
+        // On a node whose exits are hashed, only an ignored sync causes this damage.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
         || (exit.reason == ExitReason::LevelTooOld && exit.has_too_new_level)
 }
 
-/// A crash loop is one failure, although only its first process is no restart.
+/// Drops the restart from the circumstances, so that all exits of a crash loop count as one failure.
 fn without_restart(held: &BTreeSet<Circumstance>) -> impl Iterator<Item = &Circumstance> {
     held.iter().filter(|held| **held != Circumstance::Restart)
 }

@@ -20,8 +20,12 @@ impl Bench {
         let node = NodeId(node);
         self.0
             .observe(determinism::Time::ZERO, &Observation { node, what });
-        let found = self.0.violations().iter().find(|one| one.id == "LIN-2");
-        found.map_or(Ok(()), |one| Err(one.breach.symptom()))
+        let found = self
+            .0
+            .violations()
+            .iter()
+            .find(|violation| violation.id == "LIN-2");
+        found.map_or(Ok(()), |violation| Err(violation.breach.symptom()))
     }
 }
 

@@ -51,11 +51,11 @@ impl Summary {
             } else {
                 records(&batch)
             };
-            let only = |is_one: fn(&MetadataRecord) -> bool| {
+            let only = |is_kind: fn(&MetadataRecord) -> bool| {
                 !records.is_empty()
                     && records
                         .iter()
-                        .all(|record| is_one(&record.record) && record.carried().is_none())
+                        .all(|record| is_kind(&record.record) && record.carried().is_none())
             };
             if !only(|record| matches!(record, MetadataRecord::NoOp(_))) {
                 summary.without_no_ops.push(index);

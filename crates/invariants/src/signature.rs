@@ -1,4 +1,4 @@
-//! The name of one way to fail. Two builds of Kafka are compared by these names, because no bug can be switched off in them.
+//! Failure signatures. Two builds of Kafka are compared by signature, because bugs cannot be switched off in jars.
 
 use node::ExitReason;
 use raft::message::Errors;

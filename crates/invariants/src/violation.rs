@@ -4,7 +4,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::breach::Breach;
-use super::wording::standard_wording;
+use super::compat::standard_wording;
 
 /// The violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -25,7 +25,7 @@ use crate::invariant_ids::LIVENESS;
 use crate::nearest;
 use crate::{Problem, Span, Spanned, VersionDefault, feature_level};
 
-/// How much a wall clock gains or loses in a second at most.
+/// The maximum drift of a wall clock per second.
 const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
 
 /// Checks that the scenario has controllers and uses only declared nodes and existing quirks. Commands that describe
@@ -452,7 +452,7 @@ impl Checker {
     }
 }
 
-/// Checks the name of something that an earlier command kept.
+/// Checks the name of a file or disk that an earlier command saved.
 fn is_kept(name: &Spanned<String>, kept: &[String], keeps: &str) -> Checked {
     if kept.contains(&name.value) {
         return Ok(());

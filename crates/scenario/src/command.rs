@@ -46,16 +46,16 @@ impl Command {
         }
     }
 
-    /// Whether `try` means something before it.
+    /// Whether the command can be ineffective, so that `try` may precede it.
     pub fn can_lack_effect(&self) -> bool {
         use Declaration::{Release, Set, Unset, With, Without};
         match self {
-            Command::Declaration(one) => matches!(
-                one,
+            Command::Declaration(declaration) => matches!(
+                declaration,
                 Set { .. } | Unset { .. } | With(_) | Without(_) | Release(_)
             ),
-            Command::Timing(one) => !matches!(
-                one,
+            Command::Timing(timing) => !matches!(
+                timing,
                 Timing::RunFor(_)
                     | Timing::RunUntil(..)
                     | Timing::RunWhile(..)

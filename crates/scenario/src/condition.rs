@@ -124,7 +124,7 @@ pub enum Fact {
     Running(Nodes),
     /// None of these nodes has a running process.
     Down(Nodes),
-    /// The processes ended by themselves. If a text is given, the reason must contain it.
+    /// The processes exited on their own. If a text is given, the reason must contain it.
     Exited(Nodes, Option<String>),
     /// The committed metadata contains the registrations of these nodes.
     Registered(Nodes),

@@ -7,7 +7,7 @@ use winnow::prelude::*;
 
 use super::file_ref::file_ref;
 use super::grammar::{
-    Input, Parsed, after, after_either, hope_for_condition, keyword, known, node_number, number,
+    Input, Parsed, after, after_either, expect_condition, keyword, known, node_number, number,
     one_of, quoted_text,
 };
 use super::known as words;
@@ -26,7 +26,7 @@ pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
-    hope_for_condition(input);
+    expect_condition(input);
     let sense = opt(keyword("no")).map(|no| {
         if no.is_some() {
             Sense::HoldsNot
@@ -42,7 +42,7 @@ fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
 fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
     let group = Group::default();
     let fact = alt((
-        |input: &mut Input<'_>| parts(input, &group),
+        |input: &mut Input<'_>| roles(input, &group),
         |input: &mut Input<'_>| processes(input, &group),
         |input: &mut Input<'_>| offsets(input, &group),
         |input: &mut Input<'_>| metadata(input, &group),
@@ -109,7 +109,7 @@ fn of_cluster(input: &mut Input<'_>) -> Parsed<Fact> {
     .parse_next(input)
 }
 
-fn parts(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn roles(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     alt((
         after("active", opt(group.node())).map(Fact::Active),
         after("claimed", opt(group.node())).map(Fact::Claimed),

@@ -32,7 +32,7 @@ impl fmt::Display for Count {
     }
 }
 
-/// The nodes of a fact, behind its quantifier.
+/// Prints the quantifier and the nodes of a fact.
 fn quantified(fact: &Fact, nodes: &Nodes) -> String {
     match fact {
         Fact::Quantified(Quantifier::Any, _) if *nodes == Nodes::all() => "any".to_owned(),

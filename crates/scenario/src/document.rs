@@ -77,12 +77,13 @@ impl Scenario {
     #[must_use]
     pub fn with_schedule(&self, seed: u64) -> Self {
         let is_replaced = |line: &&ScenarioLine| {
-            matches!(line, ScenarioLine::Statement(one)
-                if matches!(one.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
+            matches!(line, ScenarioLine::Statement(statement)
+                if matches!(statement.command.value, Command::Declaration(Declaration::Seed(_) | Declaration::RandomDelays)))
         };
         let new = [Declaration::Seed(seed), Declaration::RandomDelays];
-        let new =
-            new.map(|one| ScenarioLine::Statement(Statement::made(Command::Declaration(one))));
+        let new = new.map(|declaration| {
+            ScenarioLine::Statement(Statement::made(Command::Declaration(declaration)))
+        });
         let rest = self.lines.iter().filter(|line| !is_replaced(line)).cloned();
         Scenario {
             lines: new.into_iter().chain(rest).collect(),
@@ -97,8 +98,8 @@ impl Scenario {
         let new = jars
             .iter()
             .chain(default)
-            .map(|one| Command::Declaration(Declaration::Release(*one)));
-        let new = new.map(|one| ScenarioLine::Statement(Statement::made(one)));
+            .map(|release| Command::Declaration(Declaration::Release(*release)));
+        let new = new.map(|command| ScenarioLine::Statement(Statement::made(command)));
         Scenario {
             lines: new.chain(self.lines.iter().cloned()).collect(),
         }
@@ -109,10 +110,10 @@ impl Scenario {
     pub fn has_jars(&self) -> bool {
         self.all_statements()
             .iter()
-            .any(|one| starts_jars(&one.command.value))
+            .any(|statement| starts_jars(&statement.command.value))
     }
 
-    /// The same commands, none of which has to have its effect. A fault that is added to a scenario can take that away.
+    /// The same commands, without requiring their effects, which an added fault can prevent.
     #[must_use]
     pub fn without_demands(&self) -> Self {
         let mut scenario = self.clone();
@@ -130,7 +131,8 @@ impl Scenario {
 
     /// Whether any command has expected output.
     pub fn has_transcript(&self) -> bool {
-        self.statements().any(|one| !one.expected.value.is_empty())
+        self.statements()
+            .any(|statement| !statement.expected.value.is_empty())
     }
 
     /// The statements at the top level in order.
@@ -145,7 +147,7 @@ impl Scenario {
         all
     }
 
-    /// A number for the commands, without comments and expected output. Two scenarios with the same number do the same.
+    /// A hash of the commands, without comments and expected output.
     pub fn digest(&self) -> u64 {
         let mut digest = Digest::new();
         for statement in self.statements() {

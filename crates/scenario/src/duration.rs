@@ -96,7 +96,7 @@ mod tests {
     }
 
     #[test]
-    fn refuses_what_is_no_time() {
+    fn rejects_invalid_durations() {
         for word in [
             "5",
             "5m",
@@ -108,7 +108,7 @@ mod tests {
         ] {
             assert!(parse(word).is_err(), "{word}");
         }
-        for (word, said) in [
+        for (word, expected) in [
             (
                 "-2s",
                 "`-2s` is negative (write a number and a unit, such as 2s)",
@@ -122,7 +122,7 @@ mod tests {
                 "`99999999999999999999s` is too long (the longest time is 5124095576h)",
             ),
         ] {
-            assert_eq!(parse(word).unwrap_err().to_string(), said);
+            assert_eq!(parse(word).unwrap_err().to_string(), expected);
         }
     }
 

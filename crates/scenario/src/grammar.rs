@@ -31,7 +31,7 @@ pub(crate) type Parsed<T> = Result<T, ErrMode<EmptyError>>;
 
 /// An accepted word, or a kind of accepted words.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Hope {
+enum Expected {
     /// A word that the message lists, and may suggest.
     Word(&'static str),
     /// A kind of words that the message lists.
@@ -43,35 +43,35 @@ enum Hope {
 }
 
 /// More words than this are possible only at the beginning of a command or a condition.
-const MANY: usize = 20;
-const CONDITION: Hope = Hope::Kind("a condition");
+const MAX_LISTED: usize = 20;
+const CONDITION: Expected = Expected::Kind("a condition");
 
 /// The furthest position that any parser reached, and the accepted words there.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Furthest {
     /// Number of consumed words.
     at: usize,
-    hopes: BTreeSet<Hope>,
+    expected: BTreeSet<Expected>,
     refusal: Option<Problem>,
     /// Number of commands that contain the current one.
     depth: usize,
 }
 
 impl Furthest {
-    fn hope(&mut self, at: usize, hope: Hope) {
+    fn expect(&mut self, at: usize, expected: Expected) {
         if at > self.at {
             self.at = at;
-            self.hopes.clear();
+            self.expected.clear();
         }
         if at == self.at {
-            self.hopes.insert(hope);
+            self.expected.insert(expected);
         }
     }
 
     pub(crate) fn words(&self) -> impl Iterator<Item = &'static str> {
-        self.hopes.iter().filter_map(|hope| match hope {
-            Hope::Word(word) | Hope::Candidate(word) => Some(*word),
-            Hope::Kind(_) | Hope::AtMost(_) => None,
+        self.expected.iter().filter_map(|expect| match expect {
+            Expected::Word(word) | Expected::Candidate(word) => Some(*word),
+            Expected::Kind(_) | Expected::AtMost(_) => None,
         })
     }
 
@@ -80,32 +80,35 @@ impl Furthest {
         if let Some(refusal) = self.refusal {
             return refusal;
         }
-        let hopes: Vec<String> = self
-            .hopes
+        let expected: Vec<String> = self
+            .expected
             .iter()
-            .filter_map(|hope| match hope {
-                Hope::Word(word) => Some(format!("`{word}`")),
-                Hope::Kind(kind) => Some((*kind).to_owned()),
-                Hope::Candidate(_) | Hope::AtMost(_) => None,
+            .filter_map(|expect| match expect {
+                Expected::Word(word) => Some(format!("`{word}`")),
+                Expected::Kind(kind) => Some((*kind).to_owned()),
+                Expected::Candidate(_) | Expected::AtMost(_) => None,
             })
             .collect();
-        let hopes = match hopes.as_slice() {
+        let expected = match expected.as_slice() {
             [only] => only.clone(),
-            many if many.len() > MANY && self.hopes.contains(&CONDITION) => {
+            many if many.len() > MAX_LISTED && self.expected.contains(&CONDITION) => {
                 "a condition".to_owned()
             }
-            many if many.len() > MANY => "a command".to_owned(),
+            many if many.len() > MAX_LISTED => "a command".to_owned(),
             many => format!("one of {}", many.join(", ")),
         };
         let Some(found) = tokens.get(self.at) else {
-            return Problem::new(line_end..line_end, format!("something is missing: {hopes}"));
+            return Problem::new(
+                line_end..line_end,
+                format!("something is missing: {expected}"),
+            );
         };
         let word = found.kind.as_written();
-        if let Some(Hope::AtMost(most)) = self.hopes.last() {
+        if let Some(Expected::AtMost(most)) = self.expected.last() {
             let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
             return problem.suggesting(format!("the largest number here is {most}"));
         }
-        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {hopes}"));
+        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {expected}"));
         match nearest(word, self.words()) {
             Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
             None => problem,
@@ -128,9 +131,9 @@ pub(crate) fn taken(input: &Input<'_>) -> usize {
     input.previous_tokens().count()
 }
 
-fn fail<T>(input: &mut Input<'_>, hope: Hope) -> Parsed<T> {
+fn fail<T>(input: &mut Input<'_>, expected: Expected) -> Parsed<T> {
     let at = taken(input);
-    input.state.hope(at, hope);
+    input.state.expect(at, expected);
     Err(ErrMode::Backtrack(EmptyError))
 }
 
@@ -168,12 +171,12 @@ pub(crate) fn too_deep(span: Span) -> Problem {
 pub(crate) fn keyword<'t>(
     word: &'static str,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
-    hoping(word, Hope::Word(word))
+    keyword_expecting(word, Expected::Word(word))
 }
 
-fn hoping<'t>(
+fn keyword_expecting<'t>(
     word: &'static str,
-    hope: Hope,
+    expected: Expected,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
     move |input: &mut Input<'t>| match input.peek_token() {
         Some(Token {
@@ -183,7 +186,7 @@ fn hoping<'t>(
             input.next_token();
             Ok(span.clone())
         }
-        _ => fail(input, hope),
+        _ => fail(input, expected),
     }
 }
 
@@ -200,7 +203,10 @@ pub(crate) fn after_either<'t, T>(
     [word, alias]: [&'static str; 2],
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
-    let name = winnow::combinator::alt((keyword(word), hoping(alias, Hope::Candidate(alias))));
+    let name = winnow::combinator::alt((
+        keyword(word),
+        keyword_expecting(alias, Expected::Candidate(alias)),
+    ));
     winnow::combinator::preceded(name, winnow::combinator::cut_err(parser))
 }
 
@@ -219,7 +225,7 @@ pub(crate) fn word_of_kind<'t, T>(
         input.next_token();
         return Ok(Spanned::new(value, span.clone()));
     }
-    fail(input, Hope::Kind(kind))
+    fail(input, Expected::Kind(kind))
 }
 
 /// Runs `parser`, and adds the position of its first word.
@@ -244,7 +250,7 @@ pub(crate) fn one_of<'t, T: Copy + 't>(
         if found.is_err() {
             let at = taken(input);
             for (word, _) in list {
-                input.state.hope(at, Hope::Candidate(word));
+                input.state.expect(at, Expected::Candidate(word));
             }
         }
         found.map(|found| found.value)
@@ -269,9 +275,9 @@ pub(crate) fn known<'t, I: Iterator<Item = &'static str>>(
         }
         let at = taken(input);
         for word in words() {
-            input.state.hope(at, Hope::Candidate(word));
+            input.state.expect(at, Expected::Candidate(word));
         }
-        fail(input, Hope::Kind(kind))
+        fail(input, Expected::Kind(kind))
     }
 }
 
@@ -285,14 +291,14 @@ pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
             input.next_token();
             Ok(())
         }
-        _ => fail(input, Hope::Word("|")),
+        _ => fail(input, Expected::Word("|")),
     }
 }
 
 /// Records that a condition is possible here.
-pub(crate) fn hope_for_condition(input: &mut Input<'_>) {
+pub(crate) fn expect_condition(input: &mut Input<'_>) {
     let at = taken(input);
-    input.state.hope(at, CONDITION);
+    input.state.expect(at, CONDITION);
 }
 
 /// Parses the end of the line.
@@ -300,7 +306,7 @@ pub(crate) fn end_of_line(input: &mut Input<'_>) -> Parsed<()> {
     if input.is_empty() {
         Ok(())
     } else {
-        fail(input, Hope::Kind("the end of the line"))
+        fail(input, Expected::Kind("the end of the line"))
     }
 }
 
@@ -326,7 +332,7 @@ pub(crate) fn text_of_kind<'t, T>(
         input.next_token();
         return Ok(Spanned::new(value, span.clone()));
     }
-    fail(input, Hope::Kind(kind))
+    fail(input, Expected::Kind(kind))
 }
 
 /// Parses text in double quotes on one line.
@@ -339,38 +345,38 @@ pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
             input.next_token();
             Ok(text.clone())
         }
-        _ => fail(input, Hope::Kind("a text in quotes")),
+        _ => fail(input, Expected::Kind("a text in quotes")),
     }
 }
 
 /// A type of the numbers in scenarios.
 pub(crate) trait Number: FromStr {
     /// The largest number.
-    const MOST: u64;
+    const LARGEST: u64;
 }
 
 impl Number for u64 {
-    const MOST: u64 = u64::MAX;
+    const LARGEST: u64 = u64::MAX;
 }
 
 impl Number for u16 {
-    const MOST: u64 = u16::MAX as u64;
+    const LARGEST: u64 = u16::MAX as u64;
 }
 
 impl Number for u32 {
-    const MOST: u64 = u32::MAX as u64;
+    const LARGEST: u64 = u32::MAX as u64;
 }
 
 impl Number for NonZeroU32 {
-    const MOST: u64 = u32::MAX as u64;
+    const LARGEST: u64 = u32::MAX as u64;
 }
 
 impl Number for i32 {
-    const MOST: u64 = i32::MAX as u64;
+    const LARGEST: u64 = i32::MAX as u64;
 }
 
 impl Number for i64 {
-    const MOST: u64 = i64::MAX as u64;
+    const LARGEST: u64 = i64::MAX as u64;
 }
 
 /// Parses a whole number. Messages name it `kind`.
@@ -381,11 +387,11 @@ pub(crate) fn number<'t, N: Number>(
         let found = word_of_kind(input, kind, |word| word.parse().ok());
         found
             .map(|found| found.value)
-            .inspect_err(|_| hope_for_less(input, N::MOST))
+            .inspect_err(|_| expect_at_most(input, N::LARGEST))
     }
 }
 
-/// Parses the place of a thing among others. The first one has number 1.
+/// Parses an ordinal, counted from 1.
 pub(crate) fn ordinal(input: &mut Input<'_>) -> Parsed<u32> {
     number("a number from 1")
         .map(NonZeroU32::get)
@@ -397,15 +403,15 @@ pub(crate) fn node_number(input: &mut Input<'_>) -> Parsed<Spanned<NodeId>> {
     let found = word_of_kind(input, "a node number", |word| {
         is_digits(word).then(|| word.parse().ok().map(NodeId))?
     });
-    found.inspect_err(|_| hope_for_less(input, i32::MOST))
+    found.inspect_err(|_| expect_at_most(input, i32::LARGEST))
 }
 
 fn is_digits(word: &str) -> bool {
     word.bytes().all(|b| b.is_ascii_digit())
 }
 
-/// If a number other than 0 was refused that consists of digits, it was too large.
-fn hope_for_less(input: &mut Input<'_>, most: u64) {
+/// Records that a rejected word was too large, if it is a nonzero number.
+fn expect_at_most(input: &mut Input<'_>, most: u64) {
     if let Some(Token {
         kind: TokenKind::Word(word),
         ..
@@ -414,7 +420,7 @@ fn hope_for_less(input: &mut Input<'_>, most: u64) {
         && word.bytes().any(|b| b != b'0')
     {
         let at = taken(input);
-        input.state.hope(at, Hope::AtMost(most));
+        input.state.expect(at, Expected::AtMost(most));
     }
 }
 
@@ -425,10 +431,10 @@ pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
         span,
     }) = input.peek_token()
     else {
-        return fail(input, Hope::Kind("a time such as 300ms"));
+        return fail(input, Expected::Kind("a time such as 300ms"));
     };
     if !word.starts_with(|c: char| c.is_ascii_digit()) {
-        return fail(input, Hope::Kind("a time such as 300ms"));
+        return fail(input, Expected::Kind("a time such as 300ms"));
     }
     match duration::parse(word) {
         Ok(time) => {
@@ -452,7 +458,7 @@ pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
         span,
     }) = input.peek_token()
     else {
-        return fail(input, Hope::Kind("a release such as 4.4.0"));
+        return fail(input, Expected::Kind("a release such as 4.4.0"));
     };
     let unknown = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {
         Ok(release) => {

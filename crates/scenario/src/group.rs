@@ -5,7 +5,7 @@ use crate::condition::{Clause, Fact, On, Quantifier, Sense};
 use crate::verbs::judging::Judging;
 use crate::{Command, Problem, Span, Spanned};
 
-/// Where a fact names the nodes for each of which it is evaluated.
+/// The field of a fact that selects the nodes on which it is evaluated.
 enum Subject<'a> {
     Nodes(&'a mut Nodes),
     On(&'a mut On),
@@ -36,7 +36,7 @@ fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
     }
 }
 
-/// The nodes of a fact that is the `and` of each of them; `None` for other facts, also for those with a quantifier.
+/// The nodes of a fact that must hold for each of them; `None` for other facts, including quantified ones.
 pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
     if let Fact::MetadataVersion(_, None) | Fact::Feature(_, _, None) = fact {
         return Some(Nodes(vec![Spanned::made(NodeSelector::Running)]));
@@ -47,7 +47,7 @@ pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
     })
 }
 
-/// The same fact about other nodes. One that has room for a single selector takes the first.
+/// The same fact about other nodes. A fact that takes a single selector gets the first.
 pub fn about(fact: &Fact, nodes: Nodes) -> Fact {
     let mut fact = fact.clone();
     match subject(&mut fact) {

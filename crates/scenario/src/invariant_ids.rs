@@ -12,7 +12,7 @@ pub(crate) const INVARIANTS: &[&str] = &[
 /// The invariants that are checked by waiting.
 pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
 
-/// The bugs that stand for the invariants that find them.
+/// The bug ids that `expect violation` accepts in place of the invariants that detect them.
 pub(crate) const BUGS: &[&str] = &["KAFKA-14155", "KAFKA-15489", "KAFKA-19964", "KAFKA-20839"];
 
 #[cfg(test)]
@@ -26,7 +26,7 @@ mod tests {
         let catalogue = Invariants::catalogue();
         let ids: Vec<&str> = catalogue.iter().map(|(id, ..)| *id).collect();
         assert_eq!(INVARIANTS, ids);
-        assert_eq!(LIVENESS, LIVENESS_PROPERTIES.map(|one| one.id));
+        assert_eq!(LIVENESS, LIVENESS_PROPERTIES.map(|property| property.id));
         let sources = catalogue.iter().map(|(.., source)| source);
         let words = sources.flat_map(|source| source.split([' ', ';', ',', '(', ')']));
         let mut bugs: Vec<&str> = words.filter(|word| word.starts_with("KAFKA-")).collect();

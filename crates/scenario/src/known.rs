@@ -22,7 +22,7 @@ pub(super) fn records() -> impl Iterator<Item = &'static str> {
         .chain(new.map(|record| record.type_name.as_str()))
 }
 
-/// The tables of all lines, and of the jars that were opened.
+/// The feature tables of all release lines and of the loaded jars.
 fn tables() -> impl Iterator<Item = &'static FeatureTable> {
     Line::ALL
         .into_iter()
@@ -124,7 +124,7 @@ const FILES: [&str; 18] = [
     METADATA_LOG_DIR_NAME,
 ];
 
-/// Suffixes that a file can have for a while.
+/// The suffixes of temporary files.
 const ENDINGS: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,

@@ -20,6 +20,7 @@
 pub mod action;
 pub mod check;
 pub mod command;
+mod compat;
 pub mod condition;
 mod condition_syntax;
 pub mod condition_table;

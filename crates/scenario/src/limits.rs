@@ -24,21 +24,9 @@ pub const MAX_PRINTED_BYTES: usize = 64 << 20;
 /// The version that this build writes. A file without a `version` line has version 1.
 pub const VERSION: u32 = 3;
 
-#[deprecated = "use `MAX_NODES`"]
-pub const MOST_NODES: usize = MAX_NODES;
-#[deprecated = "use `MAX_LINE_BYTES`"]
-pub const MOST_LINE_BYTES: usize = MAX_LINE_BYTES;
-#[deprecated = "use `MAX_DEPTH`"]
-pub const MOST_DEPTH: usize = MAX_DEPTH;
-#[deprecated = "use `MAX_COMMANDS`"]
-pub const MOST_COMMANDS: u64 = MAX_COMMANDS;
-#[deprecated = "use `MAX_WAITING`"]
-pub const MOST_WAITING: usize = MAX_WAITING;
-#[deprecated = "use `MAX_TIME`"]
-pub const MOST_TIME: Time = MAX_TIME;
-#[deprecated = "use `MAX_EVENTS`"]
-pub const MOST_EVENTS: u64 = MAX_EVENTS;
-#[deprecated = "use `MAX_TRACE_EVENTS`"]
-pub const MOST_SIGHTS: u64 = MAX_TRACE_EVENTS;
-#[deprecated = "use `MAX_PRINTED_BYTES`"]
-pub const MOST_PRINTED_BYTES: usize = MAX_PRINTED_BYTES;
+#[doc(hidden)]
+#[allow(deprecated, reason = "these paths are released")]
+pub use crate::compat::{
+    MOST_COMMANDS, MOST_DEPTH, MOST_EVENTS, MOST_LINE_BYTES, MOST_NODES, MOST_PRINTED_BYTES,
+    MOST_SIGHTS, MOST_TIME, MOST_WAITING,
+};

@@ -50,7 +50,7 @@ mod tests {
     }
 
     #[test]
-    fn near_enough_or_nothing() {
+    fn only_similar_words_are_suggested() {
         let known = ["start", "stop", "restart", "crash"];
         assert_eq!(nearest("strat", known), Some("start"));
         assert_eq!(nearest("crahs", known), Some("crash"));

@@ -62,14 +62,14 @@ pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
             .collect()
     });
     let parts: Vec<Vec<_>> =
-        repeat(1.., alt((node.map(|one| vec![one]), numbers))).parse_next(input)?;
+        repeat(1.., alt((node.map(|selector| vec![selector]), numbers))).parse_next(input)?;
     Ok(Nodes(parts.concat()))
 }
 
 /// Parses one or more node numbers.
 pub(crate) fn node_numbers(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
     let parts: Vec<Vec<_>> =
-        repeat(1.., alt((node_number.map(|one| vec![one]), listed))).parse_next(input)?;
+        repeat(1.., alt((node_number.map(|id| vec![id]), listed))).parse_next(input)?;
     Ok(parts.concat())
 }
 

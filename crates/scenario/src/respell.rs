@@ -10,7 +10,7 @@ use crate::{Command, Problem, parse, parse_command};
 ///
 /// # Errors
 ///
-/// If the text is no scenario.
+/// If the text is not a valid scenario.
 pub fn respelled(text: &str) -> Result<String, Problem> {
     let mut new = text.to_owned();
     for statement in parse(text)?.all_statements().into_iter().rev() {

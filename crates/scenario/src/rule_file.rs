@@ -120,7 +120,7 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
 
 /// The changed rules that a scenario names, in its releases and after `with`.
 pub fn rule_changes(text: &str) -> Vec<RuleChange> {
-    let each =
+    let changes =
         release_words(text)
             .into_iter()
             .flat_map(|word| match word.value.parse::<Release>() {
@@ -128,7 +128,7 @@ pub fn rule_changes(text: &str) -> Vec<RuleChange> {
                 Err(_) if word.value.contains('=') => word.value.parse().into_iter().collect(),
                 Err(_) => Vec::new(),
             });
-    each.collect()
+    changes.collect()
 }
 
 #[cfg(test)]

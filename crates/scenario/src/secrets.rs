@@ -35,12 +35,12 @@ pub fn output_without_secrets(line: &str) -> String {
 
 /// Whether two lines of output differ only in the secrets of a command that they repeat. Transcripts of earlier releases and of
 /// `--show-secrets` contain them.
-pub fn is_same_output(one: &str, other: &str) -> bool {
-    one == other || masked_echo(one).is_some_and(|one| Some(one) == masked_echo(other))
+pub fn is_same_output(line: &str, other: &str) -> bool {
+    line == other || masked_echo(line).is_some_and(|masked| Some(masked) == masked_echo(other))
 }
 
 impl Problem {
-    /// The problem of a text, whose message does not repeat a wrong word that is a part of a secret.
+    /// Masks any part of a secret that the message quotes from `text`.
     #[must_use]
     pub fn without_secrets(mut self, text: &str) -> Self {
         let masked = without_secrets(text);
@@ -109,7 +109,7 @@ fn masked_line(line: &str) -> String {
     }
 }
 
-/// Whether a line begins like no command. Below a secret, it is probably more of it, such as a line of a PEM key.
+/// Whether a line does not start like a command. After a secret, such a line probably continues it, as in a PEM key.
 fn continues_value(line: &str) -> bool {
     let start = line.len() - line.trim_start().len();
     // The quote that closes the value on its last line would be the only error that is reported.
@@ -123,7 +123,7 @@ fn continues_value(line: &str) -> bool {
             .is_err_and(|problem| problem.span.start == start && problem.suggestion.is_none())
 }
 
-/// `None` if the line is no command. A line without any sign of a secret is not even parsed.
+/// Masks a command; `None` if the line does not parse. Lines that cannot contain a secret are not parsed.
 fn masked_command(line: &str) -> Option<String> {
     if !line.contains("set") && !line.contains("config") && guessed(line, Kind::Command) == line {
         return None;
@@ -200,18 +200,18 @@ fn masked_echo(line: &str) -> Option<String> {
     ends.find_map(|(length, _)| masked(start..start + length))
 }
 
-/// What a text is whose structure is not known.
+/// The kind of a text that could not be parsed.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Kind {
     /// A command with a mistake.
     Command,
     /// A comment or output, in which `set` and `password` are ordinary words.
     Prose,
-    /// One word of a command, which has a secret only behind `=`, or behind a known key and a blank.
+    /// One word of a command. A secret can only follow `=`, or a known key and a space.
     Word,
 }
 
-/// Masks everything behind the first word that may name a secret.
+/// Masks everything after the first word that may name a secret.
 fn guessed(text: &str, kind: Kind) -> String {
     match value_start(text, kind).map(|start| text.split_at(start)) {
         Some((before, value)) if value.trim() != "= (redacted)" => {

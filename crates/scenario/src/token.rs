@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn an_open_text_is_named_with_its_place() {
+    fn an_unterminated_string_is_located() {
         let problem = tokenize(r#"title "a"#, 100).expect_err("open");
         assert_eq!(problem.span, 106..108);
     }

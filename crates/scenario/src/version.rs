@@ -47,10 +47,11 @@ impl Scenario {
 
     /// The number in its `version` line.
     pub fn version(&self) -> Option<u32> {
-        self.statements().find_map(|one| match one.command.value {
-            Command::Declaration(Declaration::Version(version)) => Some(version),
-            _ => None,
-        })
+        self.statements()
+            .find_map(|statement| match statement.command.value {
+                Command::Declaration(Declaration::Version(version)) => Some(version),
+                _ => None,
+            })
     }
 
     /// Whether it has version 2 or later, in which every command must have its effect.
@@ -60,8 +61,8 @@ impl Scenario {
 
     /// Its text with this declaration in place of one of the same kind, or else above the first command.
     pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
-        let same = self.statements().find(|one| {
-            matches!(&one.command.value, Command::Declaration(old) if std::mem::discriminant(old) == std::mem::discriminant(new))
+        let same = self.statements().find(|statement| {
+            matches!(&statement.command.value, Command::Declaration(old) if std::mem::discriminant(old) == std::mem::discriminant(new))
         });
         let mut text = text.to_owned();
         if let Some(old) = same {
@@ -70,7 +71,7 @@ impl Scenario {
             let first = self
                 .statements()
                 .next()
-                .map_or(0, |one| one.command.span.start);
+                .map_or(0, |statement| statement.command.span.start);
             let line = text[..first].rfind('\n').map_or(0, |end| end + 1);
             let end = if text.contains("\r\n") { "\r\n" } else { "\n" };
             text.insert_str(line, &format!("{new}{end}"));
@@ -79,7 +80,7 @@ impl Scenario {
     }
 }
 
-/// The text of a scenario with a `version` line, which says 1 unless it has a later one. A text that is no scenario stays as it is.
+/// The text with a `version` line, which is 1 unless it declares a later version. Invalid text is returned unchanged.
 pub fn versioned(text: &str) -> String {
     match super::parse(text) {
         Ok(scenario) if !scenario.demands_effects() => {

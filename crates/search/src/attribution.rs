@@ -39,7 +39,7 @@ pub struct Evidence {
 impl Evidence {
     /// Whether the run fails in this way, at any time.
     pub fn has(&self, failure: &Failure) -> bool {
-        self.failures.iter().any(|(one, _)| one == failure)
+        self.failures.iter().any(|(known, _)| known == failure)
     }
 }
 
@@ -95,7 +95,7 @@ pub trait Subject {
                 || run
                     .failures
                     .iter()
-                    .any(|one| one.0.exit.is_some() && !fixed.failures.contains(one))
+                    .any(|known| known.0.exit.is_some() && !fixed.failures.contains(known))
         })
     }
 }
@@ -106,14 +106,15 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quir
         return vec![Vec::new(); run.failures.len()];
     }
     let mut search = Attribution::new(subject, run);
-    let each = run.failures.iter();
-    each.map(|(failure, at)| match search.bugs(failure, *at) {
-        bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
-            search.with_unusual_symptom(failure, *at)
-        }
-        bugs => bugs,
-    })
-    .collect()
+    let failures = run.failures.iter();
+    failures
+        .map(|(failure, at)| match search.bugs(failure, *at) {
+            bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
+                search.with_unusual_symptom(failure, *at)
+            }
+            bugs => bugs,
+        })
+        .collect()
 }
 
 /// For each failure of a run, the ids of the known bugs that cause it, or the name of a finding, followed by the bugs that cause
@@ -123,7 +124,7 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
         return vec![Vec::new(); run.failures.len()];
     }
     let mut search = Attribution::new(subject, run);
-    let each = run.failures.iter().map(|(failure, at)| {
+    let causes = run.failures.iter().map(|(failure, at)| {
         let mut bugs = search.bugs(failure, *at);
         if bugs.is_empty() {
             if let Some(finding) = search.finding(failure, *at) {
@@ -133,7 +134,7 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
         }
         bugs.iter().map(|bug| bug.id).collect()
     });
-    each.collect()
+    causes.collect()
 }
 
 /// The bugs that took effect and cause an exit for the same reason. The exit remains after they are fixed if a finding causes it too,
@@ -226,14 +227,14 @@ impl<'a> Attribution<'a> {
         shown.sort_by_key(|bug| Reverse(damage.iter().filter(|id| **id == bug.id).count()));
         let mut found = shown
             .iter()
-            .find_map(|bug| self.cure(vec![bug], failure, at))
+            .find_map(|bug| self.sufficient_fixes(vec![bug], failure, at))
             .unwrap_or_default();
         if found.is_empty() && shown.len() > 1 {
-            found = self.least(shown, failure, at);
+            found = self.minimal_set(shown, failure, at);
         }
         if found.is_empty() && self.rerun(&silent).is_some_and(|fixed| !fixed.has(failure)) {
-            found = self.least(silent, failure, at);
-            if found.is_empty() || !self.is_no_coincidence(&found, failure, whole.events) {
+            found = self.minimal_set(silent, failure, at);
+            if found.is_empty() || !self.rules_out_coincidence(&found, failure, whole.events) {
                 return Vec::new();
             }
         }
@@ -256,7 +257,7 @@ impl<'a> Attribution<'a> {
     }
 
     /// Whether the fix leaves the schedule as it is, or the failure recurs in other schedules, and only with the bugs.
-    fn is_no_coincidence(
+    fn rules_out_coincidence(
         &mut self,
         bugs: &[&'static Quirk],
         failure: &Failure,
@@ -300,50 +301,54 @@ impl<'a> Attribution<'a> {
         let (wide, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
         let mut found = self.each_needed(&local, failure, at);
         if found.is_empty() && local.len() > 1 {
-            found = self.least(local.clone(), failure, at);
+            found = self.minimal_set(local.clone(), failure, at);
         }
         if found.is_empty() {
             found = self.each_needed(&wide, failure, at);
         }
         if found.is_empty() && !wide.is_empty() && all.len() > 1 {
-            found = self.least(all, failure, at);
+            found = self.minimal_set(all, failure, at);
         }
-        found.sort_by_key(|bug| QUIRKS.iter().position(|it| it.id == bug.id));
+        found.sort_by_key(|bug| QUIRKS.iter().position(|other| other.id == bug.id));
         found.dedup_by_key(|bug| bug.id);
-        if found.is_empty() || self.is_luck(&found, failure) {
+        if found.is_empty() || self.is_coincidence(&found, failure) {
             return Vec::new();
         }
         found
     }
 
-    /// The bugs that the failure needs, with those that it hides.
+    /// The bugs that the failure depends on, and any bugs that they mask.
     fn each_needed(&mut self, bugs: &[&'static Quirk], failure: &Failure, at: Time) -> Bugs {
-        let cures = bugs
+        let fixes = bugs
             .iter()
-            .filter_map(|bug| self.cure(vec![bug], failure, at));
-        cures.flatten().collect()
+            .filter_map(|bug| self.sufficient_fixes(vec![bug], failure, at));
+        fixes.flatten().collect()
     }
 
     /// A minimal set of bugs to remove, for a failure that each of them can cause alone.
-    fn least(&mut self, bugs: Bugs, failure: &Failure, at: Time) -> Bugs {
-        let Some(mut least) = self.cure(bugs, failure, at) else {
+    fn minimal_set(&mut self, bugs: Bugs, failure: &Failure, at: Time) -> Bugs {
+        let Some(mut minimal_set) = self.sufficient_fixes(bugs, failure, at) else {
             return Vec::new();
         };
-        for bug in least.clone() {
-            let fewer: Bugs = least.iter().copied().filter(|it| it.id != bug.id).collect();
+        for bug in minimal_set.clone() {
+            let fewer: Bugs = minimal_set
+                .iter()
+                .copied()
+                .filter(|other| other.id != bug.id)
+                .collect();
             if !fewer.is_empty()
                 && self
                     .remains(&fewer, failure, at)
                     .is_some_and(|left| left.is_empty())
             {
-                least = fewer;
+                minimal_set = fewer;
             }
         }
-        least
+        minimal_set
     }
 
-    /// These bugs and those that they hide, if the invariant holds without them.
-    fn cure(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
+    /// These bugs and those that they mask, if removing them all makes the invariant hold; otherwise `None`.
+    fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
         // An invariant reports only its first violation, which can hide an unknown one.
         while let Some(hidden) = self.remains(&bugs, failure, at)?.pop() {
             let mut more = if hidden == *failure {
@@ -354,11 +359,11 @@ impl<'a> Attribution<'a> {
             more.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
             let with = |more: &[&'static Quirk]| [&bugs[..], more].concat();
             let is_gone = |left: Vec<Failure>| !left.contains(&hidden);
-            let one = more.iter().find(|bug| {
+            let sufficient = more.iter().find(|bug| {
                 self.remains(&with(&[bug]), failure, at)
                     .is_some_and(is_gone)
             });
-            bugs = match one {
+            bugs = match sufficient {
                 Some(bug) => with(&[bug]),
                 None if more.len() > 1 => with(&more),
                 None => return None,
@@ -379,7 +384,7 @@ impl<'a> Attribution<'a> {
         if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // Exits are reported side by side: one that the run has too gets its own causes, and that of a finding hides nothing.
+        // Exits do not mask each other. Those of the original run are attributed separately, and those of findings are ignored.
         let is_apart = |other: &Failure| {
             (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
                 || other.exit.is_some()
@@ -405,9 +410,9 @@ impl<'a> Attribution<'a> {
             .as_ref()
     }
 
-    fn is_luck(&mut self, bugs: &[&'static Quirk], failure: &Failure) -> bool {
-        let may_be_luck = bugs.iter().any(|bug| changes_most_runs(bug));
-        if !may_be_luck && self.subject.mutants().is_empty() {
+    fn is_coincidence(&mut self, bugs: &[&'static Quirk], failure: &Failure) -> bool {
+        let may_be_coincidence = bugs.iter().any(|bug| changes_most_runs(bug));
+        if !may_be_coincidence && self.subject.mutants().is_empty() {
             return false;
         }
         let events = self.run.events;
@@ -416,7 +421,7 @@ impl<'a> Attribution<'a> {
         }
         let controls = || unexplained(self.subject, &self.present);
         !is_independent_of_mutants(self.subject, failure)
-            || (may_be_luck && self.controls.get_or_insert_with(controls).contains(failure))
+            || (may_be_coincidence && self.controls.get_or_insert_with(controls).contains(failure))
     }
 }
 

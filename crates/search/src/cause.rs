@@ -35,7 +35,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     let Some(violation) = journal.iter().position(is_violation) else {
         return Vec::new();
     };
-    let news = news(&journal[..violation]);
+    let informing_arrivals = informing_arrivals(&journal[..violation]);
     // Up to which position each node could influence the violation.
     let mut until = Known::new();
     match journal[violation].node {
@@ -43,7 +43,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
         None => until.extend(
             journal
                 .iter()
-                .filter_map(|one| Some((one.node?, violation))),
+                .filter_map(|entry| Some((entry.node?, violation))),
         ),
     }
     let mut cause = vec![violation];
@@ -53,7 +53,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
             continue;
         }
         if let (JournalEvent::Saw(TraceEvent::Arrived { from, .. }), Some(sent)) =
-            (&entry.what, news.get(&at))
+            (&entry.what, informing_arrivals.get(&at))
         {
             let until = until.entry(*from).or_default();
             *until = (*until).max(*sent);
@@ -101,7 +101,7 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let latest = |node: Option<NodeId>, is: fn(&JournalEvent) -> bool| {
         before
             .iter()
-            .rposition(|one| one.node == node && is(&one.what))
+            .rposition(|entry| entry.node == node && is(&entry.what))
     };
     let is_role =
         |what: &JournalEvent| matches!(what, JournalEvent::Role(..) | JournalEvent::Leads(_));
@@ -116,13 +116,13 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
         .iter()
         .enumerate()
         .rev()
-        .take_while(|(_, one)| one.at == last.at);
-    let own = moment.filter(|(_, one)| {
+        .take_while(|(_, entry)| entry.at == last.at);
+    let own = moment.filter(|(_, entry)| {
         let is_input = matches!(
-            one.what,
+            entry.what,
             JournalEvent::Saw(TraceEvent::Arrived { .. }) | JournalEvent::Claimed(_)
         );
-        one.node == last.node && (is_input || is_role(&one.what))
+        entry.node == last.node && (is_input || is_role(&entry.what))
     });
     let earlier = [arrival, sender, latest(last.node, is_role)];
     own.map(|(at, _)| at)
@@ -131,10 +131,10 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
 }
 
 /// The arrivals that informed a node of a change that it did not know, each with the position where the message was sent.
-fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
+fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     let mut known: BTreeMap<NodeId, Known> = BTreeMap::new();
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
-    let mut news = BTreeMap::new();
+    let mut informing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
         let Some(node) = entry.node else { continue };
         match &entry.what {
@@ -152,15 +152,17 @@ fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
             JournalEvent::Saw(TraceEvent::Arrived { from, kind }) => {
                 let messages = in_flight.entry((*from, node, kind)).or_default();
                 // A paused process receives its messages later.
-                let exact = messages.iter().position(|one| one.arrives == entry.at);
+                let exact = messages
+                    .iter()
+                    .position(|message| message.arrives == entry.at);
                 let Some(message) = messages.remove(exact.unwrap_or(0)) else {
                     continue;
                 };
-                let mine = known.entry(node).or_default();
+                let known_here = known.entry(node).or_default();
                 for (other, change) in message.known {
-                    if mine.get(&other).is_none_or(|last| change > *last) {
-                        mine.insert(other, change);
-                        news.insert(at, message.sent);
+                    if known_here.get(&other).is_none_or(|last| change > *last) {
+                        known_here.insert(other, change);
+                        informing_arrivals.insert(at, message.sent);
                     }
                 }
             }
@@ -168,7 +170,7 @@ fn news(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
             _ => {}
         }
     }
-    news
+    informing_arrivals
 }
 
 /// Roles other than the leader's change in every election, and rarely say more than the votes do.

@@ -1,7 +1,7 @@
 //! The bugs that depend on which records share a delta. Most runs with clients would trigger one, so only the profile `limits` has them,
 //! and the seeds of the other profiles keep their runs.
 
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use releases::Rules;
 use scenario::action::{ClientAction, Declaration, MetadataRequest};
 use scenario::{Action, Command};
@@ -13,8 +13,8 @@ pub const DELTA_BUGS: [&str; 3] = [
     "KAFKA-19497",
 ];
 
-/// Those that these rules have, and that the user has not asked for. Nothing can be removed from jars.
-pub(crate) fn to_remove(rules: &[Rules], quirks: &Quirks) -> Vec<String> {
+/// The delta bugs that these rules have and the user did not request. Bugs cannot be removed from jars.
+pub(crate) fn to_remove(rules: &[Rules], quirks: &BugOverrides) -> Vec<String> {
     let is_removed = |id: &&str| {
         rules.iter().all(|rules| !rules.release.is_jars())
             && rules

@@ -11,7 +11,7 @@ use records::NodeId;
 use releases::Release;
 use scenario::Scenario;
 
-use crate::explore::{Exploration, FaultContract, Profile, Quirks, Recipe};
+use crate::explore::{BugOverrides, Exploration, FaultContract, Profile, Recipe};
 use crate::shrink::files_of;
 use crate::{Given, named_causes};
 
@@ -72,7 +72,7 @@ fn seeds_check_every_invariant_and_their_scenarios_the_same() {
         .collect();
     let seeds = (1..20).flat_map(|seed| Profile::ALL.map(|profile| (profile, seed)));
     for (profile, seed) in seeds {
-        let exploration = Exploration::new(profile, &[Release::V4_4_0], Quirks::default())
+        let exploration = Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default())
             .expect("no bug is named");
         let outcome = exploration.seed(seed);
         let checked = &outcome.remarks.checked;
@@ -283,7 +283,7 @@ fn a_voter_may_repeat_its_vote_after_its_log_has_grown() {
         changes: false,
         contract: FaultContract::Kept,
     };
-    let exploration = Exploration::of_recipe(recipe, &[Release::V4_4_0], Quirks::default());
+    let exploration = Exploration::of_recipe(recipe, &[Release::V4_4_0], BugOverrides::default());
     let outcome = exploration.expect("the recipe is valid").seed(44);
     assert!(
         outcome

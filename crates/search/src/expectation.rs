@@ -128,16 +128,18 @@ struct Circumstances {
 impl Circumstances {
     fn of(trial: &Trial) -> Self {
         let (machines, observer) = (trial.run.world().machines(), trial.run.observer());
-        let down = machines.filter_map(|one| Some((one.id(), discriminant(one.down()?))));
-        let codes = observer
-            .journal()
-            .iter()
-            .filter_map(|one| match (&one.what, &one.data) {
-                (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
-                    Some((command.clone(), *code))
-                }
-                _ => None,
-            });
+        let down =
+            machines.filter_map(|machine| Some((machine.id(), discriminant(machine.down()?))));
+        let codes =
+            observer
+                .journal()
+                .iter()
+                .filter_map(|entry| match (&entry.what, &entry.data) {
+                    (JournalEvent::Answered { command, .. }, EventData::Response(_, code)) => {
+                        Some((command.clone(), *code))
+                    }
+                    _ => None,
+                });
         Circumstances {
             had_active_controller: !observer.activations().is_empty(),
             down: down.collect(),
@@ -149,7 +151,7 @@ impl Circumstances {
     fn add_nothing_to(&self, original: &Self, statements: &[Statement]) -> bool {
         let actions = statements
             .iter()
-            .filter_map(|one| action_of(&one.command.value));
+            .filter_map(|statement| action_of(&statement.command.value));
         let actions: BTreeSet<String> = actions.map(ToString::to_string).collect();
         let mut unanswered = original.responses.difference(&self.responses);
         let was_down = |(id, how)| original.down.get(id) == Some(how);
@@ -218,7 +220,7 @@ impl Search<'_> {
         loop {
             let before = self.best.len();
             self.remove(true);
-            self.remove_what_does_nothing();
+            self.remove_ineffective();
             if self.best.len() == before {
                 break;
             }
@@ -246,7 +248,8 @@ impl Search<'_> {
         let possible = (0..count).filter(|at| candidate(self, *at).is_some());
         let possible: Vec<usize> = possible.take(affordable).collect();
         let fails = |at: usize| {
-            candidate(self, possible[at]).is_some_and(|one| self.failing(&one).is_some())
+            candidate(self, possible[at])
+                .is_some_and(|candidate| self.failing(&candidate).is_some())
         };
         let taken = (self.first_of)(possible.len(), &fails);
         let tried = taken.map_or(possible.len(), |at| at + 1) as u64;
@@ -257,12 +260,12 @@ impl Search<'_> {
     }
 
     /// Removes ranges of decreasing length. The shortest ones overlap, since a crash, a wait and a start can only be removed together.
-    fn remove(&mut self, waits_too: bool) {
+    fn remove(&mut self, includes_waits: bool) {
         let mut size = self.best.len();
         while size > 0 {
             let step = if size > 4 { size } else { 1 };
             let without = |search: &Search<'_>, at: usize| {
-                search.without(at * step..at * step + size, waits_too)
+                search.without(at * step..at * step + size, includes_waits)
             };
             while self.take(self.best.len().div_ceil(step), &without) {}
             size = if size > 4 {
@@ -274,27 +277,32 @@ impl Search<'_> {
     }
 
     /// The statements without the removable ones in a range; `None` if it has none.
-    fn without(&self, range: Range<usize>, waits_too: bool) -> Option<Vec<Statement>> {
-        let acts = |one: &Statement| !is_wait(&one.command.value) && !self.is_failed(one);
+    fn without(&self, range: Range<usize>, includes_waits: bool) -> Option<Vec<Statement>> {
+        let acts = |statement: &Statement| {
+            !is_wait(&statement.command.value) && !self.is_failed(statement)
+        };
         let last_action = self.best.iter().rposition(acts).unwrap_or(0);
-        let failed = self.best.iter().find(|one| self.is_failed(one))?;
-        let is_removed = |at: usize, one: &Statement| {
-            let command = &one.command.value;
+        let failed = self
+            .best
+            .iter()
+            .find(|statement| self.is_failed(statement))?;
+        let is_removed = |at: usize, statement: &Statement| {
+            let command = &statement.command.value;
             let is_needed = |action| ends_fault(action) || relies_on(&failed.command.value, action);
             range.contains(&at)
-                && !self.is_failed(one)
+                && !self.is_failed(statement)
                 && is_ever_removable(command)
-                && (!is_wait(command) || (waits_too && at < last_action))
+                && (!is_wait(command) || (includes_waits && at < last_action))
                 && !action_of(command).is_some_and(is_needed)
         };
         let left = self.best.iter().enumerate();
-        let left = left.filter(|(at, one)| !is_removed(*at, one));
-        let left: Vec<Statement> = left.map(|(_, one)| one.clone()).collect();
+        let left = left.filter(|(at, statement)| !is_removed(*at, statement));
+        let left: Vec<Statement> = left.map(|(_, statement)| statement.clone()).collect();
         (left.len() < self.best.len()).then_some(left)
     }
 
     /// Removes the commands that have no effect on the run, such as a `heal` whose `cut` is gone.
-    fn remove_what_does_nothing(&mut self) {
+    fn remove_ineffective(&mut self) {
         let hash = |search: &Self, statements: &[Statement]| {
             let trial = search.failing(statements)?;
             Some((trial.run.world().hash(), trial.run.now()))
@@ -321,10 +329,10 @@ impl Search<'_> {
         let mut others = script.all_nodes();
         others.retain(|id| !script.voters().contains(id));
         for id in others {
-            let without = |one: &Statement| {
-                let mut one = one.clone();
-                one.command.value = without_node(&one.command.value, id)?;
-                Some(one)
+            let without = |statement: &Statement| {
+                let mut statement = statement.clone();
+                statement.command.value = without_node(&statement.command.value, id)?;
+                Some(statement)
             };
             self.take(1, &|search, _| {
                 Some(search.best.iter().filter_map(without).collect())

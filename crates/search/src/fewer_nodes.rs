@@ -37,7 +37,9 @@ fn declaration_without(declaration: &Declaration, removed: NodeId) -> Option<Dec
         Declaration::Set { node, .. } | Declaration::Unset { node, .. } if is_removed(node) => None,
         Declaration::Set { node, key, value } => {
             // Lists of servers name every node.
-            let servers = value.split(',').filter(|one| *one != address(removed));
+            let servers = value
+                .split(',')
+                .filter(|server| *server != address(removed));
             Some(Declaration::Set {
                 node: node.clone(),
                 key: key.clone(),

@@ -23,9 +23,9 @@ struct Rerun<'a> {
     scenario: &'a Scenario,
     options: &'a Options,
     given: &'a Given,
-    /// Those of the unchanged run, which is repeated only if they are needed.
+    /// The remarks of the unchanged run, which is repeated only if they are needed.
     remarks: OnceCell<Remarks>,
-    /// The excused exits whose causes are sought. Other excused exits are no failures.
+    /// The excused exits to attribute. Other excused exits are not failures.
     excused: Vec<Failure>,
 }
 
@@ -64,14 +64,14 @@ pub fn named_causes(
     let mut of_others = causes(&subject, &evidence(others, events)).into_iter();
     subject.excused = excused.iter().copied().map(Failure::of).collect();
     let mut of_excused = causes(&subject, &evidence(excused, events)).into_iter();
-    let each = violations.iter().filter_map(|violation| {
+    let causes = violations.iter().filter_map(|violation| {
         if subject.is_excused(violation) {
             of_excused.next()
         } else {
             of_others.next()
         }
     });
-    each.collect()
+    causes.collect()
 }
 
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
@@ -102,7 +102,7 @@ pub fn causes_of_violation(
     let violation = run
         .observer()
         .reported_violations()
-        .find(|one| one.id == id)?;
+        .find(|violation| violation.id == id)?;
     causes(&subject, &evidence([violation], run.world().events())).pop()
 }
 
@@ -110,7 +110,7 @@ pub fn causes_of_violation(
 pub fn known_bugs(scenario: &Scenario, failure: &Failure, given: &Given) -> Vec<&'static Quirk> {
     let found = triage(scenario, given)
         .into_iter()
-        .find(|(one, _)| one == failure);
+        .find(|(known, _)| known == failure);
     found.map(|(_, bugs)| bugs).unwrap_or_default()
 }
 
@@ -121,7 +121,7 @@ pub(crate) fn evidence<'a>(
     Evidence {
         failures: violations
             .into_iter()
-            .map(|one| (Failure::of(one), one.at))
+            .map(|violation| (Failure::of(violation), violation.at))
             .collect(),
         events: Some(events),
         stuck_at: None,
@@ -220,13 +220,13 @@ impl<'a> Rerun<'a> {
 
     /// The bugs and mutants that the options or the scenario add.
     fn added(&self) -> impl Iterator<Item = &'static str> {
-        let declared = self
-            .scenario
-            .statements()
-            .filter_map(|one| match &one.command.value {
-                Command::Declaration(Declaration::With(name)) => Some(&name.value),
-                _ => None,
-            });
+        let declared =
+            self.scenario
+                .statements()
+                .filter_map(|statement| match &statement.command.value {
+                    Command::Declaration(Declaration::With(name)) => Some(&name.value),
+                    _ => None,
+                });
         let names = self.options.quirks.with.iter().chain(declared);
         names.filter_map(|name| Rules::known_bug(name).ok())
     }

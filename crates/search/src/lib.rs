@@ -26,6 +26,7 @@ mod attribution;
 mod cause;
 #[doc(hidden)]
 pub mod cluster;
+mod compat;
 mod delta_bugs;
 #[cfg(test)]
 mod evidence_tests;

@@ -99,9 +99,9 @@ impl Script {
         is_removable: impl Fn(&Command) -> bool,
     ) -> Self {
         let commands = self.commands.iter().enumerate();
-        let left = commands.filter(|(at, one)| !range.contains(at) || !is_removable(one));
+        let left = commands.filter(|(at, command)| !range.contains(at) || !is_removable(command));
         Script {
-            commands: left.map(|(_, one)| one.clone()).collect(),
+            commands: left.map(|(_, command)| command.clone()).collect(),
         }
     }
 
@@ -129,7 +129,7 @@ impl Script {
         let first = left.iter().position(is_wait)?;
         if !left[first..]
             .iter()
-            .all(|one| is_wait(one) || one.deferred().is_some())
+            .all(|command| is_wait(command) || command.deferred().is_some())
         {
             return None;
         }
@@ -152,7 +152,7 @@ impl Script {
             let starts = (0..self.len()).step_by(size).rev();
             simpler.extend(starts.map(|at| self.without(at..at + size, &is_removable)));
         }
-        simpler.retain(|one| one.size() < self.size());
+        simpler.retain(|script| script.size() < self.size());
         simpler.dedup();
         simpler
     }
@@ -204,7 +204,7 @@ impl Script {
         let commands = self.commands.iter();
         Script {
             commands: commands
-                .filter_map(|one| without_node(one, removed))
+                .filter_map(|command| without_node(command, removed))
                 .collect(),
         }
     }
@@ -245,20 +245,22 @@ impl Script {
             )
         };
         let mut commands = self.commands.clone();
-        let one = commands.get_mut(healed).filter(|one| is_mend(one))?;
-        *action_mut(one)? = NetworkAction::Heal.into();
-        commands.retain(|one| !is_mend(one));
+        let command = commands
+            .get_mut(healed)
+            .filter(|command| is_mend(command))?;
+        *action_mut(command)? = NetworkAction::Heal.into();
+        commands.retain(|command| !is_mend(command));
         Some(Script { commands })
     }
 
     /// Removes random delays, so that every message takes the same time.
     pub(super) fn without_delays(&self) -> Self {
         let is_delays =
-            |one: &Command| matches!(one, Command::Declaration(Declaration::RandomDelays));
+            |command: &Command| matches!(command, Command::Declaration(Declaration::RandomDelays));
         self.without(0..self.len(), is_delays)
     }
 
-    /// Removes the lines that switch the bugs of deltas off; `None` if a command could trigger one.
+    /// Removes the lines that disable the delta bugs; `None` if a command could trigger one of them.
     pub(super) fn with_delta_bugs(&self) -> Option<Self> {
         let is_safe = !self.commands.iter().any(delta_bugs::is_deletion);
         (is_safe && self.commands.iter().any(delta_bugs::is_removal))
@@ -269,7 +271,7 @@ impl Script {
 
     pub(super) fn with_seed(&self, seed: u64) -> Self {
         let mut commands = self.commands.clone();
-        commands.retain(|one| !matches!(one, Command::Declaration(Declaration::Seed(_))));
+        commands.retain(|command| !matches!(command, Command::Declaration(Declaration::Seed(_))));
         if seed != DEFAULT_SEED {
             commands.insert(0, Command::Declaration(Declaration::Seed(seed)));
         }
@@ -300,11 +302,14 @@ impl Script {
         releases.sort_unstable();
         releases.dedup();
         if let [release] = releases[..] {
-            commands.retain(|one| !matches!(one, Command::Declaration(Declaration::Release(_))));
+            commands.retain(|command| {
+                !matches!(command, Command::Declaration(Declaration::Release(_)))
+            });
             commands.iter_mut().for_each(forget_release);
             let declared = Command::Declaration(Declaration::Release(release));
-            let is_controllers =
-                |one: &Command| matches!(one, Command::Declaration(Declaration::Controllers(_)));
+            let is_controllers = |command: &Command| {
+                matches!(command, Command::Declaration(Declaration::Controllers(_)))
+            };
             let at = commands.iter().position(is_controllers);
             commands.insert(at.map_or(0, |at| at + 1), declared);
         }
@@ -414,6 +419,6 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
 /// How many commands a scenario has as it is written, without those that only print or check.
 pub(super) fn commands_of(scenario: &Scenario) -> usize {
     let all = scenario.all_statements().into_iter();
-    all.filter(|one| !only_prints_or_checks(&one.command.value))
+    all.filter(|statement| !only_prints_or_checks(&statement.command.value))
         .count()
 }

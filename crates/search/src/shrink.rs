@@ -220,7 +220,7 @@ impl Search<'_> {
     fn all(&mut self) {
         if self.removable == Removable::Faults {
             self.remove();
-            return self.remove_what_does_nothing();
+            return self.remove_ineffective();
         }
         self.end_at_failure();
         self.reduce_randomness();
@@ -250,7 +250,7 @@ impl Search<'_> {
         let fails = |at: usize| {
             let candidate = candidate(&search.script, at);
             let candidate = candidate.filter(|candidate| *candidate != search.script);
-            let found = candidate.and_then(|one| search.failing(&one, max_events));
+            let found = candidate.and_then(|script| search.failing(&script, max_events));
             found.is_some()
         };
         let taken = (self.first_of)(count, &fails);
@@ -301,7 +301,7 @@ impl Search<'_> {
     }
 
     /// Removes the commands that have no effect on the run.
-    fn remove_what_does_nothing(&mut self) {
+    fn remove_ineffective(&mut self) {
         for at in (0..self.script.len()).rev() {
             let max_events = self.found.events;
             let Some(effort) = self.effort.checked_sub(max_events) else {

@@ -38,7 +38,7 @@ pub enum SweepEnding {
     Unmet(String),
     /// The scenario cannot continue with this fault.
     Stuck(String),
-    /// No run ends like this, because each one continues beyond its restart.
+    /// Unused: every run now continues past its restart.
     BeforeRestart,
 }
 
@@ -248,7 +248,7 @@ impl<'a> Sweep<'a> {
         }
     }
 
-    /// Runs the scenario with a fault and its restart, and waits for the recovery before so many last lines.
+    /// Runs the scenario with a fault and its restart. The wait for recovery is inserted before the given number of final lines.
     fn continued(
         &self,
         point: &SweepPoint,

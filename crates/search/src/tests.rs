@@ -1,14 +1,14 @@
 use releases::Release;
 
 use super::{EFFORT, Failure, Given, Shrunk, one_by_one, shrink};
-use crate::explore::{Exploration, Profile, Quirks};
+use crate::explore::{BugOverrides, Exploration, Profile};
 use engine::playback::{Options, run};
 use scenario::{Scenario, parse};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_seed() -> Scenario {
     let releases = [Release::V4_0_2];
-    let exploration = Exploration::new(Profile::Bootstrap, &releases, Quirks::default());
+    let exploration = Exploration::new(Profile::Bootstrap, &releases, BugOverrides::default());
     exploration
         .expect("no known bug is named")
         .seed(1677)
@@ -43,11 +43,11 @@ fn a_failing_seed_becomes_a_short_scenario() {
 }
 
 #[test]
-fn what_has_no_effort_left_still_fails_in_the_same_way() {
+fn an_exhausted_budget_preserves_the_failure() {
     let scenario = failing_seed();
-    let (one, other) = (shrunk(&scenario, 0), shrunk(&scenario, 20_000));
-    assert_eq!(Failure::of(&one.violation), Failure::of(&other.violation));
-    assert!(other.commands < one.commands);
+    let (first, other) = (shrunk(&scenario, 0), shrunk(&scenario, 20_000));
+    assert_eq!(Failure::of(&first.violation), Failure::of(&other.violation));
+    assert!(other.commands < first.commands);
 }
 
 #[test]

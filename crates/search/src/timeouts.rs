@@ -11,7 +11,7 @@ pub(crate) const NOTICE_TIME: Time = Time::from_secs(20);
 const MARGIN: Time = Time::from_secs(5);
 
 /// The time after which a node that a fault has stalled is behind, or fenced if it is a broker.
-pub(crate) fn time_to_show(run: &Run) -> Time {
+pub(crate) fn detection_time(run: &Run) -> Time {
     let machines = run.world().machines();
     let sessions = machines
         .filter(|machine| {

@@ -19,7 +19,7 @@ pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
     }
     lines.extend(play.entries(stop).iter().map(|entry| play.words(entry)));
     lines.extend(differences(play, stop));
-    // What a command prints while time passes is what its events say.
+    // The output of a waiting command only repeats its events.
     let takes_time = matches!(play.statement(stop).command.value, Command::Timing(_));
     if play.ends_command(stop) && !takes_time {
         let printed = &play.history.outcome().printed[play.stops()[stop].statement];

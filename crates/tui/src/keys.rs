@@ -36,8 +36,8 @@ const KEYS: &[(&str, &str)] = &[
     ("q", "quit; with unsaved changes, press it twice"),
 ];
 
-/// The signs in the picture.
-const SIGNS: &[(&str, &str)] = &[
+/// The symbols on the screen.
+const SYMBOLS: &[(&str, &str)] = &[
     ("L3a", "leader of epoch 3, with an active controller"),
     (
         "F C P U R",
@@ -53,7 +53,7 @@ const SIGNS: &[(&str, &str)] = &[
     (":", "in the logs: a snapshot ends here"),
 ];
 
-/// Does what a key means. Returns the result of the program if the key ends it.
+/// Handles a key press. Returns the exit status if the key quits the program.
 pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     stepper.message.clear();
     let asked_to_quit = std::mem::take(&mut stepper.asked_to_quit);
@@ -149,7 +149,7 @@ fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exi
         't' => stepper.mode = Mode::Text { line },
         'z' => stepper.undo(),
         '?' => stepper.mode = help(),
-        'q' if stepper.has_unwritten_changes() => {
+        'q' if stepper.has_unsaved_changes() => {
             stepper.asked_to_quit = true;
             "the changes are not saved: w writes them, q quits without them"
                 .clone_into(&mut stepper.message);
@@ -172,7 +172,7 @@ fn help() -> Mode {
     let line = |(key, what): &(&str, &str)| format!("{key:<10} {what}");
     let mut lines: Vec<String> = KEYS.iter().map(line).collect();
     lines.push(String::new());
-    lines.extend(SIGNS.iter().map(line));
+    lines.extend(SYMBOLS.iter().map(line));
     Mode::Page {
         title: "Keys and symbols".to_owned(),
         lines,

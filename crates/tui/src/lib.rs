@@ -1,7 +1,7 @@
 //! Shows a scenario event by event in the terminal.
 //!
-//! The modules in reading order: `play` (a scenario that was run), `lanes`, `log_row` and `changes` (what there is to see),
-//! `stepper` (the state, without a terminal), `keys` (what each key does), `view` (the picture).
+//! Reading order: `play` (a finished run), `lanes`, `log_row` and `changes` (the displayed data), `stepper` (the UI state), `keys` (key
+//! bindings), `view` (rendering).
 
 mod changes;
 mod keys;
@@ -28,8 +28,8 @@ use files::scenarios::ScenarioText;
 use terminal::Interrupt;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-/// How long a signal from outside can remain unnoticed.
-const PATIENCE: Duration = Duration::from_millis(100);
+/// The interval at which signals are checked.
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// Opens a scenario in the debugger, and returns when the user quits.
 pub fn run(
@@ -38,24 +38,24 @@ pub fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-        let told = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
+        let error = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
         let advice =
             "`kraftsim run FILE --trace` prints the events; `--report` writes them as a page";
-        return Err(told.advice(advice).into());
+        return Err(error.advice(advice).into());
     }
     let mut stepper = match Stepper::new(source, secrets) {
         Ok(stepper) => stepper,
         Err(problem) => {
-            let told = LocatedProblem::new(source, problem).rendered(console.style);
-            write!(console.err, "{told}")?;
+            let rendered = LocatedProblem::new(source, problem).rendered(console.style);
+            write!(console.err, "{rendered}")?;
             return Ok(Exit::BadInput);
         }
     };
     // After this, a panic restores the terminal, too.
     let shown = ratatui::try_init().and_then(|mut terminal| show(&mut terminal, &mut stepper));
     let restored = ratatui::try_restore();
-    let exit = shown.map_err(|error| not_shown(&error))?;
-    restored.map_err(|error| not_shown(&error))?;
+    let exit = shown.map_err(|error| terminal_error(&error))?;
+    restored.map_err(|error| terminal_error(&error))?;
     Ok(exit)
 }
 
@@ -64,16 +64,16 @@ pub fn judge(source: &ScenarioText) -> Result<engine::judge::Judgement, scenario
     Stepper::new(source, Secrets::Redacted).map(|stepper| stepper.play.judgement)
 }
 
-fn not_shown(error: &io::Error) -> Diagnosis {
+fn terminal_error(error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the terminal cannot be used: {error}"))
 }
 
-/// Ends the process after a signal if the loop below does not. When a terminal window is closed, crossterm reads its end forever.
+/// Exits after a signal if the event loop does not. When the terminal window is closed, crossterm loops on EOF.
 fn end_without_terminal(interrupt: Interrupt) {
     while !interrupt.came() {
-        thread::sleep(PATIENCE);
+        thread::sleep(POLL_INTERVAL);
     }
-    thread::sleep(10 * PATIENCE);
+    thread::sleep(10 * POLL_INTERVAL);
     // There may be no terminal left that could be restored.
     let _ = ratatui::try_restore();
     std::process::exit(i32::from(Exit::Interrupted.code()));
@@ -85,7 +85,7 @@ fn show(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exi
     thread::spawn(move || end_without_terminal(interrupt));
     loop {
         terminal.draw(|frame| view::draw(frame, stepper))?;
-        while !event::poll(PATIENCE)? {
+        while !event::poll(POLL_INTERVAL)? {
             if interrupt.came() {
                 return Ok(Exit::Interrupted);
             }

@@ -64,7 +64,7 @@ impl LogRow {
         self.epochs.epoch_at(offset).filter(|_| is_inside)
     }
 
-    /// The sign after an offset.
+    /// The symbol after an offset.
     pub(super) fn mark(&self, offset: i64) -> &'static str {
         if self.committed == Some(offset + 1) {
             "|"

@@ -1,4 +1,4 @@
-//! [`Stepper`]: what the user sees and can do, without the terminal.
+//! [`Stepper`]: the state and the commands of the debugger, independent of the terminal.
 
 use std::path::{Path, PathBuf};
 
@@ -15,7 +15,7 @@ use files::json::Secrets;
 use files::loader::Loader;
 use files::scenarios::{ScenarioText, moved, write_new};
 
-/// The purpose of a line that the user writes.
+/// What a prompt asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Prompt {
     /// A command for this moment.
@@ -32,7 +32,7 @@ pub(super) enum Prompt {
 pub(super) enum Mode {
     /// The logs and the changes.
     Run,
-    /// Lines to read.
+    /// A scrollable page of text.
     Page {
         title: String,
         lines: Vec<String>,
@@ -56,16 +56,16 @@ pub(super) struct Stepper {
     pub(super) node: usize,
     pub(super) shows_messages: bool,
     pub(super) mode: Mode,
-    /// The answer to the last key.
+    /// The status message after the last key press.
     pub(super) message: String,
-    /// How many times the next key moves.
+    /// The repeat count for the next key.
     pub(super) times: usize,
     load: Loader,
-    /// Earlier texts, with their stops.
-    past: Vec<(String, usize)>,
-    /// The text that is in a file.
+    /// The undo history: earlier texts, with their stops.
+    undo_stack: Vec<(String, usize)>,
+    /// The last saved text.
     written: String,
-    /// Whether the last key asked to quit although the text has changes that are in no file.
+    /// Whether the last key tried to quit with unsaved changes.
     pub(super) asked_to_quit: bool,
 }
 
@@ -96,7 +96,7 @@ impl Stepper {
             message: message.to_owned(),
             times: 0,
             load,
-            past: Vec::new(),
+            undo_stack: Vec::new(),
         })
     }
 
@@ -192,7 +192,7 @@ impl Stepper {
         self.mode = Mode::Prompt(question, Input::new(text.to_owned()));
     }
 
-    /// Does what the user wrote. After a mistake, the user can correct the line.
+    /// Executes the input of a prompt. After an error, the prompt stays open.
     pub(super) fn answer(&mut self, question: Prompt, text: &str) {
         let done = match question {
             Prompt::Command => self.command(text),
@@ -208,7 +208,7 @@ impl Stepper {
 
     /// Shows something, or adds a command to the scenario. While a command runs, the new one is added with `after step`.
     fn command(&mut self, text: &str) -> Result<Mode, String> {
-        let command = parse_command(text).map_err(|problem| said(&problem))?;
+        let command = parse_command(text).map_err(|problem| describe(&problem))?;
         let stop = self.play.stops()[self.at].clone();
         let statement = self.play.statement(self.at);
         // Time can pass between the last event of a `run` and the next line.
@@ -248,7 +248,9 @@ impl Stepper {
         self.change(&changed)?;
         let stops = self.play.stops();
         self.at = if ends {
-            let added = stops.iter().position(|one| one.statement > stop.statement);
+            let added = stops
+                .iter()
+                .position(|later| later.statement > stop.statement);
             added.unwrap_or(stops.len() - 1)
         } else {
             // The command has become a part of the current stop.
@@ -279,21 +281,21 @@ impl Stepper {
         let play = Play::of(text, self.play.secrets, &mut self.load);
         let play = play.map_err(|problem| {
             let line = Place::of(text, problem.span.start).line;
-            format!("line {line}: {}", said(&problem.without_secrets(text)))
+            format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
         let before = std::mem::replace(&mut self.play, play);
-        self.past.push((before.text, self.at));
+        self.undo_stack.push((before.text, self.at));
         Ok(())
     }
 
     pub(super) fn undo(&mut self) {
-        let Some((text, at)) = self.past.pop() else {
+        let Some((text, at)) = self.undo_stack.pop() else {
             "nothing was changed".clone_into(&mut self.message);
             return;
         };
         match Play::of(&text, self.play.secrets, &mut self.load) {
             Ok(play) => (self.play, self.at) = (play, at),
-            Err(problem) => self.message = said(&problem),
+            Err(problem) => self.message = describe(&problem),
         }
     }
 
@@ -307,7 +309,7 @@ impl Stepper {
 
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
         let line = format!("expect {text}");
-        let command = parse_command(&line).map_err(|problem| said(&problem))?;
+        let command = parse_command(&line).map_err(|problem| describe(&problem))?;
         let Command::Judging(Judging::Expect(condition, _)) = command else {
             return Err(format!("`{text}` is not a condition"));
         };
@@ -322,8 +324,8 @@ impl Stepper {
         Ok(Mode::Run)
     }
 
-    /// Whether the text has changes that are in no file.
-    pub(super) fn has_unwritten_changes(&self) -> bool {
+    /// Whether the text has unsaved changes.
+    pub(super) fn has_unsaved_changes(&self) -> bool {
         self.play.text != self.written
     }
 
@@ -346,10 +348,10 @@ impl Stepper {
 
 fn check_text(text: &str) -> Result<(), String> {
     let scenario = parse(text).and_then(|scenario| check(&scenario));
-    scenario.map_err(|problem| said(&problem))
+    scenario.map_err(|problem| describe(&problem))
 }
 
-fn said(problem: &Problem) -> String {
+fn describe(problem: &Problem) -> String {
     let hint = problem.suggestion.as_ref().map(|hint| format!(" ({hint})"));
     problem.message.clone() + &hint.unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! Drives the stepper with keys, and looks at the picture.
+//! Sends keys to the stepper, and checks the rendered screen.
 
 use std::path::PathBuf;
 
@@ -56,7 +56,7 @@ fn answer(stepper: &mut Stepper, letter: char, text: &str) {
     key(stepper, KeyCode::Enter);
 }
 
-fn picture(stepper: &Stepper, width: u16, height: u16) -> String {
+fn screen(stepper: &Stepper, width: u16, height: u16) -> String {
     let mut terminal = Terminal::new(TestBackend::new(width, height)).unwrap();
     terminal.draw(|frame| draw(frame, stepper)).unwrap();
     let cells = terminal.backend().buffer().content.chunks(width.into());
@@ -78,21 +78,21 @@ fn hash(text: &str) -> u64 {
 }
 
 #[test]
-fn the_documentation_shows_the_picture() {
+fn the_documentation_shows_the_screen() {
     let mut stepper = opened("tours/05-an-interrupted-activation.scenario");
     answer(&mut stepper, 'u', "down 1");
-    let picture = picture(&stepper, 80, 24);
+    let screen = screen(&stepper, 80, 24);
     let path = "../../docs/debugging.md";
     let mut page = std::fs::read_to_string(path).unwrap();
     if std::env::var_os("UPDATE_EXPECT").is_some() {
         let shown = page.find(" 05-an-interrupted").unwrap();
         let end = shown + page[shown..].find("```").unwrap();
-        page.replace_range(shown..end, &picture);
+        page.replace_range(shown..end, &screen);
         std::fs::write(path, &page).unwrap();
     }
     assert!(
-        page.contains(&picture),
-        "docs/debugging.md does not show this:\n{picture}"
+        page.contains(&screen),
+        "docs/debugging.md does not show this:\n{screen}"
     );
 }
 
@@ -118,7 +118,7 @@ fn the_text_marks_the_current_and_the_selected_line() {
 
          Enter goes to this line  e edits it  Esc back
     "]]
-    .assert_eq(&picture(&stepper, 60, 16));
+    .assert_eq(&screen(&stepper, 60, 16));
 }
 
 #[test]
@@ -135,26 +135,26 @@ fn a_screen_that_is_too_small_says_so() {
 
 
     "]]
-    .assert_eq(&picture(&stepper(TEXT), 40, 10));
+    .assert_eq(&screen(&stepper(TEXT), 40, 10));
 }
 
 #[test]
 fn forward_and_back_end_in_the_same_state() {
     let mut stepper = stepper(TEXT);
     key(&mut stepper, KeyCode::Char('m'));
-    let first = picture(&stepper, 100, 30);
+    let first = screen(&stepper, 100, 30);
     let stops = stepper.play.stops().len();
     for _ in 1..stops {
         key(&mut stepper, KeyCode::Right);
     }
-    let last = picture(&stepper, 100, 30);
+    let last = screen(&stepper, 100, 30);
     key(&mut stepper, KeyCode::Home);
-    assert_eq!(picture(&stepper, 100, 30), first);
+    assert_eq!(screen(&stepper, 100, 30), first);
     key(&mut stepper, KeyCode::End);
-    assert_eq!(picture(&stepper, 100, 30), last);
+    assert_eq!(screen(&stepper, 100, 30), last);
     write(&mut stepper, &stops.to_string());
     key(&mut stepper, KeyCode::Left);
-    assert_eq!(picture(&stepper, 100, 30), first);
+    assert_eq!(screen(&stepper, 100, 30), first);
 }
 
 #[test]
@@ -274,13 +274,13 @@ fn control_c_and_q_quit() {
 }
 
 #[test]
-fn changes_are_not_lost_without_a_question() {
+fn quitting_with_unsaved_changes_needs_confirmation() {
     let mut stepper = stepper(TEXT);
     answer(&mut stepper, ':', "crash 1");
     for last in ['q', 'y'] {
         assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
-        assert!(picture(&stepper, 80, 24).contains("w writes them, q quits without them"));
-        // Another key is an answer, too: the user stays.
+        assert!(screen(&stepper, 80, 24).contains("w writes them, q quits without them"));
+        // Any other key cancels the quit.
         assert_eq!(key(&mut stepper, KeyCode::Right), None);
         assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
         assert_eq!(key(&mut stepper, KeyCode::Char(last)), Some(Exit::Held));
@@ -312,6 +312,6 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
         key(&mut stepper, KeyCode::Char('e'));
         let is_shown = secrets == Secrets::Shown;
         assert_eq!(matches!(stepper.mode, Mode::Prompt(..)), is_shown);
-        assert_eq!(picture(&stepper, 100, 24).contains("hunter2"), is_shown);
+        assert_eq!(screen(&stepper, 100, 24).contains("hunter2"), is_shown);
     }
 }

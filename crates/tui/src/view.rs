@@ -14,11 +14,11 @@ use super::changes;
 use super::stepper::{Mode, Prompt, Stepper};
 
 /// The smallest screen: columns and rows.
-const SMALLEST: (u16, u16) = (60, 16);
+const MIN_SIZE: (u16, u16) = (60, 16);
 
 pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     let area = frame.area();
-    let (columns, rows) = SMALLEST;
+    let (columns, rows) = MIN_SIZE;
     if area.width < columns || area.height < rows {
         let (width, height) = (area.width, area.height);
         let text =
@@ -29,7 +29,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
     let is_asking = matches!(stepper.mode, Mode::Prompt(..));
     let foot = 1 + u16::from(is_asking && !stepper.message.is_empty());
     let [head, body, foot] = parts(area, [1, 0, foot]);
-    draw_head(frame, head, stepper);
+    draw_header(frame, head, stepper);
     match &stepper.mode {
         Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
         Mode::Page { title, lines, from } => {
@@ -40,7 +40,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
         }
         Mode::Text { line } => draw_text(frame, body, stepper, *line),
     }
-    draw_foot(frame, foot, stepper);
+    draw_footer(frame, foot, stepper);
 }
 
 /// Splits an area from top to bottom. The part with the height 0 gets the rest.
@@ -59,7 +59,7 @@ fn rule(title: &str, width: u16) -> Line<'static> {
     Line::from(title + &"─".repeat(rest)).dim()
 }
 
-fn draw_head(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let (play, at) = (&stepper.play, stepper.at);
     let number = stepper.earlier().count() + 1;
     let count = number + stepper.later().count();
@@ -88,10 +88,10 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(rule(&format!("at {time}"), title.width), title);
     let lines = changes::lines(&stepper.play, stepper.at);
     let mut lines = wrapped(lines.iter(), bottom.width);
-    let room = usize::from(bottom.height);
-    if lines.len() > room {
-        let more = lines.len() - (room - 1);
-        lines.truncate(room - 1);
+    let capacity = usize::from(bottom.height);
+    if lines.len() > capacity {
+        let more = lines.len() - (capacity - 1);
+        lines.truncate(capacity - 1);
         lines.push(Line::from(format!(" … {more} more lines: press Enter")).bold());
     }
     frame.render_widget(Paragraph::new(lines), bottom);
@@ -109,14 +109,14 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
     let [top, rest] = parts(area, [1, 0]);
     frame.render_widget(rule("The scenario", top.width), top);
     let text = stepper.play.shown(&stepper.play.text);
-    let room = usize::from(rest.height);
-    let from = selected.saturating_sub(room / 2);
+    let capacity = usize::from(rest.height);
+    let from = selected.saturating_sub(capacity / 2);
     let current = stepper.play.line(stepper.at);
     let lines = text
         .lines()
         .enumerate()
         .skip(from)
-        .take(room)
+        .take(capacity)
         .map(|(number, line)| {
             let mark = if number == current { '>' } else { ' ' };
             let line = Line::from(format!("{mark}{:>4}  {line}", number + 1));
@@ -129,7 +129,7 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
     frame.render_widget(Paragraph::new(lines.collect::<Vec<_>>()), rest);
 }
 
-fn draw_foot(frame: &mut Frame, area: Rect, stepper: &Stepper) {
+fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let Mode::Prompt(question, input) = &stepper.mode else {
         let keys = match &stepper.mode {
             Mode::Page { .. } => " ↑ ↓ scroll  Esc back",
@@ -163,12 +163,12 @@ fn draw_prompt(frame: &mut Frame, area: Rect, question: Prompt, input: &Input) {
         Prompt::File => " new file: ",
     };
     let indent = label.len() as u16;
-    let room = area.width - indent;
-    let hidden = input.visual_scroll(usize::from(room) - 1);
+    let capacity = area.width - indent;
+    let hidden = input.visual_scroll(usize::from(capacity) - 1);
     frame.render_widget(Line::from(label).bold(), area);
     let place = Rect {
         x: area.x + indent,
-        width: room,
+        width: capacity,
         ..area
     };
     let text = Paragraph::new(input.value()).scroll((0, hidden as u16));

@@ -38,7 +38,7 @@ pub enum AdminResponse {
 pub(super) struct Administrator {
     pub(super) asked: u32,
     pub(super) answered: u32,
-    /// The requests of brokers without a machine. They are numbered from [`FIRST_OF_BROKERS`], and nobody waits for all of them.
+    /// The requests of brokers without a machine. They are numbered from [`FIRST_OF_BROKERS`], and do not count as outstanding.
     pub(super) of_brokers: u32,
     pub(super) answers: Vec<(u32, AdminResponse)>,
 }

@@ -39,7 +39,7 @@ impl World {
         problems
     }
 
-    /// The list of a node that stays stopped does no harm, and from kraft.version 1 no list is used.
+    /// A stopped node's voter list has no effect, and from kraft.version 1 the static list is ignored.
     fn static_voters_differ(&self) -> bool {
         let started = self.machines().filter(|machine| {
             machine.starts() > 0

@@ -56,14 +56,14 @@ impl World {
         let mut all: Vec<(u32, EnabledEvent)> = match &self.scheduler {
             Scheduler::Seeded(seeded) => {
                 let mut events: Vec<_> = seeded.events().collect();
-                events.sort_by_key(|it| it.number);
-                let events = events.into_iter().map(|it| {
+                events.sort_by_key(|scheduled| scheduled.number);
+                let events = events.into_iter().map(|scheduled| {
                     (
-                        it.tie,
+                        scheduled.tie,
                         EnabledEvent {
-                            choice: Choice::of(it),
-                            at: it.at,
-                            node: it.event.machine().map_or(ADMINISTRATOR, id),
+                            choice: Choice::of(scheduled),
+                            at: scheduled.at,
+                            node: scheduled.event.machine().map_or(ADMINISTRATOR, id),
                         },
                     )
                 });
@@ -119,7 +119,10 @@ impl World {
                 self.run_scheduled(event);
             }
             (Choice::Deliver(number), Scheduler::Manual(manual)) => {
-                let at = manual.pending.iter().position(|(one, _)| *one == number);
+                let at = manual
+                    .pending
+                    .iter()
+                    .position(|(pending, _)| *pending == number);
                 let (_, message) = manual.pending.remove(at.ok_or(refused)?);
                 self.begin(
                     self.now,

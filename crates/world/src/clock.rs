@@ -10,14 +10,14 @@ use super::machine::ProcessState;
 
 /// Changes of a machine's wall clock. The monotonic clock of every machine is the simulated time.
 impl World {
-    /// The wall clock jumps by so many milliseconds, back if the number is negative.
+    /// Moves the wall clock by this many milliseconds, backwards if the number is negative.
     ///
-    /// A thread that waits for a message goes on waiting as long as it wanted to: it waits on the monotonic clock.
+    /// A thread that is already waiting is not affected, because it waits on the monotonic clock.
     pub fn move_clock(&mut self, id: NodeId, by_ms: i64) {
         self.change_clock(id, |clock, _| clock.moved_by(by_ms));
     }
 
-    /// From now on, the wall clock gains so many microseconds in each second. A negative number means that it loses them.
+    /// Sets the drift of the wall clock in microseconds per second. A negative drift makes it run slow.
     pub fn set_clock_gain(&mut self, id: NodeId, gain: i32) {
         self.change_clock(id, |clock, now| clock.gaining(gain, now));
     }

@@ -5,7 +5,7 @@ use determinism::Fingerprint;
 use crate::{Machine, World};
 
 impl World {
-    /// Adds all that decides what happens from now on. Worlds with equal fingerprints have the same future, whatever their past.
+    /// Adds all state that affects later events. Worlds with equal fingerprints behave identically from now on.
     pub fn fingerprint(&self, into: &mut Fingerprint) {
         let World {
             now,
@@ -27,7 +27,7 @@ impl World {
             handled: _,
             sent: _,
             digest: _,
-            sights: _,
+            trace: _,
             touched: _,
             touched_thread: _,
             lag: _,
@@ -58,7 +58,7 @@ impl Machine {
             lost_unsynced_log,
             parked,
             wall_clock,
-            right_at_start_ms,
+            correct_start_ms,
             clock_behind_until,
             busy_until,
             resumed_at,
@@ -67,7 +67,7 @@ impl Machine {
             read_again: _,
             partition_dir: _,
             started: _,
-            // Of an ended process, only the reason of its exit has an effect.
+            // For an exited process, only the exit reason matters.
             refusal: _,
             last: _,
             // Only the explanation of an exit reads them.
@@ -90,7 +90,7 @@ impl Machine {
             lost_unsynced_log,
             parked,
             wall_clock,
-            right_at_start_ms,
+            correct_start_ms,
             clock_behind_until,
             busy_until,
             resumed_at,

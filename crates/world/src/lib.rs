@@ -11,7 +11,7 @@ mod alarms;
 mod asking;
 mod choice;
 mod clock;
-mod deprecated;
+mod compat;
 mod disk;
 mod event;
 mod fingerprint;

@@ -10,22 +10,22 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 
 use crate::disk::SimDisk;
 
-/// A file that is none of a controller's is copied up to this size, in bytes.
+/// The maximum size in bytes of a copied file that no controller uses.
 const MAX_BYTES_OF_OTHERS: u64 = 1 << 20;
 
-/// A node as it stands on somebody's disk: configuration, and a copy of what a controller reads.
+/// A real node's configuration, and a copy of the files that a controller reads.
 #[derive(Clone, Debug)]
 pub struct LoadedNode {
-    /// What its `server.properties` says.
+    /// The parsed `server.properties`.
     pub config: NodeConfig,
     /// Its directories, under the paths of the configuration.
     pub disk: SimDisk,
     /// Directories of the configuration that do not exist.
     pub missing: Vec<String>,
-    /// What a controller would read and could not be copied whole, by its whole path: while there is any, the copy says
-    /// nothing of what a server would do.
+    /// The files that a controller needs but that could not be copied, by full path. If there are any, the copy cannot predict the
+    /// server's behaviour.
     pub not_read: Vec<NotRead>,
-    /// What its owner should know about the reading, in plain words.
+    /// Warnings for the user about what was read.
     pub notes: Vec<String>,
 }
 
@@ -34,16 +34,15 @@ pub struct LoadedNode {
 pub struct FoundDirectory {
     /// Its path in the configuration.
     pub dir: String,
-    /// Where it lies, for messages.
+    /// The location from which it was read, for messages.
     pub place: String,
     pub reading: Result<Reading, DiskError>,
 }
 
-/// What is wanted of an entry of the directory at a path of the configuration.
+/// Decides whether to read an entry, given the configured path of its directory.
 pub type WantIn<'a> = dyn FnMut(&str, &Candidate) -> Want + 'a;
 
-/// Copies what a controller reads of the directories of a configuration; `read` is given their paths, and how to know what is
-/// wanted of them.
+/// Copies the files that a controller reads from the configured directories. `read` receives their paths and a filter for their entries.
 ///
 /// Of every other folder, such as a topic's partition, only the name, `partition.metadata` and the leader epochs are kept.
 /// Index files stay out, because a start rebuilds them. `read` may return more directories than it was asked for.
@@ -113,8 +112,8 @@ impl LoadedNode {
             }
         }
         // No controller opens these folders, and `lost+found` is usually readable only by root.
-        let (in_folders, not_read): (Vec<_>, Vec<_>) = not_read.into_iter().partition(|one| {
-            let folder = one.path.split('/').next().unwrap_or_default();
+        let (in_folders, not_read): (Vec<_>, Vec<_>) = not_read.into_iter().partition(|file| {
+            let folder = file.path.split('/').next().unwrap_or_default();
             !folder.is_empty() && folders.contains(&path::join(dir, folder))
         });
         if let Some(first) = in_folders.first() {
@@ -124,9 +123,9 @@ impl LoadedNode {
             ));
         }
         self.not_read
-            .extend(not_read.into_iter().map(|one| NotRead {
-                path: path::join(place, &one.path),
-                why: one.why,
+            .extend(not_read.into_iter().map(|file| NotRead {
+                path: path::join(place, &file.path),
+                why: file.why,
             }));
     }
 
@@ -150,7 +149,7 @@ pub fn is_metadata_log(folder: &str) -> bool {
     folder.starts_with(METADATA_LOG_DIR_NAME)
 }
 
-/// The folder that an entry is, or lies in, unless a controller uses that name.
+/// The top-level folder of an entry; `None` if a controller uses that name.
 fn other_folder<'a>(found: &Candidate<'a>) -> Option<&'a str> {
     let folder = match found.path.split_once('/') {
         Some((folder, _)) => folder,
@@ -173,13 +172,13 @@ fn want_of_other_folder(found: &Candidate) -> Want {
     }
 }
 
-/// What a controller wants of an entry of a log directory.
+/// Decides whether to read an entry of a log directory.
 fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
     let name = found.name();
     let in_partition = match found.path.split_once('/') {
         None => false,
         Some((folder, inner)) if is_metadata_log(folder) && !inner.contains('/') => true,
-        // An archive asks for all that lies in it, a directory only for what lies in directories that are wanted.
+        // An archive offers all its entries, whereas a directory walk offers only those of the directories that were accepted.
         Some(_) => return Want::Nothing,
     };
     let mut left_out = |why: String| {

@@ -9,8 +9,8 @@ use super::pending_message::{Carried, Envelope};
 use crate::Direction;
 
 impl World {
-    /// From now on, the network client fails every lost request of raft. Otherwise it fails only those of auto-join, where
-    /// the error decides whether the node ever asks another peer; for the others, raft's own timeout stands in.
+    /// Makes the network client fail every lost raft request. By default it fails only auto-join requests, where the error makes the node
+    /// try another peer; the others are left to raft's own timeout.
     pub fn fail_all_lost_requests(&mut self) {
         self.clients.covers_all = true;
     }

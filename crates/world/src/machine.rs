@@ -111,11 +111,11 @@ pub struct Machine {
     /// Messages that arrived during a pause.
     pub(super) parked: Vec<u32>,
     pub(super) wall_clock: WallClock,
-    /// What a right clock shows at the beginning of the run.
-    pub(super) right_at_start_ms: i64,
-    /// Until then, the wall clock shows times that it has shown before.
+    /// The correct wall-clock time at the start of the run.
+    pub(super) correct_start_ms: i64,
+    /// The time at which the wall clock catches up after a backward jump.
     pub(super) clock_behind_until: Time,
-    /// Until then, a thread waits for the disk.
+    /// The time until which a thread is blocked on disk I/O.
     pub(super) busy_until: Time,
     pub(super) resumed_at: Time,
     /// When each replica last fetched from this machine.
@@ -136,7 +136,10 @@ impl Machine {
     /// Why the process exited by itself, hangs or did not start.
     pub fn exit_reason(&self) -> Option<ExitReason> {
         match self.down()? {
-            Down::Refused(refusal) => Some(self.refusal.map_or_else(|| refusal.into(), |it| it.0)),
+            Down::Refused(refusal) => Some(
+                self.refusal
+                    .map_or_else(|| refusal.into(), |external| external.0),
+            ),
             Down::Ended(Ended::Hangs { .. }) => Some(ExitReason::EndlessLoop),
             Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_reason(),
             _ => None,
@@ -147,7 +150,9 @@ impl Machine {
     /// start. `None` also if Kafka throws nothing, or if the fault stands for several exceptions.
     pub fn exit_exception(&self) -> Option<&'static str> {
         match self.down()? {
-            Down::Refused(refusal) => self.refusal.map_or_else(|| refusal.exception(), |it| it.1),
+            Down::Refused(refusal) => self
+                .refusal
+                .map_or_else(|| refusal.exception(), |external| external.1),
             Down::Ended(Ended::Fault { .. }) => self.last_process()?.exit_exception(),
             _ => None,
         }
@@ -187,7 +192,7 @@ impl Machine {
             starts: 0,
             parked: Vec::new(),
             wall_clock: WallClock::starting_at(EPOCH_MS),
-            right_at_start_ms: EPOCH_MS,
+            correct_start_ms: EPOCH_MS,
             clock_behind_until: Time::ZERO,
             busy_until: Time::ZERO,
             resumed_at: Time::ZERO,
@@ -276,7 +281,7 @@ impl Machine {
         matches!(self.process, ProcessState::Paused(_))
     }
 
-    /// Whether a thread waits for the disk at this time, and therefore notices nothing.
+    /// Whether a thread is blocked on disk I/O at this time.
     pub fn is_busy(&self, now: Time) -> bool {
         now < self.busy_until
     }
@@ -304,7 +309,7 @@ impl Machine {
         self.wall_clock
     }
 
-    /// The wall clock was set back, and until then it shows times that it has shown before. No timeout of raft ends meanwhile.
+    /// The time at which the wall clock catches up after a backward jump. No raft timeout expires before then.
     pub fn clock_behind_until(&self) -> Time {
         self.clock_behind_until
     }
@@ -346,7 +351,7 @@ impl Machine {
         self.starts
     }
 
-    /// No fault of the previous process applies to the next one.
+    /// Clears the faults of the previous process.
     pub(super) fn forget_faults(&mut self) {
         self.halting = None;
         self.stopped_threads = [false; Thread::ALL.len()];

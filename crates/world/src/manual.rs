@@ -86,29 +86,29 @@ impl World {
     }
 
     /// Whether the process that sent this request, or that expects this response, is still running.
-    pub fn is_awaited(&self, letter: &PendingMessage) -> bool {
-        self.in_flight.is_open(letter.connection)
+    pub fn is_awaited(&self, pending: &PendingMessage) -> bool {
+        self.in_flight.is_open(pending.connection)
     }
 
     /// Delivers a message. Returns whether a process received it.
-    pub fn deliver(&mut self, letter: PendingMessage) -> bool {
-        let Some((to, at)) = self.receiver(letter.to) else {
+    pub fn deliver(&mut self, pending: PendingMessage) -> bool {
+        let Some((to, at)) = self.receiver(pending.to) else {
             return false;
         };
-        if letter.payload.answers().is_some() && !self.is_awaited(&letter) {
+        if pending.payload.answers().is_some() && !self.is_awaited(&pending) {
             return false;
         }
         self.hand_over(
             at,
             Envelope {
                 direction: Direction {
-                    from: letter.from,
+                    from: pending.from,
                     to,
                 },
-                connection: letter.connection,
-                sender: letter.sender,
-                version: letter.version,
-                content: Carried::Message(letter.payload),
+                connection: pending.connection,
+                sender: pending.sender,
+                version: pending.version,
+                content: Carried::Message(pending.payload),
             },
         );
         self.after(at);
@@ -117,19 +117,19 @@ impl World {
 
     /// The connection of a request or of its response was lost. The network channel of the sender responds with
     /// `error`. Returns whether that process is still running.
-    pub fn fail(&mut self, letter: &PendingMessage, error: Errors) -> bool {
-        let (asking, request) = match (letter.payload.request_id(), letter.payload.answers()) {
-            (Some(request), _) => (Some(letter.from), request),
-            (None, Some(request)) => (letter.to, request),
+    pub fn fail(&mut self, pending: &PendingMessage, error: Errors) -> bool {
+        let (requester, request) = match (pending.payload.request_id(), pending.payload.answers()) {
+            (Some(request), _) => (Some(pending.from), request),
+            (None, Some(request)) => (pending.to, request),
             (None, None) => return false,
         };
-        if !self.in_flight.close(letter.connection) {
+        if !self.in_flight.close(pending.connection) {
             return false;
         }
-        let asking = asking.and_then(|id| {
+        let requester = requester.and_then(|id| {
             self.with_node(id, |node, now, _| node.request_failed(now, request, error))
         });
-        asking.is_some()
+        requester.is_some()
     }
 
     fn receiver(&self, to: Option<NodeId>) -> Option<(NodeId, u16)> {
@@ -151,8 +151,7 @@ impl World {
         let connection = match (&destination, payload.request_id()) {
             (Destination::Answer { connection, .. }, _) => *connection,
             (_, Some(request)) => {
-                // The caller may know which node an address means. If the address is unknown, no process learns about
-                // the end of the receiver.
+                // The caller may know the node at an address. If it does not, no process is notified when the receiver exits.
                 let to = to.unwrap_or(from);
                 self.in_flight.open(Direction { from, to }, request)
             }

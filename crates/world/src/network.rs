@@ -47,7 +47,7 @@ impl MessageRule {
             && self.kind.is_none_or(|of| kinds.contains(&of))
     }
 
-    /// Counts this message, and returns whether the rule takes it.
+    /// Counts this message, and returns whether the rule applies to it.
     fn takes(&mut self, direction: Direction, kinds: &[&str]) -> bool {
         if !self.concerns(direction, kinds) {
             return false;
@@ -61,7 +61,7 @@ impl MessageRule {
     }
 }
 
-/// Counters that decide nothing. A fingerprint is made of `Debug` output, which they stay out of.
+/// Counters that do not affect the run. They are hidden from `Debug`, and therefore from state fingerprints.
 #[derive(Clone, Default)]
 struct Statistics<T>(T);
 
@@ -71,7 +71,7 @@ impl<T> std::fmt::Debug for Statistics<T> {
     }
 }
 
-/// What became of the messages in one direction so far.
+/// The message counters of one direction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Traffic {
@@ -123,13 +123,13 @@ pub enum Fate {
 pub struct Network {
     default_delay: Time,
     links: BTreeMap<Direction, Link>,
-    /// Each with its index in `has_taken`.
+    /// Each with its index in `has_applied`.
     rules: Vec<(MessageRule, Statistics<usize>)>,
     /// For each rule that was ever added: whether it has lost or delayed a message.
-    has_taken: Statistics<Vec<bool>>,
+    has_applied: Statistics<Vec<bool>>,
     /// The random numbers for additional delays, and the maximum of these delays.
     spread: Option<(Rng, Time)>,
-    /// What a machine gets for the name of another one, where that is wrong.
+    /// The injected DNS faults.
     names: BTreeMap<Direction, Resolved>,
     /// The kinds of lost messages.
     lost: BTreeSet<&'static str>,
@@ -151,7 +151,7 @@ impl Network {
             default_delay,
             links: BTreeMap::new(),
             rules: Vec::new(),
-            has_taken: Statistics::default(),
+            has_applied: Statistics::default(),
             spread: None,
             names: BTreeMap::new(),
             lost: BTreeSet::new(),
@@ -202,7 +202,7 @@ impl Network {
         self.names.clear();
     }
 
-    /// From now on, the machine `from` gets a wrong address for the name of `to`; with `None` the right one.
+    /// Overrides how `from` resolves the host name of `to`. `None` removes the override.
     pub fn resolve(&mut self, direction: Direction, to: Option<Resolved>) {
         match to {
             Some(wrong) => self.names.insert(direction, wrong),
@@ -222,7 +222,7 @@ impl Network {
         let link = self.link(direction);
         link.state = LinkState::Open;
         link.delay = delay;
-        // Kafka closes a connection whose request has timed out, so what still waits there holds up nothing new.
+        // Kafka closes a connection after a request timeout, so its queued messages do not delay new ones.
         if link.bytes_per_second.take().is_some() {
             link.busy_until = Time::ZERO;
             link.last_arrival = Time::ZERO;
@@ -252,13 +252,14 @@ impl Network {
 
     /// Adds a rule for losing or delaying messages.
     pub fn add_rule(&mut self, rule: MessageRule) {
-        self.rules.push((rule, Statistics(self.has_taken.0.len())));
-        self.has_taken.0.push(false);
+        self.rules
+            .push((rule, Statistics(self.has_applied.0.len())));
+        self.has_applied.0.push(false);
     }
 
     /// For each rule in the order of [`Self::add_rule`]: whether it has lost or delayed a message.
     pub fn rules_used(&self) -> &[bool] {
-        &self.has_taken.0
+        &self.has_applied.0
     }
 
     /// The counters of one direction.
@@ -310,7 +311,7 @@ impl Network {
         let (mut dropped, mut late, mut stranded) = (false, Time::ZERO, None);
         for (rule, number) in &mut self.rules {
             if rule.takes(direction, kinds) {
-                self.has_taken.0[number.0] = true;
+                self.has_applied.0[number.0] = true;
                 match rule.fate {
                     MessageFate::Dropped => dropped = true,
                     MessageFate::Delayed(by) => late += by,

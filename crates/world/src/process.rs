@@ -32,7 +32,7 @@ impl World {
             return;
         };
         let scope = self.scope(at);
-        let (now, root, detail) = (self.now, self.root.clone(), self.sights.detail);
+        let (now, root, detail) = (self.now, self.root.clone(), self.trace.detail);
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         if machine.process().is_some() {
             return;
@@ -225,30 +225,30 @@ impl World {
             return; // The caller decides what happens to them.
         }
         for (requester, request, connection) in lost {
-            self.tell_disconnected(id, requester, request, connection);
+            self.notify_disconnected(id, requester, request, connection);
         }
     }
 
     /// Closes all connections between two nodes. A request that is on its way still arrives, but its response does not.
-    pub fn break_connections(&mut self, one: NodeId, other: NodeId) {
-        for (from, to) in [(one, other), (other, one)] {
+    pub fn break_connections(&mut self, first: NodeId, other: NodeId) {
+        for (from, to) in [(first, other), (other, first)] {
             let direction = Direction { from, to };
             for request in self.in_flight.close_all(direction) {
                 let connection = self.in_flight.open(direction, request);
-                self.tell_disconnected(to, from, request, connection);
+                self.notify_disconnected(to, from, request, connection);
             }
         }
-        self.note("break", one);
+        self.note("break", first);
     }
 
     /// Whether a request between two machines waits for its response.
-    pub fn has_requests_between(&self, one: NodeId, other: NodeId) -> bool {
-        [(one, other), (other, one)]
+    pub fn has_requests_between(&self, first: NodeId, other: NodeId) -> bool {
+        [(first, other), (other, first)]
             .into_iter()
             .any(|(from, to)| self.in_flight.has_requests(Direction { from, to }))
     }
 
-    pub(super) fn tell_disconnected(
+    pub(super) fn notify_disconnected(
         &mut self,
         from: NodeId,
         to: NodeId,
@@ -256,11 +256,11 @@ impl World {
         connection: Connection,
     ) {
         let direction = Direction { from, to };
-        self.tell_failed(direction, request, connection, Errors::BROKER_NOT_AVAILABLE);
+        self.notify_failed(direction, request, connection, Errors::BROKER_NOT_AVAILABLE);
     }
 
     /// Fails a request. `direction` is that of its response.
-    pub(super) fn tell_failed(
+    pub(super) fn notify_failed(
         &mut self,
         direction: Direction,
         request: RequestId,

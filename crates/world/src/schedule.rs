@@ -40,7 +40,7 @@ impl fmt::Display for Moment {
     }
 }
 
-/// Whether a leader counts this request as a sign of life of a voter.
+/// Whether a leader counts this request as a fetch for check-quorum.
 fn is_fetch(payload: &Payload) -> bool {
     let Payload::RaftRequest { request, .. } = payload else {
         return false;
@@ -63,7 +63,7 @@ fn is_epoch_response(payload: &Payload) -> bool {
 
 /// Running the world: takes the next event from the scheduler and handles it.
 impl World {
-    /// Handles the event that the seed puts next; `None` if there is none, and in a [manual](Self::manual) world.
+    /// Handles the next event in the seeded order; `None` if there is none, and in a [manual](Self::manual) world.
     pub fn step(&mut self) -> Option<Time> {
         let Scheduler::Seeded(seeded) = &mut self.scheduler else {
             return None;
@@ -220,7 +220,7 @@ impl World {
                 Err(ended)
             }
             Err(ended) => {
-                self.see_disk(at);
+                self.trace_disk(at);
                 self.send_all(at);
                 self.end(id, Down::Ended(ended.clone()));
                 Err(ended)
@@ -264,7 +264,7 @@ impl World {
         }
         let envelope = self.messages.remove(message);
         self.hand_over(at, envelope);
-        if self.raft_waits_for_it(at) {
+        if self.raft_can_receive(at) {
             self.wake(at, Thread::Raft);
         } else {
             self.after(at);
@@ -272,7 +272,7 @@ impl World {
     }
 
     /// Whether the raft thread can handle a message immediately.
-    fn raft_waits_for_it(&self, at: u16) -> bool {
+    fn raft_can_receive(&self, at: u16) -> bool {
         let machine = &self.machines[usize::from(at)];
         let ProcessState::Up(node) = &machine.process else {
             return false;
@@ -297,7 +297,7 @@ impl World {
             if let Carried::Message(payload) = content
                 && let Some(request) = payload.request_id()
             {
-                self.tell_disconnected(direction.to, direction.from, request, connection);
+                self.notify_disconnected(direction.to, direction.from, request, connection);
             }
             return;
         };
@@ -307,7 +307,7 @@ impl World {
                     return; // The process that asked is gone; another may have its place.
                 }
                 let (from, kind) = (direction.from, payload.kind());
-                self.sights
+                self.trace
                     .message(now, direction.to, TraceEvent::Arrived { from, kind });
                 self.digest
                     .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | 0xf);
@@ -350,7 +350,7 @@ impl World {
 
     /// After a machine changed: sends its messages and schedules its threads.
     pub(super) fn after(&mut self, at: u16) {
-        self.see_disk(at);
+        self.trace_disk(at);
         self.send_all(at);
         self.wake_all(at, self.now);
     }

@@ -1,4 +1,4 @@
-//! What differs between a world that its seed schedules and one that its caller schedules.
+//! The two schedulers: seeded, and manual.
 
 use std::collections::BinaryHeap;
 
@@ -27,7 +27,7 @@ pub(crate) struct Seeded {
 /// Like a driver of Kafka's own classes: messages wait for the caller, and there is neither a network nor a timer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Manual {
-    /// With the number that each got when it was sent.
+    /// The pending messages, each with its sequence number.
     pub(crate) pending: Vec<(u64, PendingMessage)>,
 }
 
@@ -112,7 +112,7 @@ impl Scheduler {
         seeded.scheduled += 1;
     }
 
-    /// What one event of the raft thread is. Drivers of Kafka's classes count whole iterations.
+    /// The granularity of the raft thread's events. Drivers of Kafka's classes step whole poll iterations.
     pub(crate) fn raft_event(&self) -> RaftEvent {
         match self {
             Scheduler::Seeded(_) => RaftEvent::BetweenWaits,

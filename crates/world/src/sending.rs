@@ -53,7 +53,7 @@ impl World {
         destination: &Destination,
         payload: Payload,
     ) {
-        // If no process listens at that address, no machine is reached, and the sender learns it from its own one.
+        // If no process listens at that address, the failure is reported on the sender's own machine.
         let found = self.resolve(destination);
         let to = found.unwrap_or(from);
         let mut direction = Direction { from, to };
@@ -62,20 +62,20 @@ impl World {
                 Resolved::Machine(to) if found.is_some() => direction.to = to,
                 _ => {
                     let connection = self.in_flight.open(direction, request);
-                    self.tell_disconnected(to, from, request, connection);
+                    self.notify_disconnected(to, from, request, connection);
                     return;
                 }
             }
         }
         let (fate, kind) = (self.fate(direction, &sender, &payload), payload.kind());
         let to = direction.to;
-        let sight = match fate {
+        let trace_event = match fate {
             Fate::Arrives(arrives) | Fate::Stranded(arrives) => {
                 TraceEvent::Sent { to, kind, arrives }
             }
             Fate::Lost => TraceEvent::Lost { to, kind },
         };
-        self.sights.message(self.now, from, sight);
+        self.trace.message(self.now, from, trace_event);
         let connection = match (destination, payload.request_id(), fate) {
             (Destination::Answer { connection, .. }, _, Fate::Arrives(_)) => *connection,
             (Destination::Answer { connection, .. }, _, Fate::Lost) => {
@@ -84,7 +84,7 @@ impl World {
             }
             (Destination::Answer { connection, .. }, _, Fate::Stranded(_)) => {
                 if let Some(request) = payload.answers() {
-                    self.tell_disconnected(from, to, request, *connection);
+                    self.notify_disconnected(from, to, request, *connection);
                 }
                 return;
             }
@@ -96,11 +96,11 @@ impl World {
                 let connection = self.in_flight.open(direction, request);
                 if let Some(error) = self.rejection(direction, destination) {
                     let back = Direction { from: to, to: from };
-                    self.tell_failed(back, request, connection, error);
+                    self.notify_failed(back, request, connection, error);
                     return;
                 }
                 if matches!(fate, Fate::Stranded(_)) {
-                    self.tell_disconnected(to, from, request, connection);
+                    self.notify_disconnected(to, from, request, connection);
                 }
                 connection
             }
@@ -133,7 +133,7 @@ impl World {
         }
     }
 
-    /// The size of a message, if its link transports only so many bytes in a second.
+    /// The size of a message, if its link has a bandwidth limit.
     fn size_on(&self, direction: Direction, sender: &Rules, payload: &Payload) -> u64 {
         if !self.network.is_limited(direction) {
             return 0;
@@ -174,15 +174,15 @@ impl World {
         };
         let mut exact = reached(Reach::Exact);
         if let Some(first) = exact.next() {
-            // A node's own entry in the voters only claims the address. A listener that is bound to it has it.
+            // A listener that is bound to the address takes precedence over an entry in the voter list.
             let is_bound = |id: &NodeId| {
                 let mut listeners = self
                     .machine(*id)
                     .into_iter()
-                    .flat_map(|one| one.config().server().controller_listeners());
-                listeners.any(|one| {
-                    one.host.as_deref() == Some(&*address.host)
-                        && one.port == i32::from(address.port)
+                    .flat_map(|machine| machine.config().server().controller_listeners());
+                listeners.any(|listener| {
+                    listener.host.as_deref() == Some(&*address.host)
+                        && listener.port == i32::from(address.port)
                 })
             };
             return Some(

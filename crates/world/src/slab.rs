@@ -1,4 +1,4 @@
-/// Stores values with small numbers, which are used again. Messages in flight therefore need no separate allocations.
+/// Stores values under small, reusable keys, so that messages in flight need no separate allocations.
 #[derive(Clone, Debug)]
 pub(super) struct Slab<T> {
     slots: Vec<Option<T>>,
@@ -43,7 +43,7 @@ mod tests {
     use super::Slab;
 
     #[test]
-    fn keys_are_given_out_again() {
+    fn keys_are_reused() {
         let mut slab = Slab::new();
         let (a, b) = (slab.insert("a"), slab.insert("b"));
         assert_eq!(slab.remove(a), "a");

@@ -48,7 +48,7 @@ pub struct Detail {
 }
 
 impl Detail {
-    /// Everything that one of both contains.
+    /// The union of both selections.
     #[must_use]
     pub fn and(self, other: Detail) -> Detail {
         Detail {
@@ -67,9 +67,9 @@ pub(super) struct TraceBuffer {
 }
 
 impl TraceBuffer {
-    pub(super) fn message(&mut self, now: Time, node: NodeId, sight: TraceEvent) {
+    pub(super) fn message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
         if self.detail.messages {
-            self.kept.push((now, node, sight));
+            self.kept.push((now, node, trace_event));
         }
     }
 }

@@ -51,12 +51,12 @@ pub struct World {
     pub(super) administrator: Administrator,
     pub(super) wire: Wire,
     pub(super) wire_faults: Vec<String>,
-    pub(super) sights: TraceBuffer,
+    pub(super) trace: TraceBuffer,
     /// How long the disk operations of the current event took. Its messages leave after them.
     pub(super) lag: Time,
     /// Whether any machine ever had a configuration with which requests can be rejected.
     pub(super) may_reject: bool,
-    /// What [`Self::start`] starts.
+    /// The components that [`Self::start`] runs in a process.
     pub(super) parts: Parts,
 }
 
@@ -83,7 +83,7 @@ impl World {
             administrator: Administrator::default(),
             wire: Wire::Off,
             wire_faults: Vec::new(),
-            sights: TraceBuffer::default(),
+            trace: TraceBuffer::default(),
             lag: Time::ZERO,
             may_reject: false,
             parts: Parts::Server,
@@ -135,12 +135,12 @@ impl World {
         self.machine_mut(id).map(|machine| &mut machine.disk)
     }
 
-    /// Sets what a right wall clock shows at the beginning of the run. The next process uses it. A clock that is wrong stays wrong.
+    /// Sets the correct wall-clock time at the start of the run, for the next process. Any clock skew is kept.
     pub fn set_wall_clock(&mut self, id: NodeId, at_start_ms: i64) {
         if let Some(machine) = self.machine_mut(id) {
-            let moved = at_start_ms - machine.right_at_start_ms;
+            let moved = at_start_ms - machine.correct_start_ms;
             machine.wall_clock = machine.wall_clock.moved_by(moved);
-            machine.right_at_start_ms = at_start_ms;
+            machine.correct_start_ms = at_start_ms;
         }
     }
 
@@ -168,31 +168,30 @@ impl World {
     /// Sets which messages and disk operations are recorded from now on. Disk operations are recorded from the next
     /// start of a process.
     pub fn record_trace(&mut self, detail: Detail) {
-        self.sights.detail = detail;
+        self.trace.detail = detail;
     }
 
     /// Whether there are recorded events.
     pub fn has_trace(&self) -> bool {
-        !self.sights.kept.is_empty()
+        !self.trace.kept.is_empty()
     }
 
     /// The recorded events since the last call, in order.
     pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent)> {
-        std::mem::take(&mut self.sights.kept)
+        std::mem::take(&mut self.trace.kept)
     }
 
     /// Collects the recorded operations of a machine's disk.
-    pub(super) fn see_disk(&mut self, at: u16) {
-        if !self.sights.detail.disk {
+    pub(super) fn trace_disk(&mut self, at: u16) {
+        if !self.trace.detail.disk {
             return;
         }
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         let (id, kept) = (machine.id, machine.disk.take_kept());
-        let sights = kept.into_iter();
-        let sights =
-            sights.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
-        self.sights.kept.extend(sights);
+        let trace = kept.into_iter();
+        let trace = trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
+        self.trace.kept.extend(trace);
     }
 
     /// Messages that could not be encoded or decoded, with the reasons. The list must be empty.

@@ -1,4 +1,4 @@
-/// A number with its noun, which gets an `s` if there is not exactly one.
+/// Formats a count with its noun, in the plural unless the count is 1.
 ///
 /// ```
 /// use engine::describe::counted;

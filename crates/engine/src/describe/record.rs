@@ -145,8 +145,8 @@ mod tests {
 
     use super::*;
 
-    fn describe(one: impl Into<MetadataRecord>) -> String {
-        record(&VersionedRecord::new(0, one))
+    fn describe(metadata: impl Into<MetadataRecord>) -> String {
+        record(&VersionedRecord::new(0, metadata))
     }
 
     #[test]

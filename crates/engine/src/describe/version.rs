@@ -1,8 +1,8 @@
 use records::build::Build;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 
-/// The name of a metadata.version, such as `4.4-IV2`, from the newest line that knows the level. A level that only opened jars
-/// have, or have in production, has their name.
+/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that knows the level. Loaded jars name the levels that
+/// they add or make stable.
 pub fn version_name(version: MetadataVersion) -> String {
     let known = |line: &Line| FeatureTable::of(*line).metadata_version(version);
     let of_build = |build: &Build| build.features.metadata_version(version);

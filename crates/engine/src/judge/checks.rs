@@ -22,22 +22,22 @@ pub struct Checks {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum CheckResult {
-    /// It has received its input, and has held.
+    /// The invariant was evaluated, and held.
     Passed {
         /// Why it did not apply to a part of the run; empty if it applied to all.
         skipped: Vec<Skip>,
     },
-    /// It has not held. That fails the run only if `status` is [`Status::Failed`].
+    /// The invariant was violated. That fails the run only if `status` is [`Status::Failed`].
     Violated {
         status: Status,
         /// The known causes of each distinct violation. An empty list is a violation without a known cause.
         causes: BTreeSet<Vec<&'static str>>,
     },
-    /// It has compared nothing, so the run says nothing about it.
+    /// The invariant was never evaluated.
     NotChecked(NotChecked),
 }
 
-/// Why an invariant has compared nothing.
+/// Why an invariant was never evaluated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum NotChecked {
@@ -45,7 +45,7 @@ pub enum NotChecked {
     NotStrict,
     /// It does not apply to this run.
     Skipped(Skip),
-    /// The run never had what it needs, which the text names.
+    /// The run lacked the input that the invariant needs. The text names that input.
     NoInput(&'static str),
 }
 
@@ -75,7 +75,7 @@ impl Checks {
         self.is_strict
     }
 
-    /// The ids of the invariants that have received their input.
+    /// The ids of the invariants that were evaluated.
     pub fn checked(&self) -> impl Iterator<Item = &'static str> {
         self.checked.iter().copied()
     }

@@ -1,4 +1,4 @@
-//! What the judge takes from a run and from its scenario, before a policy applies.
+//! The violations, exits and expectations of a run, before a policy is applied.
 
 use std::collections::BTreeSet;
 
@@ -13,7 +13,7 @@ use scenario::Problem;
 pub(super) enum Origin {
     /// An invariant has reported it, and the run's hash covers it.
     Invariant,
-    /// EXIT-1 has reported it apart, because version 1 was released without it.
+    /// EXIT-1 reported it outside the run's hash, because version 1 scenarios do not report such exits.
     DocumentedExit,
     /// EXIT-1 permits this exit, has reported a similar one, or is not checked.
     OtherExit,
@@ -25,7 +25,7 @@ pub(super) fn candidates<'a>(
     documented: impl Iterator<Item = &'a Violation>,
     exits: &'a [ProcessExit],
 ) -> impl Iterator<Item = (&'a Violation, Origin)> {
-    // A disk fault injects its exit. A justified refusal is the result of its `start` line, which fails by itself.
+    // An exit after a disk fault counts as injected. A justified refusal to start is reported by its `start` line instead.
     let others = exits.iter().filter(|exit| {
         exit.excuse
             .is_none_or(|excuse| excuse != ExitExcuse::DiskFault && !exit.is_refused_start)

@@ -35,7 +35,7 @@ impl JudgedViolation {
 #[non_exhaustive]
 #[must_use = "a failed run is a judgement too, and is no error"]
 pub struct Judgement {
-    /// What fails the run. All methods follow a change of it.
+    /// Decides what fails the run. Changing it changes the results of all methods.
     pub policy: Policy,
     violations: Vec<JudgedViolation>,
     remarks: Remarks,
@@ -54,7 +54,7 @@ impl Judgement {
         Self::expecting(violations, remarks, policy, Expected::default())
     }
 
-    /// The known bugs and findings that one of its violations resembles, in a run of these releases. Jars allow no proof by a rerun.
+    /// The known bugs and findings that a violation resembles on these releases. With real nodes, no rerun can confirm them.
     pub fn likely_causes(
         &self,
         violation: &Violation,
@@ -102,7 +102,7 @@ impl Judgement {
         self.assertions_hold() && self.other_output().next().is_none() && !self.fails_by_warnings()
     }
 
-    /// Like [`Self::passed`], whatever the run has printed or warned of.
+    /// Like [`Self::passed`], but ignores output and warnings.
     pub fn assertions_hold(&self) -> bool {
         self.driver_failure().is_none()
             && self.failures().next().is_none()
@@ -195,7 +195,7 @@ impl Judgement {
         &self.warnings
     }
 
-    /// Every exit of a process by itself, and every refused start, in order.
+    /// Every spontaneous exit and every refused start, in order.
     pub fn exits(&self) -> &[ProcessExit] {
         &self.remarks.process_exits
     }
@@ -243,8 +243,8 @@ impl Judgement {
         }
     }
 
-    /// Gives their causes to the violations with this status that have none yet. `find` returns one list for each violation, and
-    /// `injected` names the bugs that were added to the run.
+    /// Attributes the violations with this status that have no causes yet. `find` returns the causes of each violation, and `injected`
+    /// names the bugs that were added to the run.
     pub fn attribute(
         &mut self,
         status: Status,

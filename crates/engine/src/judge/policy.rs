@@ -1,4 +1,4 @@
-//! [`Policy`]: everything in which the verdicts of two commands can differ.
+//! [`Policy`]: the options that decide what fails a run.
 
 use std::collections::BTreeSet;
 
@@ -50,7 +50,7 @@ pub enum Accepted {
     Only(BTreeSet<String>),
 }
 
-/// What the faults that a search adds to a scenario may do to its commands.
+/// Which commands must still take effect when a search adds faults to a scenario.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum AddedFaults {

@@ -32,7 +32,7 @@ impl<'a> Audit<'a> {
         let Some(node) = machine.process() else {
             return;
         };
-        if let Some(loader) = node.loader().filter(|it| it.is_complete) {
+        if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
             let image = loader.image;
             let known = KnownUpTo {
                 offset: loader.offset,

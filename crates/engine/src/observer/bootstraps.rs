@@ -47,14 +47,16 @@ pub struct BootstrapOutcome {
 }
 
 fn items(records: &[VersionedRecord]) -> BTreeSet<BootstrapItem> {
-    let each = records.iter().filter_map(|one| match &one.record {
-        MetadataRecord::FeatureLevel(it) if it.feature_level > 0 => {
-            Some(BootstrapItem::Feature(it.name.clone(), it.feature_level))
+    let items = records.iter().filter_map(|entry| match &entry.record {
+        MetadataRecord::FeatureLevel(feature) if feature.feature_level > 0 => Some(
+            BootstrapItem::Feature(feature.name.clone(), feature.feature_level),
+        ),
+        MetadataRecord::UserScramCredential(credential) => {
+            Some(BootstrapItem::ScramUser(credential.name.clone()))
         }
-        MetadataRecord::UserScramCredential(it) => Some(BootstrapItem::ScramUser(it.name.clone())),
         _ => None,
     });
-    each.collect()
+    items.collect()
 }
 
 fn differences(
@@ -89,7 +91,7 @@ fn other_credentials(
 ) -> Vec<Difference> {
     let other: Vec<VersionedRecord> = written
         .iter()
-        .filter(|one| !formatted.contains(one))
+        .filter(|record| !formatted.contains(record))
         .cloned()
         .collect();
     let both = &items(&other) & &items(formatted);
@@ -177,7 +179,7 @@ impl Bootstraps {
     pub(super) fn are_alike(&self) -> bool {
         self.formatted
             .values()
-            .map(|one| items(one))
+            .map(|records| items(records))
             .collect::<BTreeSet<_>>()
             .len()
             == 1
@@ -196,7 +198,11 @@ impl Bootstraps {
         source: SourceKind,
         records: &[VersionedRecord],
     ) {
-        let formatted = self.formatted.values().flat_map(|one| items(one)).collect();
+        let formatted = self
+            .formatted
+            .values()
+            .flat_map(|records| items(records))
+            .collect();
         let mut differences = differences(&formatted, &items(records));
         differences.extend(
             self.formatted
@@ -220,8 +226,9 @@ impl Bootstraps {
 
     /// Handles a new high watermark on a node. `epoch_at` returns the epoch at an offset of its log.
     pub(super) fn committed(&mut self, high_watermark: i64, epoch_at: impl Fn(i64) -> Option<i32>) {
-        let is_committed = |one: &Written| {
-            one.last_offset < high_watermark && epoch_at(one.last_offset) == Some(one.epoch)
+        let is_committed = |written: &Written| {
+            written.last_offset < high_watermark
+                && epoch_at(written.last_offset) == Some(written.epoch)
         };
         if let Some(at) = self.uncommitted.iter().rposition(is_committed) {
             let written = self.uncommitted.swap_remove(at);
@@ -294,7 +301,7 @@ impl fmt::Display for BootstrapOutcome {
             .try_for_each(|part| write!(f, "; {part}"))?;
         match self.exited.as_slice() {
             [] => f.write_str("; no node exits by itself"),
-            [one] => write!(f, "; node {one} exits"),
+            [node] => write!(f, "; node {node} exits"),
             several => write!(f, "; {} exit", nodes(several)),
         }
     }

@@ -14,8 +14,8 @@ use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::seen::{Leading, Seen};
+use invariants::check_quorum::CHECK_INTERVAL_MS;
 use invariants::inspection::Inspection;
-use invariants::leader_is_heard::LOOK_MS;
 use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
 use invariants::{Comparison, Observed};
 
@@ -66,17 +66,17 @@ impl MachineObserver<'_> {
         }
         let (now, epoch, voters) = (self.now, node.epoch(), seen.voters.offset());
         let before = seen.deep.leading;
-        let same = before.filter(|one| one.epoch == epoch && one.voters == voters);
-        if same.is_some_and(|one| now < one.next_check) {
+        let same = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
+        if same.is_some_and(|leading| now < leading.next_check) {
             return;
         }
         // Kafka's leader adds the fetches after a pause to those before it.
-        let since = same.map_or(now, |one| one.since.max(machine.resumed_at()));
+        let since = same.map_or(now, |leading| leading.since.max(machine.resumed_at()));
         seen.deep.leading = Some(Leading {
             epoch,
             voters,
             since,
-            next_check: now + Time::from_millis(LOOK_MS),
+            next_check: now + Time::from_millis(CHECK_INTERVAL_MS),
         });
         let ids: Vec<NodeId> = seen
             .voters

@@ -1,4 +1,4 @@
-//! What was done to the disks from outside. It is derived from their bytes, so a command that changes nothing excuses nothing.
+//! External changes to the disks. They are found by comparing bytes, so a command that changes nothing cannot excuse an exit.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,12 +8,12 @@ use raft_log::quorum_state;
 use records::NodeId;
 use world::SimDisk;
 
-/// How a command has treated a disk.
+/// How a command changed a disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum DiskChange {
-    /// It has written or removed files.
+    /// Files were written or removed.
     Edited,
-    /// It has put a whole directory in its place.
+    /// A whole directory replaced the disk's content.
     Imported,
     /// The storage tool has formatted it.
     Formatted,
@@ -24,7 +24,7 @@ pub(crate) enum DiskChange {
 #[derive(Clone, Debug, Default)]
 pub(super) struct DiskChanges {
     damage: BTreeMap<NodeId, BTreeSet<Damage>>,
-    /// Each disk that was changed since its last process, and its damage, as they were before. A later command can undo the change.
+    /// The original content and damage of each disk that changed since its last process ran. A later command can undo the change.
     originals: BTreeMap<NodeId, (SimDisk, BTreeSet<Damage>)>,
     /// The stopped nodes whose disks a command has left as they were.
     pub(super) untouched: BTreeSet<NodeId>,
@@ -43,7 +43,7 @@ pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
         .map(|file| file.name)
         .collect();
     let differs = |name: &&str| match (old.look(name), new.look(name)) {
-        // Given files are large, and shared.
+        // Input files are large and shared, so avoid comparing their bytes.
         (Some(old), Some(new)) => !std::ptr::eq(&raw const *old, &raw const *new) && old != new,
         _ => true,
     };

@@ -239,7 +239,7 @@ impl MachineObserver<'_> {
             .collect()
     }
 
-    /// Notices the circumstances that begin with the start of a process.
+    /// Records the circumstances that begin when a process starts.
     pub(super) fn follow_start(&mut self) {
         let Notes {
             history,
@@ -272,7 +272,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    /// Notices when the voters with lost directories have been removed.
+    /// Detects when the voters with lost directories have been removed.
     pub(super) fn follow_lost_voters(&mut self) {
         let Notes {
             history,

@@ -30,8 +30,8 @@ pub(super) fn snapshots(machine: &Machine) -> impl Iterator<Item = OffsetAndEpoc
     let names = machine.disk().files_in(machine.partition_dir());
     let found = names.filter_map(|file| parse_name(file.name).ok().flatten());
     found
-        .filter(|one| one.state == SnapshotState::Frozen)
-        .map(|one| one.id)
+        .filter(|snapshot| snapshot.state == SnapshotState::Frozen)
+        .map(|snapshot| snapshot.id)
 }
 
 pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {

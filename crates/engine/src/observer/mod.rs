@@ -33,7 +33,6 @@ mod seen;
 mod stored_voters;
 mod strict;
 mod wording;
-mod wording_1;
 
 pub use activation::ActivationRow;
 pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
@@ -47,3 +46,4 @@ pub use observer::Observer;
 pub(crate) use activation::data_records;
 pub use activation::{checkpoint_content, legacy_records, source};
 pub(crate) use disk_changes::DiskChange;
+pub(crate) use wording::Current;

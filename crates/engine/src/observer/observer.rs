@@ -20,7 +20,7 @@ use super::notes::Notes;
 use super::seen::Seen;
 use invariants::Skip;
 use invariants::inspection::Inspection;
-use invariants::{Breach, Invariants, Observed, OwnInvariant, Violation};
+use invariants::{Breach, CustomInvariant, Invariants, Observed, Violation};
 use world::{Machine, SimDisk};
 
 /// The last observed state of every machine, the journal and the invariants.
@@ -216,7 +216,7 @@ impl Observer {
     }
 
     /// Adds a custom invariant, which is checked from now on.
-    pub fn add_invariant(&mut self, invariant: impl OwnInvariant + 'static) {
+    pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
         self.notes.invariants.add(invariant);
     }
 

@@ -101,10 +101,12 @@ impl MachineObserver<'_> {
     /// A response may carry the features of any earlier offset, but the node itself must advertise those of the records
     /// that it has loaded.
     fn check_advertised_features(&mut self, node: NodeView<'_>) {
-        // Of a real node, only the responses are checked.
+        // For a real node, only the responses are checked.
         let Some(node) = node.model() else { return };
-        let Some(loader) = node.loader().filter(|it| {
-            !it.is_catching_up() && it.faults().is_empty() && it.next_event_at().is_none()
+        let Some(loader) = node.loader().filter(|loader| {
+            !loader.is_catching_up()
+                && loader.faults().is_empty()
+                && loader.next_event_at().is_none()
         }) else {
             return;
         };

@@ -17,7 +17,8 @@ impl JournalEntry {
     }
 }
 
-pub(super) struct Current<'a>(pub(super) &'a JournalEntry);
+/// Displays an entry in the wording of scenario version 2 and later.
+pub(crate) struct Current<'a>(pub(crate) &'a JournalEntry);
 
 impl Current<'_> {
     fn is_disconnected(&self) -> bool {

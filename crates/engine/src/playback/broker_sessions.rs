@@ -19,7 +19,9 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
     let nodes = run.world().machines().filter_map(Machine::last_process);
     let silent = nodes
         .flat_map(|node| node.image().cluster().brokers())
-        .find(|known| !known.fenced && run.brokers().all(|one| one.id().0 != known.broker_id))?;
+        .find(|known| {
+            !known.fenced && run.brokers().all(|broker| broker.id().0 != known.broker_id)
+        })?;
     let what = format!(
         "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
         silent.broker_id

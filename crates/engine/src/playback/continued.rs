@@ -1,4 +1,4 @@
-//! Runs that go on after their scenario has ended, as those of `sweep` and `exhaust`.
+//! Runs that continue after their scenario has ended, as in `sweep` and `exhaust`.
 
 use determinism::Fingerprint;
 use invariants::Violation;
@@ -148,7 +148,7 @@ impl OpenLines {
         into.add(&run.answers());
     }
 
-    /// Checks these `expect` lines, and ends all others. No line sees what the caller does afterwards.
+    /// Checks these `expect` lines and closes all open lines, so that the caller's later actions cannot affect them.
     pub fn close(&mut self, run: &mut Run, expectations: &[Spanned<Condition>]) {
         for expectation in expectations {
             let assertion = Judging::Expect(expectation.value.clone(), None);

@@ -147,19 +147,19 @@ fn with_demands(
     let requests = scenario
         .all_statements()
         .into_iter()
-        .filter(|one| one.command.value.is_request());
+        .filter(|statement| statement.command.value.is_request());
     let kept: Vec<_> = requests
         .filter(|_| refusals == Refusals::OfRequestsFail)
-        .map(|one| &one.command.span)
+        .map(|statement| &statement.command.span)
         .collect();
-    for one in outcome
+    for unmet in outcome
         .ineffective
         .iter()
-        .filter(|one| !kept.contains(&&one.problem.span))
+        .filter(|unmet| !kept.contains(&&unmet.problem.span))
     {
-        let is_expected = one.is_refusal() && refusals == Refusals::Expected;
+        let is_expected = unmet.is_refusal() && refusals == Refusals::Expected;
         demands.insert(
-            one.problem.span.start,
+            unmet.problem.span.start,
             if is_expected {
                 Demand::Refusal
             } else {
@@ -200,7 +200,7 @@ fn with_demands(
         if demands.get(&old.command.span.start) == Some(&Demand::Refusal)
             && failures
                 .iter()
-                .any(|one| one.span == statement.command.span)
+                .any(|failure| failure.span == statement.command.span)
         {
             demands.insert(old.command.span.start, Demand::Any);
         }

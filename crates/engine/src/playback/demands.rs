@@ -154,10 +154,10 @@ impl Demands {
                     ),
                     _ => true,
                 };
-                let last = self.unmet.iter().rposition(|one| {
+                let last = self.unmet.iter().rposition(|unmet| {
                     is_current
                         && [Effect::Refused(refusal), Effect::Undecided(refusal)]
-                            .contains(&one.effect)
+                            .contains(&unmet.effect)
                 });
                 if let Some(at) = last {
                     self.unmet.remove(at);
@@ -170,9 +170,10 @@ impl Demands {
     /// because `try` allows both.
     pub(super) fn take_unmet(&mut self) -> Vec<Ineffective> {
         self.unmet
-            .sort_by_key(|one| (one.problem.span.start, one.is_refusal()));
+            .sort_by_key(|unmet| (unmet.problem.span.start, unmet.is_refusal()));
         let mut seen = BTreeSet::new();
-        self.unmet.retain(|one| seen.insert(one.problem.span.start));
+        self.unmet
+            .retain(|unmet| seen.insert(unmet.problem.span.start));
         std::mem::take(&mut self.unmet)
     }
 }

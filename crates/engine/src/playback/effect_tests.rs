@@ -16,7 +16,7 @@ const NONE: [usize; 0] = [];
 fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec<usize> {
     let mut lines: Vec<_> = problems
         .into_iter()
-        .map(|one| one.place(text).line)
+        .map(|problem| problem.place(text).line)
         .collect();
     lines.sort_unstable();
     lines
@@ -273,9 +273,9 @@ fn rolled(commands: &str) -> (Vec<i32>, Vec<usize>) {
     );
     let result = outcome(&text);
     let entries = result.journal[*result.began.last().unwrap()..].iter();
-    let starts = entries.filter(|one| matches!(one.what, JournalEvent::Started(_)));
+    let starts = entries.filter(|entry| matches!(entry.what, JournalEvent::Started(_)));
     (
-        starts.map(|one| one.node.unwrap().0).collect(),
+        starts.map(|entry| entry.node.unwrap().0).collect(),
         lines(&text, &result.failures),
     )
 }
@@ -314,7 +314,7 @@ fn a_converted_scenario_has_the_same_run_and_passes() {
         let demands: Vec<_> = read
             .statements()
             .skip(2)
-            .map(|one| one.demand.value)
+            .map(|statement| statement.demand.value)
             .collect();
         // `start all` is refused only in part.
         assert_eq!(

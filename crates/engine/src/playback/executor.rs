@@ -4,11 +4,11 @@ use disk::SharedFiles;
 use releases::{Release, Variation};
 
 use super::broker_sessions::without_sessions;
-use super::keeper::{Keeper, Occasion};
 use super::outcome::ScenarioOutcome;
 use super::recorder::Recorder;
+use super::saver::{Occasion, StateSaver};
 use super::scenario_agent::ScenarioAgent;
-use crate::run::{Echo, Files, Quirks, Run, Setting};
+use crate::run::{BugOverrides, Echo, Files, Run, Setting};
 use scenario::action::{
     Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
 };
@@ -32,7 +32,7 @@ pub struct Options {
     /// A release for every process, which overrides the scenario.
     pub release: Option<Release>,
     /// Known bugs that are added to or removed from every release, after the declarations of the scenario.
-    pub quirks: Quirks,
+    pub quirks: BugOverrides,
     /// Rules whose behaviour is overridden after the known bugs are applied.
     pub variation: Variation,
     /// Whether messages are encoded and decoded. This overrides the scenario.
@@ -86,33 +86,33 @@ pub fn run_with_secrets(
     run_with(scenario, options, load, None, shared, Echo::Verbatim).map(|(outcome, _)| outcome)
 }
 
-type OptionalKeeper = Option<Box<Keeper<ScenarioAgent>>>;
+type OptionalSaver = Option<Box<StateSaver<ScenarioAgent>>>;
 
-/// Runs a scenario with a keeper, and returns the keeper.
+/// Runs a scenario with a state saver, and returns the state saver.
 pub(super) fn run_with(
     scenario: &Scenario,
     options: &Options,
     load: &mut LoadFiles<'_>,
-    keeper: OptionalKeeper,
+    saver: OptionalSaver,
     shared: SharedFiles,
     echo: Echo,
-) -> Result<(ScenarioOutcome, OptionalKeeper), Problem> {
+) -> Result<(ScenarioOutcome, OptionalSaver), Problem> {
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
-    executor.agent.keeper = keeper;
+    executor.agent.saver = saver;
     executor.run.shared = shared;
     executor.run.set_echo(echo);
     let (mut began, mut printed) = (Vec::new(), Vec::new());
     for (number, statement) in scenario.statements().enumerate() {
-        if let Some(keeper) = &mut executor.agent.keeper {
-            keeper.statement = number;
+        if let Some(saver) = &mut executor.agent.saver {
+            saver.statement = number;
         }
         began.push(executor.run.observer().journal().len());
         executor.statement(statement)?;
         printed.push(executor.agent.take_printed());
     }
-    let keeper = executor.agent.keeper.take();
-    Ok((executor.finish(scenario, options, began, printed), keeper))
+    let saver = executor.agent.saver.take();
+    Ok((executor.finish(scenario, options, began, printed), saver))
 }
 
 /// A scenario that is being executed.
@@ -331,9 +331,9 @@ pub(super) fn unreached_format(scenario: &Scenario, options: &Options) -> Option
     let statements = scenario
         .all_statements()
         .into_iter()
-        .map(|one| &one.command);
-    let first = statements.take_while(|one| !matches!(one.value, Command::Declaration(Declaration::Release(_)))).find(|one| {
-        let command = one.value.deferred().unwrap_or(&one.value);
+        .map(|command| &command.command);
+    let first = statements.take_while(|command| !matches!(command.value, Command::Declaration(Declaration::Release(_)))).find(|spanned| {
+        let command = spanned.value.deferred().unwrap_or(&spanned.value);
         matches!(command, Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
     })?;
     let what = format!(

@@ -7,9 +7,9 @@ use node::{Ended, Node, NodeStart};
 use records::NodeId;
 use world::{Machine, SimDisk, TraceEvent, World};
 
-use super::keeper::Occasion;
-use super::outcome::{Left, ScenarioOutcome};
+use super::outcome::{FinalNodeState, ScenarioOutcome};
 use super::recorder::Recorder;
+use super::saver::Occasion;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Files, Run, Setting};
 
@@ -96,7 +96,7 @@ impl ExternalRun {
         self.peers.insert(self.id);
         self.peers.remove(&world::ADMINISTRATOR);
         let properties = self.machine().config().server().lines.clone();
-        let left = self.peers.iter().map(|node| Left {
+        let left = self.peers.iter().map(|node| FinalNodeState {
             node: *node,
             properties: if *node == self.id {
                 properties.clone()

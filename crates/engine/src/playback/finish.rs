@@ -10,7 +10,7 @@ use world::Machine;
 
 use super::demands::Ineffective;
 use super::executor::{Executor, Options, unchecked, unreached_format};
-use super::outcome::{Left, Mismatch, ScenarioOutcome};
+use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
 use super::real_output::{self, is_expected};
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, Status};
@@ -152,12 +152,12 @@ impl Executor<'_, '_> {
     }
 }
 
-fn left(run: &Run) -> Vec<Left> {
+fn left(run: &Run) -> Vec<FinalNodeState> {
     let of = |machine: &Machine| {
         let mut disk = machine.disk().clone();
         disk.disarm();
         disk.recover();
-        Left {
+        FinalNodeState {
             node: machine.id(),
             properties: run.setting().properties_of(machine.id()),
             directories: machine.config().server().all_directories(),

@@ -3,8 +3,8 @@
 use determinism::Time;
 
 use super::executor::{LoadFiles, Options, run_with};
-use super::keeper::{Keeper, Kept, Stop};
 use super::outcome::ScenarioOutcome;
+use super::saver::{Kept, StateSaver, Stop};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Run};
 use scenario::document::Scenario;
@@ -63,20 +63,20 @@ impl History {
             },
             ..Options::default()
         };
-        let keeper = Some(Box::new(Keeper::new()));
-        let (outcome, keeper) = run_with(
+        let saver = Some(Box::new(StateSaver::new()));
+        let (outcome, saver) = run_with(
             scenario,
             &options,
             load,
-            keeper,
+            saver,
             disk::SharedFiles::default(),
             echo,
         )?;
-        let keeper = keeper.expect("the agent returns its keeper");
+        let saver = saver.expect("the agent returns its state saver");
         Ok(History {
             outcome,
-            stops: keeper.stops,
-            kept: keeper.kept,
+            stops: saver.stops,
+            kept: saver.kept,
         })
     }
 

@@ -24,9 +24,9 @@ pub fn look(run: &Run, looking: &Looking) -> Vec<String> {
 /// The output of a command.
 pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<String> {
     match looking {
-        Looking::Files(nodes) => each(run, nodes, show::files),
+        Looking::Files(nodes) => per_machine(run, nodes, show::files),
         Looking::Log(nodes, from) => {
-            each(run, nodes, |machine| show::log(machine, from.unwrap_or(0)))
+            per_machine(run, nodes, |machine| show::log(machine, from.unwrap_or(0)))
         }
         Looking::Quorum => quorum(run),
         Looking::Image(nodes) => each_node(run, nodes, show::image),
@@ -41,8 +41,8 @@ pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<Str
         }
         Looking::Callbacks(nodes) => {
             let nodes = run.select_all(nodes);
-            let each = nodes.iter().flat_map(|id| callbacks(run, *id, nodes.len()));
-            each.collect()
+            let lines = nodes.iter().flat_map(|id| callbacks(run, *id, nodes.len()));
+            lines.collect()
         }
         Looking::Timeline => timeline(run, is_version_2),
         Looking::Versions(nodes) => each_node(run, nodes, versions),
@@ -50,7 +50,7 @@ pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<Str
 }
 
 /// The output for each machine, with a headline if there are several.
-fn each(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec<String> {
+fn per_machine(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec<String> {
     let nodes = run.select_all(nodes);
     let mut lines = Vec::new();
     for machine in nodes.iter().filter_map(|id| run.world().machine(*id)) {
@@ -63,7 +63,7 @@ fn each(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>) -> Vec
 }
 
 fn each_node(run: &Run, nodes: &Nodes, show: impl Fn(NodeView<'_>) -> Vec<String>) -> Vec<String> {
-    each(run, nodes, |machine| match machine.process() {
+    per_machine(run, nodes, |machine| match machine.process() {
         Some(node) => show(node),
         None => vec!["it is down".to_owned()],
     })
@@ -145,7 +145,7 @@ fn voters(run: &Run) -> Vec<String> {
         several => several
             .iter()
             .map(|(description, nodes)| match nodes.as_slice() {
-                [one] => format!("node {one}: {description}"),
+                [node] => format!("node {node}: {description}"),
                 many => format!("nodes {}: {description}", many.join(", ")),
             })
             .collect(),
@@ -187,7 +187,7 @@ fn timeline(run: &Run, is_version_2: bool) -> Vec<String> {
         .observer()
         .journal()
         .iter()
-        .filter(|one| !is_report_only(one))
+        .filter(|entry| !is_report_only(entry))
     {
         if let Some(line) = entry.worded(is_version_2) {
             table.row([entry.at.to_string(), line]);

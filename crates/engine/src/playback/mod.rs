@@ -1,10 +1,10 @@
 //! Executes a scenario with a world.
 //!
-//! This module does not know files outside the world. The caller provides a function that loads the files for `load`.
+//! This module does no file I/O. The caller provides a function that reads the files for `load`.
 //!
 //! Reading order: [`run`](fn@run) and `executor` (the statements), `scenario_agent` (the output, the waiting commands,
 //! and the conditions of `never`), `timing` and `write` (commands that take time), `looking`, `show` and `table`
-//! (printed output), [`ScenarioOutcome`]; `keeper` and [`History`] (stepping back through a run); `recorder` (files and
+//! (printed output), [`ScenarioOutcome`]; `saver` and [`History`] (stepping back through a run); `recorder` (files and
 //! metadata for HTML reports); [`Session`] (a scenario that is built as it runs).
 
 mod broker_sessions;
@@ -18,7 +18,6 @@ mod expected;
 mod external;
 mod finish;
 mod history;
-mod keeper;
 #[cfg(test)]
 mod limit_tests;
 mod looking;
@@ -32,6 +31,7 @@ mod real_output;
 mod real_timing;
 mod recorder;
 mod roll;
+mod saver;
 mod scenario_agent;
 mod session;
 mod show;
@@ -50,13 +50,15 @@ pub use demands::Ineffective;
 pub use executor::{LoadFiles, Options, States, run, run_with_secrets, run_with_shared_files};
 pub use external::ExternalRun;
 pub use history::History;
-pub use keeper::Stop;
 pub use looking::look;
-pub use outcome::{Left, Mismatch, ScenarioOutcome, Verdict};
+pub use outcome::{FinalNodeState, Mismatch, ScenarioOutcome, Verdict};
 pub use recorder::{Changed, MAX_RECORDED_BYTES, StateChange};
+pub use saver::Stop;
 pub use session::Session;
 pub use trial::{Trial, attempt, finished, finished_with_warnings, trial};
 
+#[doc(hidden)]
+pub use crate::compat::Left;
 pub use crate::run::Files;
 
 /// The files at each path that a scenario's `load` names.

@@ -18,8 +18,8 @@ pub(super) struct Never {
     was_known: bool,
     /// How long it was unknown, and the last reason.
     unknown: (Time, &'static str),
-    /// The warning that it says less than it seems to.
-    pub(super) in_part: Option<Problem>,
+    /// A warning if the condition checks less than it appears to.
+    pub(super) pitfall: Option<Problem>,
 }
 
 impl Never {
@@ -31,7 +31,7 @@ impl Never {
             last: (Time::ZERO, Truth::False),
             was_known: false,
             unknown: (Time::ZERO, ""),
-            in_part: None,
+            pitfall: None,
         }
     }
 
@@ -47,8 +47,8 @@ impl Never {
         {
             self.unknown = (self.unknown.0 + now.since(since), why);
         }
-        if self.in_part.is_none() {
-            self.in_part = misleading(run, condition, Sense::Holds, &self.span);
+        if self.pitfall.is_none() {
+            self.pitfall = misleading(run, condition, Sense::Holds, &self.span);
         }
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {

@@ -50,7 +50,7 @@ pub struct ScenarioOutcome {
     pub events: u64,
     pub simulated: Time,
     /// The remaining data of every node, voters first.
-    pub left: Vec<Left>,
+    pub left: Vec<FinalNodeState>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
     /// For each entry of the journal: the number of its step, as `after step` counts. Entries after the last step
@@ -60,7 +60,7 @@ pub struct ScenarioOutcome {
 
 /// The remaining data of a node at the end. A running process is treated as if it were killed.
 #[derive(Clone, Debug)]
-pub struct Left {
+pub struct FinalNodeState {
     pub node: NodeId,
     /// The `server.properties` of the node.
     pub properties: BTreeMap<String, String>,

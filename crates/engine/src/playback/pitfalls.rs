@@ -58,10 +58,10 @@ pub(super) fn constant(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     };
     let commands = scenario.all_statements().into_iter();
     commands
-        .filter_map(|one| {
+        .filter_map(|statement| {
             Some(Problem::new(
-                one.command.span.clone(),
-                why(&one.command.value)?,
+                statement.command.span.clone(),
+                why(&statement.command.value)?,
             ))
         })
         .collect()
@@ -118,14 +118,17 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     match fact.unquantified() {
         Fact::SameLog(nodes) | Fact::SameImage(nodes) => {
             let first = nodes.0.first()?.value;
-            let is_one = matches!(first, NodeSelector::Number(_))
-                && nodes.0.iter().all(|one| one.value == first);
-            is_one.then(|| format!("this compares node {first} only with itself"))
+            let is_single_node = matches!(first, NodeSelector::Number(_))
+                && nodes.0.iter().all(|selector| selector.value == first);
+            is_single_node.then(|| format!("this compares node {first} only with itself"))
         }
         Fact::Down(nodes) | Fact::Exited(nodes, _) => {
             use NodeSelector::{Active, Follower, Followers, Leader, Running};
-            let role = nodes.0.iter().find(|one| {
-                matches!(one.value, Active | Follower | Followers | Leader | Running)
+            let role = nodes.0.iter().find(|selector| {
+                matches!(
+                    selector.value,
+                    Active | Follower | Followers | Leader | Running
+                )
             })?;
             Some(format!(
                 "`{}` means only running nodes, so this is never true; name the nodes by id",
@@ -148,8 +151,8 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     }
 }
 
-/// A warning if a condition passes now, although it says less than it seems to. The facts of the clauses with the sense `excluded`
-/// must be false for that, and the others true.
+/// Returns a warning if a condition passes but checks less than it appears to. Passing means that the facts of the clauses with the sense
+/// `excluded` are false, and all others are true.
 pub(super) fn misleading(
     run: &Run,
     condition: &Condition,
@@ -219,11 +222,11 @@ fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
 /// invariant.
 pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
-    let is_proposed = activations.any(|one| !one.release.changes().is_empty())
+    let is_proposed = activations.any(|activation| !activation.release.changes().is_empty())
         || run
             .world()
             .machines()
-            .any(|one| !one.rules().release.changes().is_empty());
+            .any(|machine| !machine.rules().release.changes().is_empty());
     let parts = run.observer().bootstrap_outcome().compared();
     let is_format = |command: &Command| {
         matches!(
@@ -234,11 +237,15 @@ pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem
     let last = scenario
         .all_statements()
         .into_iter()
-        .rfind(|one| is_format(&one.command.value));
+        .rfind(|statement| is_format(&statement.command.value));
     let what = format!(
         "under this rule set, the committed records are not the formatted ones; {}",
         parts.join("; ")
     );
-    (is_proposed && !parts.is_empty())
-        .then(|| Problem::new(last.map_or(0..0, |one| one.command.span.clone()), what))
+    (is_proposed && !parts.is_empty()).then(|| {
+        Problem::new(
+            last.map_or(0..0, |statement| statement.command.span.clone()),
+            what,
+        )
+    })
 }

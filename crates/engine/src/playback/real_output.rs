@@ -133,7 +133,7 @@ fn without_description(line: &str) -> &str {
 pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
     let mut pairs = expected.iter().zip(printed);
     expected.len() == printed.len()
-        && pairs.all(|(one, other)| is_same_output(one.trim_end(), other.trim_end()))
+        && pairs.all(|(line, other)| is_same_output(line.trim_end(), other.trim_end()))
 }
 
 #[cfg(test)]

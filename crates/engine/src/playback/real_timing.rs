@@ -1,7 +1,7 @@
-//! Excuses the differences from a transcript that the model has too under other schedules.
+//! Accepts differences from a transcript if the model also shows them under other schedules.
 //!
-//! Real nodes draw other random numbers than the model, so the same seed is another schedule on them. Only schedules in which all
-//! assertions hold count, so a scenario that expects a bug is compared with runs that have the bug.
+//! Real nodes draw different random numbers, so the same seed gives them a different schedule. Only schedules in which all assertions
+//! hold are used, so a scenario that expects a bug is compared with runs that hit it.
 
 use scenario::action::Declaration;
 use scenario::{Command, Scenario, ScenarioLine};
@@ -97,7 +97,8 @@ impl Difference {
         self.others.iter().chain([&self.expected])
     }
 
-    /// Whether one run of the model has printed the same kinds of lines, and the real nodes agree with all that is constant in its runs.
+    /// Whether some run of the model printed the same kinds of lines, and the real nodes match every number that is constant across those
+    /// runs.
     fn is_timing(&self) -> bool {
         let count =
             |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();

@@ -9,7 +9,7 @@ use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
 
-use super::keeper::Occasion;
+use super::saver::Occasion;
 use super::show::abridged_image;
 use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};

@@ -4,15 +4,15 @@ use determinism::Time;
 use records::NodeId;
 
 use super::demands::Demands;
-use super::keeper::{Keeper, Occasion};
 use super::never::Never;
 use super::pitfalls::misleading;
 use super::recorder::Recorder;
+use super::saver::{Occasion, StateSaver};
 use super::trial_end::TrialEnd;
 use crate::describe::visible;
 use crate::judge::{Expected, Policy};
 use crate::observer::{CommandKind, Weight};
-use crate::run::{Agent, Effect, Refusal, Run, Said, Truth};
+use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
 use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
 use scenario::command::Command;
 use scenario::condition::Sense;
@@ -50,7 +50,7 @@ impl WaitingCommand {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ScenarioAgent {
     pub(super) title: Option<String>,
-    /// Whether the scenario has version 2.
+    /// Whether the scenario has version 2 or later.
     pub(super) is_strict: bool,
     pub(super) demands: Demands,
     pub(super) waiting: Vec<WaitingCommand>,
@@ -71,24 +71,27 @@ pub(super) struct ScenarioAgent {
     /// The violation, and the number of events, that end the run before the end of the scenario.
     pub(super) trial: Option<(TrialEnd, u64)>,
     /// Saves states of the run, if the caller wants to inspect them later.
-    pub(super) keeper: Option<Box<Keeper<ScenarioAgent>>>,
+    pub(super) saver: Option<Box<StateSaver<ScenarioAgent>>>,
     /// Records the files and the metadata, if the caller asked for them.
     pub(super) recorder: Option<Box<Recorder>>,
 }
 
 impl Agent for ScenarioAgent {
     fn next_at(&self) -> Option<Time> {
-        let times = self.waiting.iter().filter_map(|one| match one.moment {
-            Moment::At(at) => Some(at),
-            Moment::After(_) | Moment::When(_) => None,
-        });
+        let times = self
+            .waiting
+            .iter()
+            .filter_map(|waiting| match waiting.moment {
+                Moment::At(at) => Some(at),
+                Moment::After(_) | Moment::When(_) => None,
+            });
         times.min()
     }
 
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem> {
         let next = self.next_at();
         let is_due =
-            |one: &WaitingCommand| matches!(one.moment, Moment::At(at) if Some(at) == next);
+            |waiting: &WaitingCommand| matches!(waiting.moment, Moment::At(at) if Some(at) == next);
         if let Some(at) = self.waiting.iter().position(is_due) {
             let WaitingCommand { command, span, .. } = self.waiting.remove(at);
             self.print_journal(run);
@@ -111,7 +114,7 @@ impl Agent for ScenarioAgent {
                 "a scenario has at most {MAX_EVENTS} events"
             )));
         }
-        if run.sights() > MAX_TRACE_EVENTS {
+        if run.trace_event_count() > MAX_TRACE_EVENTS {
             return Err(limit_error(format!(
                 "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
             )));
@@ -159,15 +162,15 @@ impl ScenarioAgent {
         Ok(())
     }
 
-    /// Gives the state of the run to the recorder and to the keeper, if there are any.
+    /// Gives the state of the run to the recorder and to the state saver, if there are any.
     pub(super) fn keep(&mut self, run: &mut Run, occasion: Occasion) {
         if let Some(recorder) = &mut self.recorder {
             recorder.observe(run, occasion);
         }
-        if let Some(mut keeper) = self.keeper.take() {
+        if let Some(mut saver) = self.saver.take() {
             let step = self.steps(run);
-            keeper.observe(run, self, step, occasion);
-            self.keeper = Some(keeper);
+            saver.observe(run, self, step, occasion);
+            self.saver = Some(saver);
         }
     }
 
@@ -258,8 +261,7 @@ impl ScenarioAgent {
             if let Some(recorder) = &mut self.recorder {
                 recorder.observe_step(run, steps);
             }
-            let is_due =
-                |one: &WaitingCommand| matches!(one.moment, Moment::After(step) if step <= steps);
+            let is_due = |waiting: &WaitingCommand| matches!(waiting.moment, Moment::After(step) if step <= steps);
             let Some(at) = self.waiting.iter().position(is_due) else {
                 return Ok(());
             };
@@ -325,14 +327,14 @@ impl ScenarioAgent {
                 self.fail(run, &never.span, &what);
             }
             self.warnings.extend(never.warning());
-            self.warnings.extend(never.in_part);
+            self.warnings.extend(never.pitfall);
         }
     }
 
     pub(super) fn met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
-        let in_part = misleading(run, condition, Sense::HoldsNot, span);
+        let pitfall = misleading(run, condition, Sense::HoldsNot, span);
         self.warnings
-            .extend(in_part.filter(|one| !self.warnings.contains(one)));
+            .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
         self.take_effects(run);
         self.demands.excuse(run, condition);
         self.expect_exits(run, condition);
@@ -410,11 +412,11 @@ impl ScenarioAgent {
 
     /// Prints the output of the last action.
     pub(super) fn print_output(&mut self, run: &mut Run) {
-        for output in run.take_said() {
+        for output in run.take_output() {
             match output {
-                Said::Line(line) => self.print(run, &line),
-                Said::Warning(_) if self.is_strict => {}
-                Said::Warning(problem) => {
+                ActionOutput::Line(line) => self.print(run, &line),
+                ActionOutput::Warning(_) if self.is_strict => {}
+                ActionOutput::Warning(problem) => {
                     self.print(run, &format!("warning: {}", problem.message));
                     if !self.warnings.contains(&problem) {
                         self.warnings.push(problem);

@@ -116,7 +116,7 @@ impl<'l, 's> Session<'l, 's> {
         self.executor.statement(statement)
     }
 
-    /// Waits like `run until`, but a timeout is no failure: the text has only the time that passed.
+    /// Waits like `run until`, but a timeout is not a failure. Only the elapsed time is recorded in the scenario.
     pub fn poll(&mut self, condition: &Condition, within: Time) -> Result<bool, Problem> {
         let wait = Timing::RunUntil(condition.clone(), within, None);
         let wait = Statement::made(wait.into());
@@ -154,7 +154,7 @@ impl<'l, 's> Session<'l, 's> {
     pub fn ineffective(&self) -> Option<&Problem> {
         let (before, span) = &self.last;
         let new = self.executor.agent.demands.unmet.iter().skip(*before);
-        new.map(|one| &one.problem)
+        new.map(|unmet| &unmet.problem)
             .find(|problem| problem.span == *span)
     }
 
@@ -236,13 +236,5 @@ impl<'l, 's> Session<'l, 's> {
     /// The violated invariants.
     pub fn violations(&self) -> &[Violation] {
         self.executor.run.observer().invariants().violations()
-    }
-}
-
-impl Session<'_, '_> {
-    /// Use [`Self::execute`].
-    #[deprecated = "use `execute`"]
-    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        self.execute(commands)
     }
 }

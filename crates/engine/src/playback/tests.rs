@@ -4,7 +4,7 @@ use bytes::Bytes;
 use releases::Release;
 
 use super::{Options, ScenarioOutcome, Verdict, run};
-use crate::run::Quirks;
+use crate::run::BugOverrides;
 use scenario::{Problem, parse};
 
 pub(super) fn nothing_to_load(_: &str) -> Result<crate::run::Files, String> {
@@ -76,7 +76,9 @@ fn before_times(failures: &[Problem]) -> Vec<&str> {
         time
     };
     let messages = messages(failures).into_iter();
-    messages.map(|one| &one[..before_time(one)]).collect()
+    messages
+        .map(|message| &message[..before_time(message)])
+        .collect()
 }
 
 #[test]
@@ -153,7 +155,7 @@ fn a_release_or_a_known_bug_can_be_forced() {
     assert_eq!(outcome(text).activations[0].release, Release::V4_3_1);
     let stale = "controllers 1\nformat 1 with 3.9.2 metadata-version 3.3-IV0\nstart 1 on 4.0.0\n";
     let fixed = Options {
-        quirks: Quirks {
+        quirks: BugOverrides {
             with: Vec::new(),
             without: vec!["KAFKA-19192".to_owned()],
         },
@@ -199,7 +201,10 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
                 until committed at-least 10 on 2 within 10s\ncrash all\nheal\nwipe 2\nformat 2\nstart 2 3\nrun until active \
                 within 20s\n";
     let result = outcome(text);
-    let unexpected: Vec<_> = result.unexpected_violations().map(|one| one.id).collect();
+    let unexpected: Vec<_> = result
+        .unexpected_violations()
+        .map(|violation| violation.id)
+        .collect();
     assert!(unexpected.contains(&"LOG-1"), "{unexpected:?}");
     let mut expecting = String::new();
     for id in &unexpected {

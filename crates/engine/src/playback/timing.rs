@@ -5,7 +5,7 @@ use records::NodeId;
 use releases::Release;
 
 use super::executor::Executor;
-use super::keeper::Occasion;
+use super::saver::Occasion;
 use super::scenario_agent::Moment;
 use scenario::action::{Action, Nodes, ProcessAction};
 use scenario::condition::Fact;
@@ -71,8 +71,9 @@ impl Executor<'_, '_> {
                 // A node that is down is upgraded by its start alone.
                 let unmet = &mut self.agent.demands.unmet;
                 let of_others = unmet.split_off(before).into_iter();
-                unmet
-                    .extend(of_others.filter(|one| one.problem.span != *span || chosen.is_empty()));
+                unmet.extend(
+                    of_others.filter(|unmet| unmet.problem.span != *span || chosen.is_empty()),
+                );
                 self.start(&Nodes::some(chosen), Some(*release), span)
             }
             Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),

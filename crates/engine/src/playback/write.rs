@@ -9,7 +9,7 @@ use records::NodeId;
 use records::metadata::VersionedRecord;
 
 use super::executor::Executor;
-use super::keeper::Occasion;
+use super::saver::Occasion;
 use scenario::action::NodeSelector;
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::WriteUntil;

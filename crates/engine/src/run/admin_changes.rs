@@ -99,7 +99,7 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
             changes.extend(
                 updates
                     .iter()
-                    .map(|it| AdminChange::SetFeature(it.feature.clone(), it.level)),
+                    .map(|update| AdminChange::SetFeature(update.feature.clone(), update.level)),
             );
         }
         AdminRequest::Controller(ControllerRequest::CreateConfiguredTopics(request))
@@ -121,7 +121,7 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
             if request.execution == Execution::Apply =>
         {
             for (topic, all) in &request.resources {
-                changes.extend(all.iter().filter_map(|it| config_change(topic, it)));
+                changes.extend(all.iter().filter_map(|change| config_change(topic, change)));
             }
         }
         _ => {}

@@ -31,10 +31,10 @@ impl Run {
         server.static_voters.sort_unstable();
         let line = |key| config.lines.get(key).map(|value: &String| value.trim());
         server.replication_factor = line("default.replication.factor")
-            .and_then(|it| it.parse().ok())
+            .and_then(|value| value.parse().ok())
             .unwrap_or(1);
         server.min_insync_replicas = line("min.insync.replicas")
-            .and_then(|it| it.parse().ok())
+            .and_then(|value| value.parse().ok())
             .unwrap_or(1);
         server.unstable_feature_versions = config.unstable_feature_versions;
         if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
@@ -75,12 +75,12 @@ fn request(admin_request: &AdminRequest) -> Option<model::Request> {
             levels: update
                 .updates
                 .iter()
-                .map(|one| (one.feature.clone(), one.level))
+                .map(|update| (update.feature.clone(), update.level))
                 .collect(),
             is_upgrade: update
                 .updates
                 .iter()
-                .all(|one| one.upgrade_type == UpgradeType::Upgrade),
+                .all(|update| update.upgrade_type == UpgradeType::Upgrade),
             is_dry_run: update.execution == Execution::ValidateOnly,
         },
         AdminRequest::Controller(request) => return controller_request(request),

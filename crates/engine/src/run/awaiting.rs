@@ -16,8 +16,8 @@ impl Run {
         let mut single = nodes
             .0
             .iter()
-            .filter(|one| !matches!(one.value, All | Brokers | Controllers | Followers));
-        single.any(|one| self.means(one.value, id))
+            .filter(|selector| !matches!(selector.value, All | Brokers | Controllers | Followers));
+        single.any(|selector| self.means(selector.value, id))
     }
 
     /// Waits for an effect on one of the nodes of a command.
@@ -39,19 +39,19 @@ impl Run {
             .pending
             .iter()
             .rev()
-            .filter_map(|one| match &one.awaited {
+            .filter_map(|pending| match &pending.awaited {
                 Awaited::Fault(node, fault) if *node == id => Some(fault),
                 _ => None,
             });
         let is_armed = |fault: &DiskFault| {
-            let is_it = |left: &DiskFault| {
+            let is_same_fault = |left: &DiskFault| {
                 (left.operation, &left.name, &left.effect)
                     == (fault.operation, &fault.name, &fault.effect)
                     && left.after <= fault.after
             };
             armed
                 .iter()
-                .rposition(is_it)
+                .rposition(is_same_fault)
                 .inspect(|at| armed = &armed[..*at])
                 .is_some()
         };
@@ -171,15 +171,15 @@ impl Run {
         self.settle_lasting();
         self.effects.settle(|_| Some(false));
         let ignored = self.effects.settings.ignored();
-        let failing = ignored.filter(|(declaration, _)| self.must_matter(declaration));
+        let failing = ignored.filter(|(declaration, _)| self.must_have_effect(declaration));
         for problem in failing.map(|(_, problem)| problem).collect::<Vec<_>>() {
             self.effects.begin(&problem.span);
             self.effects.note(Effect::None, || problem.message);
         }
     }
 
-    /// A `with` or `without` is written for the releases of the file, so it is no mistake if `--kafka` makes it needless.
-    fn must_matter(&self, declaration: &Declaration) -> bool {
+    /// `with` and `without` are written for the file's own releases, so they may become redundant under `--kafka`.
+    fn must_have_effect(&self, declaration: &Declaration) -> bool {
         let is_about_bug = matches!(declaration, Declaration::With(_) | Declaration::Without(_));
         self.setting()
             .has_default(VersionDefault::IgnoredSettingsFail)
@@ -190,20 +190,19 @@ impl Run {
     pub(crate) fn tolerated_settings(&self) -> impl Iterator<Item = Problem> {
         let ignored = self.effects.settings.ignored();
         ignored.filter_map(|(declaration, problem)| {
-            (!self.must_matter(declaration)).then_some(problem)
+            (!self.must_have_effect(declaration)).then_some(problem)
         })
     }
 
-    /// Planned faults at disk operations that still wait, with their positions.
-    pub fn in_vain(&self) -> Vec<Problem> {
+    /// The planned disk faults that have not fired yet, with their positions.
+    pub fn unfired_faults(&self) -> Vec<Problem> {
         let of_node = |id| {
-            let own =
-                self.effects.pending.iter().filter(
-                    move |one| matches!(one.awaited, Awaited::Fault(node, _) if node == id),
-                );
+            let own = self.effects.pending.iter().filter(
+                move |pending| matches!(pending.awaited, Awaited::Fault(node, _) if node == id),
+            );
             own.zip(self.still_armed(id))
                 .filter(|(_, is_armed)| *is_armed)
-                .map(|(one, _)| one.without_effect())
+                .map(|(pending, _)| pending.without_effect())
         };
         self.world()
             .machines()

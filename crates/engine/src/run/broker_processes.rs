@@ -21,12 +21,12 @@ impl Run {
 
     /// The brokers of all live processes, with or without a machine.
     pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
-        let registered = self.registered.all.values().filter(|one| one.is_up());
+        let registered = self.registered.all.values().filter(|entry| entry.is_up());
         let own = self
             .world
             .machines()
             .filter_map(|machine| machine.process()?.broker());
-        own.chain(registered.map(|one| &one.broker))
+        own.chain(registered.map(|entry| &entry.broker))
     }
 
     pub(super) fn start_registered_broker(
@@ -74,8 +74,13 @@ impl Run {
 
     pub(super) fn stop_registered_broker(&mut self, id: NodeId, span: &Span) {
         let now = self.now();
-        match self.registered.all.get_mut(&id).filter(|one| one.is_up()) {
-            Some(one) => one.broker.begin_stop(now),
+        match self
+            .registered
+            .all
+            .get_mut(&id)
+            .filter(|entry| entry.is_up())
+        {
+            Some(entry) => entry.broker.begin_stop(now),
             None => self.warn(
                 span,
                 format!("`start-broker` has not started broker {id}, or it is down"),
@@ -94,25 +99,25 @@ impl Run {
             next,
             ..
         } = &mut self.registered;
-        let Some(one) = next.and_then(|(_, id)| all.get_mut(&id)) else {
+        let Some(entry) = next.and_then(|(_, id)| all.get_mut(&id)) else {
             return;
         };
-        let (id, process) = (one.broker.id(), one.broker.incarnation());
+        let (id, process) = (entry.broker.id(), entry.broker.incarnation());
         let mut event = None;
-        match one.broker.poll(now, leader, None, expansions) {
+        match entry.broker.poll(now, leader, None, expansions) {
             Ok(requests) => {
                 for (to, number, request) in requests {
                     open_requests
                         .insert(self.world.ask_as_broker(to, request), (id, process, number));
                 }
-                let state = one.broker.state();
-                if one.journaled.replace(state) != Some(state) {
+                let state = entry.broker.state();
+                if entry.journaled.replace(state) != Some(state) {
                     event = Some(JournalEvent::Broker(id, state));
                 }
             }
             Err(fault) => {
                 event = Some(JournalEvent::BrokerExited(id, fault.to_string()));
-                one.fault = Some(fault);
+                entry.fault = Some(fault);
             }
         }
         if let Some(event) = event {

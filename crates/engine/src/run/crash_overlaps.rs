@@ -1,4 +1,4 @@
-//! [`CrashOverlaps`]: where crashes at disk operations meet the commands that stop processes.
+//! [`CrashOverlaps`]: injected crashes that coincide with commands that stop processes.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use determinism::Time;
 use records::NodeId;
 use world::{Down, Machine};
 
-/// A search that adds a crash and a restart needs this, so that they do not defeat the scenario's own commands.
+/// Lets a search keep its added crash and restart from interfering with the scenario's own commands.
 #[derive(Clone, Debug, Default)]
 pub struct CrashOverlaps {
     /// The processes that were told to shut down, each as its node and the number of its start.

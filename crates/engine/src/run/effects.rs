@@ -151,16 +151,18 @@ impl Effects {
     /// Resolves the pending effects for which `has_happened` returns a value.
     pub(super) fn settle(&mut self, mut has_happened: impl FnMut(&Awaited) -> Option<bool>) {
         let mut failed = Vec::new();
-        self.pending.retain(|one| {
-            let result = has_happened(&one.awaited);
+        self.pending.retain(|pending| {
+            let result = has_happened(&pending.awaited);
             self.effective
-                .extend((result == Some(true)).then_some(one.group));
-            failed.extend((result == Some(false)).then(|| one.clone()));
+                .extend((result == Some(true)).then_some(pending.group));
+            failed.extend((result == Some(false)).then(|| pending.clone()));
             result.is_none()
         });
-        let open: BTreeSet<u32> = self.pending.iter().map(|one| one.group).collect();
-        failed.retain(|one| {
-            self.is_tracked && !open.contains(&one.group) && !self.effective.contains(&one.group)
+        let open: BTreeSet<u32> = self.pending.iter().map(|pending| pending.group).collect();
+        failed.retain(|pending| {
+            self.is_tracked
+                && !open.contains(&pending.group)
+                && !self.effective.contains(&pending.group)
         });
         self.known
             .extend(failed.iter().map(|pending| match pending.awaited {
@@ -198,8 +200,8 @@ impl Effects {
     }
 
     pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
-        let is_it = |one: &Pending| matches!(one.awaited, Awaited::Response(own) | Awaited::Error(own) if own == number);
-        let Some(at) = self.pending.iter().position(is_it) else {
+        let is_request = |pending: &Pending| matches!(pending.awaited, Awaited::Response(own) | Awaited::Error(own) if own == number);
+        let Some(at) = self.pending.iter().position(is_request) else {
             return;
         };
         let is_injected = matches!(self.pending[at].awaited, Awaited::Error(_));

@@ -164,7 +164,7 @@ impl Run {
 
     fn circumstances_of_processes(&self) -> Vec<Circumstance> {
         let processes = self.world().machines().filter_map(Machine::process);
-        let each = processes
+        let circumstances = processes
             .filter(|node| node.has_controller())
             .filter_map(|node| {
                 let id = node.id();
@@ -175,7 +175,7 @@ impl Run {
                 (is_unregistered && !node.rules().release.retries_registration())
                     .then_some(Circumstance::UnregisteredController)
             });
-        each.collect()
+        circumstances.collect()
     }
 
     fn has_cleared_elr(&self) -> bool {
@@ -205,7 +205,7 @@ impl Run {
             && records.any(|entry| matches!(entry.record, MetadataRecord::ClearElr(_)))
     }
 
-    /// Whether the fact needs a feature level that the registration of a stopped controller, which is no voter, does not support.
+    /// Whether the fact needs a feature level that a stopped, non-voting controller is still registered without.
     fn is_blocked_by_retired_controller(&self, fact: &Fact) -> bool {
         let (Fact::Feature(name, level @ 1.., _), Some(active)) = (fact, self.active_process())
         else {

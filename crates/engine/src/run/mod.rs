@@ -6,11 +6,13 @@
 //! Reading order: [`Setting`] (the description of the world), [`Run`] and [`Agent`] (the loop), `perform` (the effect of each
 //! action), `facts` and `select` (the meaning of conditions and roles), [`Roles`] (placeholders for ids).
 
+mod action_output;
 mod admin_changes;
 mod admin_model;
 mod agent;
 mod awaiting;
 mod broker_processes;
+mod bug_overrides;
 mod busy_loop;
 mod crash_overlaps;
 mod declared_settings;
@@ -22,7 +24,6 @@ mod outage;
 mod pace;
 mod partitions;
 mod perform;
-mod quirks;
 mod real_nodes;
 mod registered_brokers;
 mod requests;
@@ -34,27 +35,28 @@ mod rolling_restart;
     reason = "the main type's file bears its name"
 )]
 mod run;
-mod said;
 mod select;
 pub mod setting;
 mod sharing;
 mod stopping;
 
+pub use action_output::ActionOutput;
 pub use agent::Agent;
+pub use bug_overrides::BugOverrides;
 pub use crash_overlaps::CrashOverlaps;
 pub(crate) use effects::{Effect, Refusal};
 pub use partitions::PartitionStates;
-pub use quirks::Quirks;
 pub(crate) use real_nodes::only_modelled;
 pub use registered_brokers::RegisteredBroker;
 pub use roles::Roles;
 pub use rolling_restart::RollingRestart;
 pub use run::{Files, Run};
-pub use said::Said;
 pub(crate) use setting::Echo;
 pub use setting::{Delays, Setting};
 pub use stopping::until_stopped;
 
+#[doc(hidden)]
+pub use crate::compat::{Quirks, Said};
 pub use crate::describe::version_name;
 pub use facts::Truth;
 pub(crate) use select::is_active;

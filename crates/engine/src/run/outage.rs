@@ -28,7 +28,7 @@ impl Run {
             return false;
         };
         let (network, leader) = (self.world.network(), active.id());
-        // A rule for messages or host names does not show on a link.
+        // Message rules and DNS faults are not visible in the state of a link.
         let ids = || self.world.machines().map(Machine::id);
         let has_rule = !network.is_whole()
             && (network.rules_used().contains(&true)

@@ -1,4 +1,4 @@
-//! What does not apply to nodes that are Kafka's own classes.
+//! The restrictions on real nodes, which run Kafka's own classes.
 
 use config::ProcessRole;
 use disk::Operation;
@@ -33,7 +33,7 @@ impl Run {
         !self.used_jars.is_empty()
     }
 
-    /// Refuses a condition that does not hold if it looks for the model's words in the exit of a real node.
+    /// Rejects an unmet condition that searches a real node's exit for a message that only the model prints.
     pub(crate) fn check_exit_texts(
         &self,
         condition: &Condition,
@@ -84,7 +84,7 @@ impl Run {
             .process_release(named.or(before.map(|machine| machine.rules().release)))
     }
 
-    /// What an action needs of the model, if it concerns a real node.
+    /// The feature of this action that only the model supports; `None` if the action can run on its nodes.
     #[doc(hidden)]
     pub fn needs_model(&self, action: &Action) -> Option<&'static str> {
         let any_real = |ids: Vec<NodeId>| {
@@ -118,7 +118,11 @@ impl Run {
 
     fn start_needs_model(&self, id: NodeId, release: Release) -> Option<&'static str> {
         let (setting, machine) = (self.setting(), self.world().machine(id)?);
-        let reads = |fault: &world::DiskFault| fault.operation.is_some_and(|it| !it.changes_disk());
+        let reads = |fault: &world::DiskFault| {
+            fault
+                .operation
+                .is_some_and(|operation| !operation.changes_disk())
+        };
         if !release.is_jars() || !machine.has_role(ProcessRole::Controller) {
             None
         } else if setting.changes_rules() {
@@ -137,7 +141,7 @@ impl Run {
         }
     }
 
-    /// Lets a release of jars stand for its name in later actions. Fails if that name stands for other jars already.
+    /// Binds a release name to these jars for later actions. Fails if the name is already bound to other jars.
     #[doc(hidden)]
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         let named = Release::with_jars_suffix(release.name()).unwrap_or(release.base());
@@ -159,7 +163,7 @@ impl Run {
         used.find_map(|release| Runner::of(*release)?.failure())
     }
 
-    /// Fails the drivers unless this run has repeated `original`, because what follows would say nothing about that one.
+    /// Marks the drivers as failed unless this run reproduced `original`, because its results would not apply to that run.
     #[doc(hidden)]
     pub fn require_same_as(&self, original: &Run) {
         if self.hash() != original.hash() && !self.is_stopped() {

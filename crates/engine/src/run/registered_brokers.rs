@@ -43,9 +43,9 @@ impl RegisteredBrokers {
     }
 
     pub(super) fn find_next(&mut self) {
-        let live = self.all.iter().filter(|(_, one)| one.is_up());
+        let live = self.all.iter().filter(|(_, entry)| entry.is_up());
         self.next = live
-            .filter_map(|(id, one)| Some((one.broker.next_at()?, *id)))
+            .filter_map(|(id, entry)| Some((entry.broker.next_at()?, *id)))
             .min();
     }
 
@@ -65,8 +65,8 @@ impl RegisteredBrokers {
         let offset = loader.offset;
         if offset > self.offset {
             self.offset = offset;
-            for one in self.all.values_mut() {
-                one.broker.image_published(now, loader.image, offset);
+            for entry in self.all.values_mut() {
+                entry.broker.image_published(now, loader.image, offset);
             }
             self.find_next();
         }
@@ -77,16 +77,16 @@ impl RegisteredBrokers {
         let Some((id, process, number)) = self.open_requests.remove(&number) else {
             return false;
         };
-        if let Some(one) = self
+        if let Some(entry) = self
             .all
             .get_mut(&id)
-            .filter(|one| one.broker.incarnation() == process)
+            .filter(|entry| entry.broker.incarnation() == process)
         {
             let outcome = match response {
                 AdminResponse::Controller(outcome) => Some(outcome),
                 _ => None,
             };
-            one.broker.answered(now, number, outcome);
+            entry.broker.answered(now, number, outcome);
             self.find_next();
         }
         true

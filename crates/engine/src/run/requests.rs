@@ -62,7 +62,9 @@ impl Run {
             number: Some(number),
             code: None,
         });
-        let possible = possible.iter().map(|it| (it, Some(Answer::SaysNothing)));
+        let possible = possible
+            .iter()
+            .map(|change| (change, Some(Answer::SaysNothing)));
         // A validate-only change must never be applied, so it counts as refused.
         let single = single.iter().map(|(change, purpose)| {
             (
@@ -70,9 +72,15 @@ impl Run {
                 (*purpose == Purpose::ValidateOnly).then_some(Answer::Refused),
             )
         });
-        for (wish, answer) in possible.chain(single) {
-            self.observer
-                .check(now, node, Observed::Asked { number, wish });
+        for (change, answer) in possible.chain(single) {
+            self.observer.check(
+                now,
+                node,
+                Observed::Asked {
+                    number,
+                    wish: change,
+                },
+            );
             if let Some(answer) = answer {
                 self.observer
                     .check(now, node, Observed::Answered { number, answer });
@@ -91,9 +99,9 @@ impl Run {
             _ => None,
         };
         // These have no effect that the sequential model computes.
-        let request = general.as_ref().filter(|it| {
+        let request = general.as_ref().filter(|request| {
             !matches!(
-                it,
+                request,
                 ControllerRequest::MeetBug | ControllerRequest::UnregisterController(_)
             )
         });

@@ -76,7 +76,7 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
         return quorum.error_code.to_string();
     }
     let replicas = |some: &[ReplicaStateInfo]| {
-        let each = some.iter().map(|state| {
+        let descriptions = some.iter().map(|state| {
             let id = state.replica.id;
             let end = state.log_end_offset;
             match state.replica.directory_id {
@@ -84,7 +84,7 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
                 None => format!("{id} at {end}"),
             }
         });
-        format!("{{{}}}", each.collect::<Vec<_>>().join(", "))
+        format!("{{{}}}", descriptions.collect::<Vec<_>>().join(", "))
     };
     format!(
         "leader {}, epoch {}, committed {}, voters {}, observers {}",

@@ -7,7 +7,7 @@ use scenario::condition::{Condition, Fact};
 
 use super::Run;
 
-/// Restarts nodes one at a time, and goes on only when the last one has recovered.
+/// Restarts nodes one at a time, and waits for each to recover.
 #[derive(Clone, Debug)]
 pub struct RollingRestart {
     order: Vec<NodeId>,

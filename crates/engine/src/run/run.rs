@@ -5,15 +5,15 @@ use determinism::{Digest, Fingerprint, Time};
 use records::NodeId;
 use releases::{Release, Rules};
 
+use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
 use super::pace::Pace;
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, code, describe};
 use super::roles::Roles;
-use super::said::Said;
 use super::setting::{Delays, Setting};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
-use invariants::OwnInvariant;
+use invariants::CustomInvariant;
 use invariants::Remarks;
 use invariants::known_failures::Circumstance;
 use scenario::Problem;
@@ -64,7 +64,7 @@ pub struct Run {
     pub(super) last_request: Option<LastRequest>,
     responses: Vec<(String, AdminResponse)>,
     quiet_responses: Vec<AdminResponse>,
-    output: Vec<Said>,
+    output: Vec<ActionOutput>,
     trace_events: u64,
     pub(super) turns: u64,
     /// The time that a stopped run reports, although its world no longer advances.
@@ -169,8 +169,9 @@ impl Run {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
                 self.process(process, span);
-                let mut started = self.world.machines().filter(|one| one.starts() > 0);
-                started.try_for_each(|one| self.setting.check_rules(one.rules().release, span))
+                let mut started = self.world.machines().filter(|machine| machine.starts() > 0);
+                started
+                    .try_for_each(|machine| self.setting.check_rules(machine.rules().release, span))
             }
             Action::Network(network) => {
                 self.network(network, span);
@@ -206,7 +207,7 @@ impl Run {
     }
 
     /// Adds a custom invariant, which is checked from now on.
-    pub fn add_invariant(&mut self, invariant: impl OwnInvariant + 'static) {
+    pub fn add_invariant(&mut self, invariant: impl CustomInvariant + 'static) {
         self.observer.add_invariant(invariant);
     }
 
@@ -226,7 +227,7 @@ impl Run {
     pub fn audit(&mut self) {
         let mut readers: Vec<Rules> = Release::ALL
             .iter()
-            .map(|it| self.setting.rules(*it))
+            .map(|release| self.setting.rules(*release))
             .collect();
         readers.dedup_by_key(|rules| (rules.features.line, image::Dialect::of(rules)));
         self.observer
@@ -381,7 +382,7 @@ impl Run {
     }
 
     /// Number of messages and disk operations in the journal.
-    pub fn sights(&self) -> u64 {
+    pub fn trace_event_count(&self) -> u64 {
         self.trace_events
     }
 
@@ -444,14 +445,14 @@ impl Run {
     }
 
     /// The output of the actions since the last call.
-    pub fn take_said(&mut self) -> Vec<Said> {
+    pub fn take_output(&mut self) -> Vec<ActionOutput> {
         std::mem::take(&mut self.output)
     }
 
     // ── Helpers for the actions in other modules ────────────────────────────────────────────────────────────────────
 
     /// Records a declaration. The caller makes the corresponding change.
-    pub fn take_in(&mut self, declaration: &Declaration) {
+    pub fn record_declaration(&mut self, declaration: &Declaration) {
         self.setting.take(declaration, &(0..0));
     }
 
@@ -460,7 +461,7 @@ impl Run {
     }
 
     pub(super) fn print_line(&mut self, line: impl Into<String>) {
-        self.output.push(Said::Line(line.into()));
+        self.output.push(ActionOutput::Line(line.into()));
     }
 
     /// Reports that an action has no effect.
@@ -473,14 +474,6 @@ impl Run {
     /// Adds a version 1 warning about an action that can still have an effect.
     pub(super) fn remark(&mut self, span: &Span, why: String) {
         self.output
-            .push(Said::Warning(Problem::new(span.clone(), why)));
-    }
-}
-
-impl Run {
-    /// Use [`Self::record_trace`].
-    #[deprecated = "use `record_trace`"]
-    pub fn keep_sights(&mut self, detail: Detail) {
-        self.record_trace(detail);
+            .push(ActionOutput::Warning(Problem::new(span.clone(), why)));
     }
 }

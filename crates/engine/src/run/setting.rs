@@ -9,7 +9,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
 
-use super::quirks::Quirks;
+use super::quirks::BugOverrides;
 use scenario::action::{Declaration, QuorumKind};
 use scenario::{Problem, VersionDefault};
 use scenario::{Span, Spanned};
@@ -60,11 +60,11 @@ pub struct Setting {
     release: Release,
     /// A release for all processes, which overrides the scenario.
     pub(super) forced: Option<Release>,
-    /// The releases of jars that were declared. Each stands for every later mention of its name.
+    /// The declared jars. Each replaces the modelled release of the same name in later commands.
     jars: Vec<Release>,
     /// The known bugs that declarations add or remove, in order.
     declared_bugs: Vec<(BugChange, String)>,
-    forced_bugs: Quirks,
+    forced_bugs: BugOverrides,
     /// The proposed rule changes for every release, in order.
     changes: Vec<fn(&mut Rules)>,
     /// Position of the last line that configures the nodes.
@@ -130,7 +130,7 @@ impl Default for Setting {
             forced: None,
             jars: Vec::new(),
             declared_bugs: Vec::new(),
-            forced_bugs: Quirks::default(),
+            forced_bugs: BugOverrides::default(),
             changes: Vec::new(),
             span: 0..0,
             properties: Vec::new(),
@@ -145,7 +145,7 @@ impl Setting {
         self.forced = Some(release);
     }
 
-    /// Lets a release of jars stand for every later mention of its name.
+    /// Binds a release name to these jars for later commands.
     pub(super) fn bind(&mut self, release: Release) {
         self.jars.extend(release.runner().map(|_| release));
     }
@@ -169,7 +169,7 @@ impl Setting {
     }
 
     /// Adds and removes known bugs in every release, after the declarations.
-    pub fn force_quirks(&mut self, quirks: &Quirks) {
+    pub fn force_quirks(&mut self, quirks: &BugOverrides) {
         self.forced_bugs = quirks.clone();
     }
 
@@ -268,7 +268,7 @@ impl Setting {
 
     fn bound(&self, release: Release) -> Release {
         let mut jars = self.jars.iter().filter(|_| release.runner().is_none());
-        jars.find(|one| one.name() == release.name())
+        jars.find(|build| build.name() == release.name())
             .copied()
             .unwrap_or(release)
     }
@@ -471,16 +471,16 @@ pub fn properties(
     controllers: &[NodeId],
     quorum: QuorumKind,
 ) -> BTreeMap<String, String> {
-    let each = |form: fn(NodeId) -> String| {
+    let list_voters = |form: fn(NodeId) -> String| {
         let voters: Vec<String> = controllers.iter().map(|id| form(*id)).collect();
         voters.join(",")
     };
     let (voters_key, voters) = match quorum {
         QuorumKind::Static => (
             "controller.quorum.voters",
-            each(|id| format!("{id}@{}", address(id))),
+            list_voters(|id| format!("{id}@{}", address(id))),
         ),
-        QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", each(address)),
+        QuorumKind::Dynamic => ("controller.quorum.bootstrap.servers", list_voters(address)),
     };
     [
         ("process.roles", "controller".to_owned()),

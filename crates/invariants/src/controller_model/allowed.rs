@@ -92,8 +92,8 @@ fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
 }
 
 fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
-    let each = configs.iter();
-    let verdicts: Vec<_> = each
+    let entries = configs.iter();
+    let verdicts: Vec<_> = entries
         .map(|(key, value)| is_topic_config(release, key, value))
         .collect();
     require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
@@ -126,8 +126,8 @@ impl Metadata {
         let collides =
             name.contains(['.', '_']) && self.topics.keys().any(|other| collide(name, other));
         require(is_topic_name(name) && !collides, ErrorCode::InvalidTopic)?;
-        let each = request.configs.iter();
-        let configs: Option<Configs> = each
+        let entries = request.configs.iter();
+        let configs: Option<Configs> = entries
             .map(|(key, value)| Some((key.clone(), value.clone()?)))
             .collect();
         let configs = configs.ok_or(ErrorCode::InvalidConfig)?;
@@ -185,7 +185,7 @@ impl State {
     /// Whether this state can be the result of the request's success.
     pub(crate) fn fulfils(&self, request: &Request) -> bool {
         let (all, is_voter) = (&self.metadata, |key| {
-            self.voters.iter().any(|it| it.contains(key))
+            self.voters.iter().any(|voters| voters.contains(key))
         });
         match request {
             Request::AddVoter(key) => is_voter(key),
@@ -207,7 +207,7 @@ impl State {
                     count > 0
                         && usize::try_from(topic.partitions)
                             .ok()
-                            .is_none_or(|it| it == count)
+                            .is_none_or(|requested| requested == count)
                 })
             }
             Request::Controller(ControllerRequest::AlterConfigs(request))

@@ -42,7 +42,7 @@ impl<'a> Step<'a> {
         self.before
             .brokers
             .get(&id)
-            .filter(|it| it.epoch == epoch)
+            .filter(|broker| broker.epoch == epoch)
             .ok_or(ErrorCode::StaleBrokerEpoch.into())
     }
 
@@ -56,7 +56,7 @@ impl<'a> Step<'a> {
             .before
             .partitions
             .iter()
-            .filter(|(_, it)| is_concerned(it))
+            .filter(|(_, partition)| is_concerned(partition))
         {
             let mut new = old.clone();
             new.isr.retain(|id| Some(*id) != change.leaves);
@@ -84,7 +84,7 @@ impl<'a> Step<'a> {
             self.exchange.times(),
             self.sessions
                 .get(&id)
-                .and_then(|it| it.last_contact.clone()),
+                .and_then(|session| session.last_contact.clone()),
         );
         last_contact.is_some_and(|last_contact| {
             let is_refused = *self.found == Err(ErrorCode::DuplicateBrokerRegistration.into());
@@ -96,7 +96,7 @@ impl<'a> Step<'a> {
     pub(super) fn register(&mut self, request: &BrokerRegistration) -> Outcome {
         let id = request.broker_id.0;
         let known = self.before.brokers.get(&id);
-        let same = known.filter(|it| it.incarnation == request.incarnation_id);
+        let same = known.filter(|broker| broker.incarnation == request.incarnation_id);
         require(
             same.is_some() || known.is_none() || !self.has_session(id),
             ErrorCode::DuplicateBrokerRegistration,
@@ -115,7 +115,10 @@ impl<'a> Step<'a> {
             Stop::NotModelled,
         )?;
         let epoch = if let Some(same) = same {
-            let last_contact = self.sessions.remove(&id).and_then(|it| it.last_contact);
+            let last_contact = self
+                .sessions
+                .remove(&id)
+                .and_then(|session| session.last_contact);
             self.sessions.insert(
                 id,
                 Session {
@@ -126,17 +129,17 @@ impl<'a> Step<'a> {
             same.epoch
         } else {
             let is_lossy = self.has_elr()
-                && (known.is_none() || known.map(|it| it.epoch) != request.previous_epoch);
+                && (known.is_none() || known.map(|broker| broker.epoch) != request.previous_epoch);
             let change = Change {
                 leaves: Some(id),
                 is_lossy,
                 ..Change::default()
             };
-            self.move_broker(change, |it| {
-                it.isr.contains(&id) || (is_lossy && it.elr.contains(&id))
+            self.move_broker(change, |partition| {
+                partition.isr.contains(&id) || (is_lossy && partition.elr.contains(&id))
             })?;
             self.sessions.insert(id, Session::default());
-            let chosen = self.actual.brokers.get(&id).map(|it| it.epoch);
+            let chosen = self.actual.brokers.get(&id).map(|broker| broker.epoch);
             chosen
                 .filter(|epoch| self.exchange.offsets().contains(epoch))
                 .unwrap_or(self.exchange.offsets().start)
@@ -144,8 +147,8 @@ impl<'a> Step<'a> {
         let broker = Broker {
             epoch,
             incarnation: request.incarnation_id,
-            is_fenced: same.is_none_or(|it| it.is_fenced),
-            in_controlled_shutdown: same.is_some_and(|it| it.in_controlled_shutdown),
+            is_fenced: same.is_none_or(|broker| broker.is_fenced),
+            in_controlled_shutdown: same.is_some_and(|broker| broker.in_controlled_shutdown),
             directories: request
                 .log_dirs
                 .iter()
@@ -156,7 +159,7 @@ impl<'a> Step<'a> {
             endpoints: request
                 .endpoints
                 .iter()
-                .map(|it| (it.name.clone(), it.host.clone(), it.port))
+                .map(|endpoint| (endpoint.name.clone(), endpoint.host.clone(), endpoint.port))
                 .collect(),
             features: request
                 .features
@@ -179,7 +182,7 @@ impl<'a> Step<'a> {
                 leaves: Some(id),
                 ..Change::default()
             },
-            |it| it.isr.contains(&id) || it.elr.contains(&id),
+            |partition| partition.isr.contains(&id) || partition.elr.contains(&id),
         )?;
         Ok(Response::Done)
     }
@@ -188,13 +191,17 @@ impl<'a> Step<'a> {
     fn may_stop(&self, written: &Range<i64>) -> bool {
         let is_active = |(id, session): &(&i32, &Session)| {
             session.shutdown.is_none()
-                && self.before.brokers.get(id).is_some_and(|it| !it.is_fenced)
+                && self
+                    .before
+                    .brokers
+                    .get(id)
+                    .is_some_and(|broker| !broker.is_fenced)
         };
         let lowest = self
             .sessions
             .iter()
             .filter(is_active)
-            .map(|(_, it)| it.offset.unwrap_or(-1))
+            .map(|(_, session)| session.offset.unwrap_or(-1))
             .min()
             .unwrap_or(i64::MAX);
         let is_granted =
@@ -209,8 +216,12 @@ impl<'a> Step<'a> {
             .before
             .partitions
             .values()
-            .any(|it| it.leader == id && it.isr.contains(&id));
-        if let Some(written) = self.sessions.get(&id).and_then(|it| it.shutdown.as_ref()) {
+            .any(|partition| partition.leader == id && partition.isr.contains(&id));
+        if let Some(written) = self
+            .sessions
+            .get(&id)
+            .and_then(|session| session.shutdown.as_ref())
+        {
             let stops = !leads && self.may_stop(written);
             return (
                 State::ControlledShutdown,
@@ -255,9 +266,9 @@ impl<'a> Step<'a> {
                     returns: Some(id),
                     ..Change::default()
                 },
-                |it| it.leader == NO_LEADER,
+                |partition| partition.leader == NO_LEADER,
             )?,
-            _ => self.move_broker(leaves, |it| it.isr.contains(&id))?,
+            _ => self.move_broker(leaves, |partition| partition.isr.contains(&id))?,
         }
         broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
         broker.in_controlled_shutdown |=
@@ -269,7 +280,9 @@ impl<'a> Step<'a> {
                     next == current && beat.offline_log_dirs.len() == 1,
                     Stop::NotModelled,
                 )?;
-                self.move_broker(leaves, |it| it.directories.get(&id) == Some(lost))?;
+                self.move_broker(leaves, |partition| {
+                    partition.directories.get(&id) == Some(lost)
+                })?;
                 // In a record, an empty list means no change.
                 if broker.directories.len() > 1 {
                     broker.directories.remove(lost);

@@ -37,11 +37,11 @@ fn changed(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<Strin
         .collect();
     for item in change.value.as_deref().ok_or(Stop::NotModelled)?.split(',') {
         require(
-            !item.is_empty() && items.iter().filter(|it| **it == item).count() < 2,
+            !item.is_empty() && items.iter().filter(|other| **other == item).count() < 2,
             Stop::NotModelled,
         )?;
         if change.operation == ConfigOperation::Subtract {
-            items.retain(|it| *it != item);
+            items.retain(|other| *other != item);
         } else if !items.contains(&item) {
             items.push(item);
         }
@@ -111,8 +111,10 @@ impl Step<'_> {
 
     pub(super) fn alter_config(&mut self, request: &AlterConfigs) -> Outcome {
         let (ConfigResource { kind, name }, changes) = only(&request.resources)?;
-        let last: BTreeMap<&str, &ConfigChange> =
-            changes.iter().map(|it| (it.name.as_str(), it)).collect();
+        let last: BTreeMap<&str, &ConfigChange> = changes
+            .iter()
+            .map(|change| (change.name.as_str(), change))
+            .collect();
         let is_topic = *kind == ResourceKind::Topic;
         require(
             last.len() == changes.len()

@@ -86,10 +86,12 @@ impl<'a> Exchange<'a> {
 
     fn only_topic(&self) -> Option<&str> {
         match self.request {
-            ControllerRequest::CreateConfiguredTopics(it) => Some(&it.topics.first()?.topic.name),
+            ControllerRequest::CreateConfiguredTopics(request) => {
+                Some(&request.topics.first()?.topic.name)
+            }
             ControllerRequest::DeleteTopics(names) => Some(names.first()?),
-            ControllerRequest::AlterConfigs(it) => {
-                let (resource, _) = it.resources.first()?;
+            ControllerRequest::AlterConfigs(request) => {
+                let (resource, _) = request.resources.first()?;
                 (resource.kind == ResourceKind::Topic).then_some(&resource.name)
             }
             _ => None,

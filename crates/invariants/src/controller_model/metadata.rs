@@ -78,15 +78,15 @@ impl Broker {
             endpoints: record
                 .end_points
                 .iter()
-                .map(|it| (it.name.clone(), it.host.clone(), it.port))
+                .map(|endpoint| (endpoint.name.clone(), endpoint.host.clone(), endpoint.port))
                 .collect(),
             features: record
                 .features
                 .iter()
-                .map(|it| {
+                .map(|feature| {
                     (
-                        it.name.clone(),
-                        (it.min_supported_version, it.max_supported_version),
+                        feature.name.clone(),
+                        (feature.min_supported_version, feature.max_supported_version),
                     )
                 })
                 .collect(),
@@ -135,16 +135,16 @@ impl Credential {
     }
 }
 
-pub(super) fn acl(it: &AccessControlEntryRecord) -> Acl {
+pub(super) fn acl(record: &AccessControlEntryRecord) -> Acl {
     let codes = [
-        it.resource_type,
-        it.pattern_type,
-        it.operation,
-        it.permission_type,
+        record.resource_type,
+        record.pattern_type,
+        record.operation,
+        record.permission_type,
     ];
     (
         codes,
-        [&it.resource_name, &it.principal, &it.host].map(String::clone),
+        [&record.resource_name, &record.principal, &record.host].map(String::clone),
     )
 }
 
@@ -158,22 +158,23 @@ pub(super) fn by_replica(replicas: &[i32], directories: &[Uuid]) -> BTreeMap<i32
 }
 
 /// Whether two topics would have the same name in metrics.
-pub(super) fn collide(one: &str, other: &str) -> bool {
+pub(super) fn collide(first: &str, other: &str) -> bool {
     let plain = |byte| if byte == b'.' { b'_' } else { byte };
-    one.len() == other.len() && one.bytes().map(plain).eq(other.bytes().map(plain))
+    first.len() == other.len() && first.bytes().map(plain).eq(other.bytes().map(plain))
 }
 
 /// The first key whose values differ.
 fn differing<'a, K: Ord, V: PartialEq>(
-    one: &'a BTreeMap<K, V>,
+    first: &'a BTreeMap<K, V>,
     other: &'a BTreeMap<K, V>,
 ) -> Option<&'a K> {
-    if one == other {
+    if first == other {
         return None;
     }
-    one.keys()
+    first
+        .keys()
         .chain(other.keys())
-        .find(|key| one.get(key) != other.get(key))
+        .find(|key| first.get(key) != other.get(key))
 }
 
 impl Metadata {
@@ -187,7 +188,7 @@ impl Metadata {
             image
                 .cluster()
                 .brokers()
-                .map(|it| (it.broker_id, Broker::of(it))),
+                .map(|broker| (broker.broker_id, Broker::of(broker))),
         );
         let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
             None => (
@@ -217,10 +218,10 @@ impl Metadata {
         };
         for topic in topics {
             all.topics.insert(topic.name().to_owned(), topic.id());
-            all.partitions.extend(topic.partitions().map(|it| {
+            all.partitions.extend(topic.partitions().map(|partition| {
                 (
-                    (topic.name().to_owned(), it.partition_id),
-                    Partition::of(it),
+                    (topic.name().to_owned(), partition.partition_id),
+                    Partition::of(partition),
                 )
             }));
         }
@@ -228,8 +229,8 @@ impl Metadata {
             all.configs
                 .insert((kind, name.to_owned(), key.to_owned()), value.to_owned());
         }
-        for it in image.acls().iter() {
-            *all.acls.entry(acl(it)).or_default() += 1;
+        for binding in image.acls().iter() {
+            *all.acls.entry(acl(binding)).or_default() += 1;
         }
         for (entity, key, value) in image.client_quotas().iter() {
             all.quotas.insert(
@@ -237,9 +238,11 @@ impl Metadata {
                 value,
             );
         }
-        for it in image.scram().iter() {
-            all.credentials
-                .insert((it.name.clone(), it.mechanism), Credential::of(it));
+        for credential in image.scram().iter() {
+            all.credentials.insert(
+                (credential.name.clone(), credential.mechanism),
+                Credential::of(credential),
+            );
         }
         all
     }
@@ -252,10 +255,11 @@ impl Metadata {
             ));
         }
         if let Some(at) = differing(&self.partitions, &found.partitions) {
-            let [found, expected] = [found, self].map(|it| {
-                it.partitions
+            let [found, expected] = [found, self].map(|metadata| {
+                metadata
+                    .partitions
                     .get(at)
-                    .map_or("missing".to_owned(), |it| format!("{it:?}"))
+                    .map_or("missing".to_owned(), |partition| format!("{partition:?}"))
             });
             return Some(format!(
                 "{}-{} is {found}, and in the model {expected}",
@@ -302,7 +306,7 @@ impl Metadata {
             .extract_if(partitions, |_, _| true)
             .for_each(drop);
         let [first, next] =
-            [name.to_owned(), format!("{name}\0")].map(|it| (TOPIC, it, String::new()));
+            [name.to_owned(), format!("{name}\0")].map(|bound| (TOPIC, bound, String::new()));
         self.configs
             .extract_if(first..next, |_, _| true)
             .for_each(drop);
@@ -325,6 +329,6 @@ impl Metadata {
     pub(super) fn is_in_service(&self, broker: i32) -> bool {
         self.brokers
             .get(&broker)
-            .is_some_and(|it| !it.is_fenced && !it.in_controlled_shutdown)
+            .is_some_and(|broker| !broker.is_fenced && !broker.in_controlled_shutdown)
     }
 }

@@ -77,9 +77,12 @@ impl Sessions {
             .get_or_insert_with(|| brokers::at_activation(&before, exchange.times().start));
         // An expired session fences its broker between two requests, which ends a controlled shutdown.
         for (id, session) in &mut *sessions {
-            session
-                .shutdown
-                .take_if(|_| before.brokers.get(id).is_some_and(|it| it.is_fenced));
+            session.shutdown.take_if(|_| {
+                before
+                    .brokers
+                    .get(id)
+                    .is_some_and(|broker| broker.is_fenced)
+            });
         }
         let mut step = Step {
             exchange,

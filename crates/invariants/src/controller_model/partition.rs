@@ -34,7 +34,11 @@ pub(super) struct Change {
 impl Step<'_> {
     /// The directory of a new replica. A broker with several directories chooses later.
     pub(super) fn first_directory(&self, broker: i32) -> Uuid {
-        let directories = self.before.brokers.get(&broker).map(|it| &it.directories);
+        let directories = self
+            .before
+            .brokers
+            .get(&broker)
+            .map(|broker| &broker.directories);
         match directories.filter(|_| self.can(Capability::DirectoryAssignment)) {
             Some(all) if all.len() > 1 => reserved(UNASSIGNED),
             all => all
@@ -44,11 +48,11 @@ impl Step<'_> {
     }
 
     pub(super) fn is_online(&self, broker: i32, directory: Uuid) -> bool {
-        self.before.brokers.get(&broker).is_some_and(|it| {
+        self.before.brokers.get(&broker).is_some_and(|broker| {
             directory != reserved(LOST)
                 && (directory.is_reserved()
-                    || it.directories.is_empty()
-                    || it.directories.contains(&directory))
+                    || broker.directories.is_empty()
+                    || broker.directories.contains(&directory))
         })
     }
 

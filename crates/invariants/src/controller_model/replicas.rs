@@ -40,13 +40,13 @@ impl<'a> Step<'a> {
 
     /// Whether an administrator may choose these replicas.
     pub(super) fn check_replicas(&self, replicas: &[i32]) -> Outcome<()> {
-        let minds_cordons =
+        let respects_cordons =
             self.rules().replication.cordoned_assignment == CordonedAssignment::Refused;
         let is_usable = |id: &&i32| {
             self.before
                 .brokers
                 .get(id)
-                .is_some_and(|it| !(minds_cordons && it.is_cordoned()))
+                .is_some_and(|broker| !(respects_cordons && broker.is_cordoned()))
         };
         let usable: BTreeSet<_> = replicas.iter().filter(is_usable).collect();
         require(

@@ -124,13 +124,13 @@ impl Response {
                 let own = topic
                     .configs
                     .iter()
-                    .filter(|it| it.source == ConfigSource::Topic);
+                    .filter(|config| config.source == ConfigSource::Topic);
                 Response::Topic {
                     id: topic.id,
                     partitions: topic.partitions,
                     replication_factor: topic.replication_factor,
                     own_configs: own
-                        .filter_map(|it| Some((it.name.to_owned(), it.value.clone()?)))
+                        .filter_map(|config| Some((config.name.to_owned(), config.value.clone()?)))
                         .collect(),
                 }
             }

@@ -34,11 +34,11 @@ pub(crate) struct State {
 }
 
 fn supported(record: &RegisterControllerRecord) -> Supported {
-    let each = record.features.iter().map(|it| {
-        let (min, max) = (it.min_supported_version, it.max_supported_version);
-        (it.name.clone(), VersionRange { min, max })
+    let entries = record.features.iter().map(|feature| {
+        let (min, max) = (feature.min_supported_version, feature.max_supported_version);
+        (feature.name.clone(), VersionRange { min, max })
     });
-    each.collect()
+    entries.collect()
 }
 
 impl State {
@@ -118,55 +118,61 @@ impl State {
     pub(crate) fn apply_rest(&mut self, record: &MetadataRecord) {
         let all = &mut self.metadata;
         match record {
-            MetadataRecord::RegisterController(it) => {
+            MetadataRecord::RegisterController(record) => {
                 self.controllers
-                    .insert(NodeId(it.controller_id), supported(it));
+                    .insert(NodeId(record.controller_id), supported(record));
             }
-            MetadataRecord::UnregisterController(it) => {
-                self.controllers.remove(&NodeId(it.controller_id));
+            MetadataRecord::UnregisterController(record) => {
+                self.controllers.remove(&NodeId(record.controller_id));
             }
-            MetadataRecord::RegisterBroker(it) => {
-                all.brokers.insert(it.broker_id, Broker::of(it));
+            MetadataRecord::RegisterBroker(record) => {
+                all.brokers.insert(record.broker_id, Broker::of(record));
             }
-            MetadataRecord::UnregisterBroker(it) => _ = all.brokers.remove(&it.broker_id),
-            MetadataRecord::FenceBroker(it) => self.fence(it.id, true),
-            MetadataRecord::UnfenceBroker(it) => self.fence(it.id, false),
-            MetadataRecord::BrokerRegistrationChange(it) => _ = self.change_broker(it),
-            MetadataRecord::Partition(it) => {
-                let at = self.names.get(&it.topic_id).cloned();
+            MetadataRecord::UnregisterBroker(record) => _ = all.brokers.remove(&record.broker_id),
+            MetadataRecord::FenceBroker(record) => self.fence(record.id, true),
+            MetadataRecord::UnfenceBroker(record) => self.fence(record.id, false),
+            MetadataRecord::BrokerRegistrationChange(record) => _ = self.change_broker(record),
+            MetadataRecord::Partition(record) => {
+                let at = self.names.get(&record.topic_id).cloned();
                 all.partitions
-                    .extend(at.map(|topic| ((topic, it.partition_id), Partition::of(it))));
+                    .extend(at.map(|topic| ((topic, record.partition_id), Partition::of(record))));
             }
-            MetadataRecord::PartitionChange(it) => _ = self.change_partition(it),
-            MetadataRecord::ClearElr(it) => {
-                all.clear_elr(Some(&*it.topic_name).filter(|name| !name.is_empty()));
+            MetadataRecord::PartitionChange(record) => _ = self.change_partition(record),
+            MetadataRecord::ClearElr(record) => {
+                all.clear_elr(Some(&*record.topic_name).filter(|name| !name.is_empty()));
             }
-            MetadataRecord::AccessControlEntry(it) => {
-                self.acls.insert(it.id, metadata::acl(it));
-                *all.acls.entry(metadata::acl(it)).or_default() += 1;
+            MetadataRecord::AccessControlEntry(record) => {
+                self.acls.insert(record.id, metadata::acl(record));
+                *all.acls.entry(metadata::acl(record)).or_default() += 1;
             }
-            MetadataRecord::RemoveAccessControlEntry(it) => {
-                let acl = self.acls.remove(&it.id);
+            MetadataRecord::RemoveAccessControlEntry(record) => {
+                let acl = self.acls.remove(&record.id);
                 if let Some(count) = acl.and_then(|acl| all.acls.get_mut(&acl)) {
                     *count -= 1;
                 }
                 all.acls.retain(|_, count| *count > 0);
             }
-            MetadataRecord::ClientQuota(it) => {
-                let parts = it.entity.iter();
+            MetadataRecord::ClientQuota(record) => {
+                let parts = record.entity.iter();
                 let entity = parts.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
-                let at = (entity.collect(), it.key.clone());
+                let at = (entity.collect(), record.key.clone());
                 all.quotas.remove(&at);
-                all.quotas.extend((!it.remove).then_some((at, it.value)));
+                all.quotas
+                    .extend((!record.remove).then_some((at, record.value)));
             }
-            MetadataRecord::UserScramCredential(it) => {
+            MetadataRecord::UserScramCredential(record) => {
+                all.credentials.insert(
+                    (record.name.clone(), record.mechanism),
+                    Credential::of(record),
+                );
+            }
+            MetadataRecord::RemoveUserScramCredential(record) => {
                 all.credentials
-                    .insert((it.name.clone(), it.mechanism), Credential::of(it));
+                    .remove(&(record.name.clone(), record.mechanism));
             }
-            MetadataRecord::RemoveUserScramCredential(it) => {
-                all.credentials.remove(&(it.name.clone(), it.mechanism));
+            MetadataRecord::ProducerIds(record) => {
+                all.next_producer_id = record.next_producer_id.max(0)
             }
-            MetadataRecord::ProducerIds(it) => all.next_producer_id = it.next_producer_id.max(0),
             _ => {}
         }
     }
@@ -249,11 +255,11 @@ impl State {
         levels.extend(
             features
                 .metadata_version()
-                .map(|it| (METADATA_VERSION, it.0)),
+                .map(|version| (METADATA_VERSION, version.0)),
         );
         let controllers = image.cluster().controllers();
         let controllers: BTreeMap<_, _> = controllers
-            .map(|it| (NodeId(it.controller_id), supported(it)))
+            .map(|controller| (NodeId(controller.controller_id), supported(controller)))
             .collect();
         if !self.finalized().eq(levels) {
             Some("the finalized features differ from the model's".to_owned())

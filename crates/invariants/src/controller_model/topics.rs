@@ -71,21 +71,21 @@ impl Step<'_> {
             .image
             .cluster()
             .brokers()
-            .any(|it| it.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
+            .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
         let shuts_down = |id: &i32| {
             self.sessions
                 .get(id)
-                .is_some_and(|it| it.shutdown.is_some())
+                .is_some_and(|session| session.shutdown.is_some())
         };
         let usable: BTreeMap<_, _> = self
             .before
             .brokers
             .iter()
-            .filter(|(id, it)| !shuts_down(id) && !it.is_cordoned())
+            .filter(|(id, broker)| !shuts_down(id) && !broker.is_cordoned())
             .collect();
         let unfenced: Vec<i32> = usable
             .iter()
-            .filter(|(_, it)| !it.is_fenced)
+            .filter(|(_, broker)| !broker.is_fenced)
             .map(|(id, _)| **id)
             .collect();
         require(
@@ -106,7 +106,7 @@ impl Step<'_> {
             self.actual
                 .partitions
                 .get(&(topic.to_owned(), number))
-                .map(|it| it.replicas.clone())
+                .map(|partition| partition.replicas.clone())
         });
         let placed: Assignments = placed
             .collect::<Option<_>>()
@@ -239,7 +239,7 @@ impl Step<'_> {
         let factors: Vec<usize> = self
             .before
             .partitions_of(&request.topic)
-            .map(|it| it.replicas.len())
+            .map(|partition| partition.replicas.len())
             .collect();
         let factor = *factors.first().ok_or(ErrorCode::UnknownTopicOrPartition)?;
         let numbers = factors.len() as i32..request.count;

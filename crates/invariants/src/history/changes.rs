@@ -100,11 +100,17 @@ impl Changes {
 
     /// Checks that the last commit of this change can have a cause other than a refused request.
     fn check_cause(&self, change: &AdminChange) -> Result<(), Breach> {
-        let at = self.committed.iter().rposition(|one| one == change);
+        let at = self
+            .committed
+            .iter()
+            .rposition(|committed| committed == change);
         let mut refused = self.refused.iter();
-        let was_refused = refused.any(|(one, since)| one == change && Some(*since) <= at);
+        let was_refused = refused.any(|(refused, since)| refused == change && Some(*since) <= at);
         let mut open = self.open.values();
-        if !was_refused || self.possible.contains(change) || open.any(|it| it.change == *change) {
+        if !was_refused
+            || self.possible.contains(change)
+            || open.any(|request| request.change == *change)
+        {
             return Ok(());
         }
         if let AdminChange::SetTopicConfig(topic, key, _) = change

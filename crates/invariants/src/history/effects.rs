@@ -68,8 +68,9 @@ impl Effects {
             self.unchecked.push(number);
         }
         let overlapped = std::mem::replace(&mut self.open, open);
-        let overlapped = overlapped.filter(|it| Sessions::depend_on(&it.request));
-        self.unchecked.extend(overlapped.map(|it| it.number));
+        let overlapped = overlapped.filter(|request| Sessions::depend_on(&request.request));
+        self.unchecked
+            .extend(overlapped.map(|request| request.number));
     }
 
     fn received(
@@ -79,10 +80,14 @@ impl Effects {
         (is_lost, highest_epoch): (bool, i32),
     ) -> Result<(), Breach> {
         let open = self.open.take_if(|open| open.number == number);
-        let changes_sessions = self.unchecked.extract_if(.., |it| *it == number).count() > 0
+        let changes_sessions = self
+            .unchecked
+            .extract_if(.., |other| *other == number)
+            .count()
+            > 0
             || open
                 .as_ref()
-                .is_some_and(|it| Sessions::depend_on(&it.request));
+                .is_some_and(|request| Sessions::depend_on(&request.request));
         let verdict = open
             .zip(reply)
             .map(|(open, reply)| self.verdict(&open, reply));

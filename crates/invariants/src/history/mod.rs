@@ -58,7 +58,7 @@ impl History {
 
     /// Those of LIN-2 and LIN-3 that have compared a response with the model.
     pub(crate) fn checked_stricter(&self) -> impl Iterator<Item = StrictProperty> {
-        let each = self.stricter.iter().flat_map(|stricter| {
+        let properties = self.stricter.iter().flat_map(|stricter| {
             [
                 stricter
                     .responses
@@ -68,13 +68,15 @@ impl History {
                 (stricter.effects.checked > 0).then_some(StrictProperty::EffectsMatch),
             ]
         });
-        each.flatten()
+        properties.flatten()
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many there were.
     pub(crate) fn exact_checks(&self) -> (u64, u64) {
         let stricter = self.stricter.as_ref();
-        stricter.map_or((0, 0), |it| (it.effects.checked, it.effects.sent))
+        stricter.map_or((0, 0), |checks| {
+            (checks.effects.checked, checks.effects.sent)
+        })
     }
 
     #[inline]
@@ -142,7 +144,7 @@ impl History {
                 stricter.responses.reached(&self.model.state);
             }
         }
-        for record in batch.metadata().iter().map(|one| &one.record) {
+        for record in batch.metadata().iter().map(|entry| &entry.record) {
             if matches!(record, MetadataRecord::NoOp(_)) {
                 continue;
             }

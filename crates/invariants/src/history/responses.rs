@@ -199,9 +199,9 @@ impl Responses {
             } => {
                 self.concurrent_configs = self.open_configs.values().flatten().cloned().collect();
                 self.static_min_isr.insert(server.min_insync_replicas);
-                let each = levels.into_iter();
+                let entries = levels.into_iter();
                 self.requested
-                    .extend(each.map(|(name, level)| AdminChange::SetFeature(name, level)));
+                    .extend(entries.map(|(name, level)| AdminChange::SetFeature(name, level)));
             }
             Request::UnregisterController(id) | Request::RegisterBroker { id, .. } => {
                 *self.registrations.entry(id).or_default() += 1;
@@ -327,8 +327,8 @@ impl Responses {
         }
         self.needs_no_request =
             model.state.level(METADATA_VERSION) == 0 || Some(self.epoch) < self.first_epoch;
-        let enables_elr = batch.metadata().iter().any(|one| {
-            matches!(&one.record, MetadataRecord::FeatureLevel(it) if it.name == ELR && it.feature_level > 0)
+        let enables_elr = batch.metadata().iter().any(|entry| {
+            matches!(&entry.record, MetadataRecord::FeatureLevel(feature) if feature.name == ELR && feature.feature_level > 0)
         });
         let is_upgrade = enables_elr && !self.needs_no_request && !model.is_in_transaction();
         self.before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
@@ -352,12 +352,14 @@ impl Responses {
             return Ok(());
         }
         // These texts are frozen, because run hashes cover them.
-        let change = match (record, change.filter(|it| !self.was_requested(it))) {
+        let change = match (record, change.filter(|change| !self.was_requested(change))) {
             _ if self.needs_no_request || model.is_in_transaction() => return Ok(()),
-            (MetadataRecord::UnregisterController(it), _)
-                if !self.registrations.contains_key(&NodeId(it.controller_id)) =>
+            (MetadataRecord::UnregisterController(change), _)
+                if !self
+                    .registrations
+                    .contains_key(&NodeId(change.controller_id)) =>
             {
-                format!("Unregistration(NodeId({}))", it.controller_id)
+                format!("Unregistration(NodeId({}))", change.controller_id)
             }
             (_, Some(AdminChange::SetFeature(name, level))) => {
                 format!("Feature(\"{name}\", {level})")

@@ -63,7 +63,7 @@ impl Checker for NoBusyLoop {
         compared: &mut Compared,
     ) -> Result<(), Breach> {
         match *seen {
-            // Every event is counted, and only too many of them cause an inspection of the pace.
+            // Every event counts as checked, although the event rate is inspected only when it is high.
             Inspection::Event { .. } => {
                 compared.mark();
                 Ok(())

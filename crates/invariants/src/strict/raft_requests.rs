@@ -175,22 +175,27 @@ mod tests {
         };
         let symptom = |mut request: HandledRequest, error| {
             request.error = Some(error);
-            check(&request, follower()).err().map(|it| it.symptom())
+            check(&request, follower())
+                .err()
+                .map(|breach| breach.symptom())
         };
-        let valid = with(|it| it.receiver = Some(follower().key));
+        let valid = with(|request| request.receiver = Some(follower().key));
         assert_eq!(symptom(valid, Errors::NONE), None);
         for (request, error) in [
-            (with(|it| it.is_of_other_cluster = true), DECIDED[0]),
+            (
+                with(|request| request.is_of_other_cluster = true),
+                DECIDED[0],
+            ),
             (request(ApiKey::EndQuorumEpoch, 4), DECIDED[1]),
             (request(ApiKey::Fetch, 6), DECIDED[2]),
             (request(ApiKey::FetchSnapshot, 5), DECIDED[3]),
             (
-                with(|it| it.receiver = Some(ReplicaKey::new(NodeId(2), DIRECTORY))),
+                with(|request| request.receiver = Some(ReplicaKey::new(NodeId(2), DIRECTORY))),
                 DECIDED[4],
             ),
             (
-                with(|it| {
-                    it.receiver = Some(ReplicaKey::new(NodeId(1), Uuid::from_bytes([2; 16])));
+                with(|request| {
+                    request.receiver = Some(ReplicaKey::new(NodeId(1), Uuid::from_bytes([2; 16])));
                 }),
                 DECIDED[4],
             ),

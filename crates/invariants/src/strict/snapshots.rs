@@ -75,7 +75,7 @@ impl Checker for SnapshotsAreUsed {
             && node.log_end_offset() > 0
             && node.log_start_offset() == 0
             && let Some(leader) = node.leader().filter(|leader| *leader != id)
-            && let Some(since) = self.0.get(&leader).and_then(|it| it.snapshot_since)
+            && let Some(since) = self.0.get(&leader).and_then(|reader| reader.snapshot_since)
             && since < started
         {
             return Err(Breach::ReplicaSkipsSnapshot { leader });

@@ -51,7 +51,7 @@ pub enum ClientAction {
         key: Spanned<String>,
         value: Spanned<String>,
     },
-    /// `broker-heartbeat ID`: a broker registers, or, if it is registered, says that it lives.
+    /// `broker-heartbeat ID`: registers a broker, or sends its heartbeat if it is registered.
     BrokerHeartbeat(NodeId),
     /// `start-broker ID [on RELEASE]`: simulates a broker that has no node from its registration. Without a release it has the
     /// registered features, and if it is unfenced, it continues as the registered process.
@@ -60,7 +60,7 @@ pub enum ClientAction {
     StopBroker(NodeId),
     /// `describe-features NODE`: the finalized features according to any node.
     DescribeFeatures(Spanned<NodeSelector>),
-    /// `meet-bug`: the active controller meets an unexpected error.
+    /// `inject-error`, also spelled `meet-bug`: the active controller throws an unexpected exception.
     MeetBug,
     /// `describe-quorum`: the state of the quorum according to the leader.
     DescribeQuorum,

@@ -46,7 +46,7 @@ pub enum Declaration {
     Without(Spanned<String>),
     /// `random delays`: the seed draws a delay for each message.
     RandomDelays,
-    /// `small appends 2`: controllers append a transaction in batches of so many records.
+    /// `small appends 2`: controllers append a transaction in batches of this many records.
     SmallAppends(u32),
     /// `wire on`: every message is encoded and decoded.
     Wire(Wire),

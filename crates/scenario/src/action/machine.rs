@@ -3,10 +3,10 @@ use determinism::Time;
 use super::Nodes;
 use disk::DiskState;
 
-/// A change of a machine itself. Its process goes on.
+/// A change to a machine's clock or disk while its process keeps running.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MachineAction {
-    /// `clock NODES …`: the wall clock is wrong from now on. The monotonic clock never is.
+    /// `clock NODES …`: skews the wall clock. The monotonic clock is not affected.
     Clock(Nodes, ClockChange),
     /// `disk NODES …`: from now on, the whole disk is in this state.
     Disk(Nodes, DiskState),
@@ -15,15 +15,15 @@ pub enum MachineAction {
 /// What happens to a wall clock.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ClockChange {
-    /// `forward 3s`: the clock jumps.
+    /// `forward 3s`: the clock jumps forward.
     Forward(Time),
-    /// `back 3s`: the clock shows the last seconds again.
+    /// `back 3s`: the clock jumps back.
     Back(Time),
-    /// `gains 20ms`: so much in every second.
+    /// `gains 20ms`: the clock runs fast by this much per second.
     Gains(Time),
-    /// `loses 20ms`: so much in every second.
+    /// `loses 20ms`: the clock runs slow by this much per second.
     Loses(Time),
-    /// `steady`: the clock has the pace of the monotonic clock again. It does not jump.
+    /// `steady`: the clock stops drifting, and keeps its current offset.
     Steady,
 }
 

@@ -123,8 +123,8 @@ pub enum WrongEpoch {
     NewLeader,
     OldPartition,
     NewPartition,
-    /// That of the sender's registration.
+    /// The broker epoch of the sender.
     OldBroker,
-    /// That of the registration of the last replica in the ISR.
+    /// The broker epoch of the last replica in the ISR.
     OldReplica,
 }

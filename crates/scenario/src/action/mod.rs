@@ -33,7 +33,7 @@ pub enum Action {
     Disk(DiskAction),
     Process(ProcessAction),
     Network(NetworkAction),
-    /// A change of a machine under its process.
+    /// A change to a machine's clock or disk while its process keeps running.
     Machine(MachineAction),
     /// A request of an administrator to the leader.
     Client(ClientAction),

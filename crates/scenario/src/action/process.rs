@@ -16,8 +16,7 @@ pub enum ProcessAction {
     /// `crash NODES at OPERATION [K] of FILE`, `crash NODES at operation K`: the process dies just before this
     /// operation.
     CrashAt(Nodes, DiskPoint),
-    /// `fail NODES at OPERATION [K] of FILE`, …: the file system returns an error instead of this operation. The process goes on
-    /// as far as Kafka lets it.
+    /// `fail NODES at OPERATION [K] of FILE`, …: this operation returns an I/O error, which the process handles as Kafka does.
     FailAt(Nodes, DiskPoint),
     /// `ignore NODES at sync [K] of FILE`: this sync succeeds, and does nothing. The same for `sync-directory`.
     Ignore(Nodes, DiskPoint),
@@ -25,7 +24,7 @@ pub enum ProcessAction {
     Flip {
         nodes: Nodes,
         at: DiskPoint,
-        /// The number of the bit, counted from 0; after the last bit, the count goes on at the first.
+        /// The index of the bit, modulo the number of bits read.
         bit: u64,
     },
     /// `disarm NODES`: cancels every fault that is planned at a disk operation.

@@ -140,11 +140,11 @@ const CASES: &[(&str, &str)] = &[
 ];
 
 #[test]
-fn each_problem_says_where_what_and_what_instead() {
-    for (text, said) in CASES {
+fn each_error_has_a_position_a_message_and_a_hint() {
+    for (text, expected) in CASES {
         assert_eq!(
             &problem(&format!("controllers 1 2\n{text}\n")),
-            said,
+            expected,
             "{text}"
         );
     }
@@ -163,9 +163,9 @@ fn output_without_a_command_and_a_world_without_controllers() {
 }
 
 #[test]
-fn an_unknown_quirk() {
-    let said = problem("controllers 1\nwithout KAFKA-20838\n");
-    assert!(said.starts_with("s:2:9: unknown bug `KAFKA-20838`: did you mean KAFKA-20839?"));
+fn an_unknown_bug_is_rejected() {
+    let message = problem("controllers 1\nwithout KAFKA-20838\n");
+    assert!(message.starts_with("s:2:9: unknown bug `KAFKA-20838`: did you mean KAFKA-20839?"));
 }
 
 #[test]

@@ -196,7 +196,7 @@ fn machine() -> Made<MachineAction> {
     ];
     prop_oneof![
         (nodes(), change).prop_map(|(nodes, change)| MachineAction::Clock(nodes, change)),
-        (nodes(), condition).prop_map(|(nodes, one)| MachineAction::Disk(nodes, one)),
+        (nodes(), condition).prop_map(|(nodes, state)| MachineAction::Disk(nodes, state)),
     ]
     .boxed()
 }

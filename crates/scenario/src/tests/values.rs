@@ -29,7 +29,10 @@ fn any_value_is_one_word_that_is_read_back_and_masked_whole() {
         assert!(!line.contains(['\n', '\r']), "{line:?}");
         let scenario = parse(&format!("{line}\nrun 1s\n")).expect(&line);
         assert_eq!(
-            scenario.statements().next().map(|one| &one.command.value),
+            scenario
+                .statements()
+                .next()
+                .map(|statement| &statement.command.value),
             Some(&command)
         );
         let masked = without_secrets(&line);

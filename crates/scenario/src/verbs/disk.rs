@@ -35,7 +35,7 @@ fn whole_disks(input: &mut Input<'_>) -> Parsed<DiskAction> {
         .map(|(node, path, into)| DiskAction::Load {
             node,
             path,
-            into: into.map(|it| it.value),
+            into: into.map(|directory| directory.value),
         }),
         after("wipe", nodes).map(DiskAction::Wipe),
         after("swap", (node_number, node_number)).map(|(a, b)| DiskAction::Swap(a, b)),

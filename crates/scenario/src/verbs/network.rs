@@ -194,7 +194,7 @@ fn which(input: &mut Input<'_>) -> Parsed<Which> {
 }
 
 impl MessageKind {
-    /// The word of the language.
+    /// The keyword in scenarios.
     pub fn name(self) -> &'static str {
         MESSAGE_KINDS
             .iter()

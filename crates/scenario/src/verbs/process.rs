@@ -32,10 +32,10 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
 
 /// Parses a command of this group.
 pub(crate) fn process(input: &mut Input<'_>) -> Parsed<ProcessAction> {
-    alt((lives, faults)).parse_next(input)
+    alt((lifecycle, faults)).parse_next(input)
 }
 
-fn lives(input: &mut Input<'_>) -> Parsed<ProcessAction> {
+fn lifecycle(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     alt((
         after("start", (nodes, on)).map(|(nodes, on)| ProcessAction::Start(nodes, on)),
         after("stop", (nodes, opt(after("within", time))))

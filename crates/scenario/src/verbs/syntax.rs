@@ -105,7 +105,7 @@ pub enum Demand {
 }
 
 impl Demand {
-    /// Its word with a space, if it has one.
+    /// The keyword followed by a space; empty for the default.
     pub fn prefix(self) -> &'static str {
         match self {
             Demand::Effect => "",

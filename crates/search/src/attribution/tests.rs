@@ -13,7 +13,7 @@ fn run(symptoms: &[Symptom], events: u64) -> Evidence {
     Evidence {
         failures: symptoms
             .iter()
-            .map(|one| (failure(one), Time::from_secs(5)))
+            .map(|symptom| (failure(symptom), Time::from_secs(5)))
             .collect(),
         events: Some(events),
         stuck_at: None,
@@ -74,7 +74,11 @@ impl Subject for Scripted {
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let has = |id: &str| {
-            self.bugs.iter().chain(&self.mutants).any(|it| *it == id) && !without.contains(&id)
+            self.bugs
+                .iter()
+                .chain(&self.mutants)
+                .any(|other| *other == id)
+                && !without.contains(&id)
         };
         let own = (self.shows)(&has);
         let symptom = if schedule.is_none() || self.recurs {

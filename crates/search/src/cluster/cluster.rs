@@ -4,7 +4,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::Release;
 
-use super::custom_invariant::CustomInvariant;
+use super::custom_invariant::BoxedInvariant;
 use super::director::{Director, Supervision};
 use engine::run::Run;
 use invariants::Skip;
@@ -41,9 +41,10 @@ impl Cluster {
     }
 
     /// Checks a copy of each of these invariants from now on.
-    pub fn add_invariants(&mut self, invariants: &[&dyn invariants::OwnInvariant]) {
+    pub fn add_invariants(&mut self, invariants: &[&dyn invariants::CustomInvariant]) {
         for invariant in invariants {
-            self.run.add_invariant(CustomInvariant(invariant.copied()));
+            self.run
+                .add_invariant(BoxedInvariant(invariant.clone_box()));
         }
     }
 
@@ -138,7 +139,7 @@ impl Cluster {
 
     /// Records a declaration. The caller makes the corresponding change.
     pub fn note(&mut self, declaration: Declaration) {
-        self.run.take_in(&declaration);
+        self.run.record_declaration(&declaration);
         self.director.record(Command::Declaration(declaration));
     }
 
@@ -163,8 +164,8 @@ impl Cluster {
     }
 
     /// Allows the supervisor to restart a node.
-    pub(crate) fn let_go(&mut self, id: NodeId, after: Time) {
-        self.director.let_go(self.run.now() + after, id);
+    pub(crate) fn allow_restart(&mut self, id: NodeId, after: Time) {
+        self.director.allow_restart(self.run.now() + after, id);
     }
 
     /// Compares all metadata with the reference model, and records that in the script.

@@ -1,10 +1,10 @@
-use invariants::{Invariant, Observation, OwnInvariant, logs::Logs};
+use invariants::{CustomInvariant, Invariant, Observation, logs::Logs};
 
 /// Wraps a type-erased copy of one of the caller's invariants.
 #[derive(Clone, Debug)]
-pub(super) struct CustomInvariant(pub(super) Box<dyn OwnInvariant>);
+pub(super) struct BoxedInvariant(pub(super) Box<dyn CustomInvariant>);
 
-impl Invariant for CustomInvariant {
+impl Invariant for BoxedInvariant {
     fn id(&self) -> &'static str {
         self.0.id()
     }

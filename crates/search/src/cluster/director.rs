@@ -148,7 +148,7 @@ impl Director {
     }
 
     /// Allows the supervisor to start a node again.
-    pub fn let_go(&mut self, at: Time, id: NodeId) {
+    pub fn allow_restart(&mut self, at: Time, id: NodeId) {
         self.held_down.remove(&id);
         self.start_at(at, id);
     }
@@ -160,7 +160,7 @@ impl Director {
     }
 
     /// Enables faults only at the moments when a node reaches a new stage.
-    pub fn begin_strikes(&mut self, faults: Faults) {
+    pub fn begin_stage_faults(&mut self, faults: Faults) {
         self.faults = Some(faults);
     }
 
@@ -269,7 +269,7 @@ impl Director {
     pub(super) fn apply(&mut self, run: &mut Run, action: &Action) {
         let done = run.perform(action, &(0..0));
         done.expect("a director performs only valid actions");
-        run.take_said();
+        run.take_output();
         if let Action::Process(ProcessAction::Pause(..)) = action {
             self.pauses += u64::from(run.world().machines().any(Machine::is_paused));
         }

@@ -8,7 +8,7 @@ use super::fault_kind::{DRAWN_KINDS, FaultKind, KINDS, UnknownFault, kind_named,
 
 /// When faults happen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Strikes {
+pub enum FaultTiming {
     /// At random times, and also shortly after a node became leader or its controller became active.
     AtStages,
     /// At random times.
@@ -30,7 +30,7 @@ pub struct Faults {
     pub(super) kinds: Vec<(FaultKind, &'static str)>,
     /// Maximum time between two faults.
     pause_ms: u64,
-    strikes: Strikes,
+    strikes: FaultTiming,
     /// Nodes that can lose unsynced data; they are a minority. On these nodes, no process crashes between an append to the log and
     /// its sync. The next process would treat the unsynced batch as durable, as Kafka does, and a power loss would then remove it.
     pub(super) fragile: BTreeSet<NodeId>,
@@ -44,7 +44,7 @@ pub struct FaultPlan {
     /// A kind that is listed twice is drawn twice as often.
     kinds: Vec<(FaultKind, &'static str)>,
     pause_ms: u64,
-    strikes: Strikes,
+    strikes: FaultTiming,
     contract: FaultContract,
 }
 
@@ -53,7 +53,7 @@ impl FaultPlan {
     pub(crate) fn new(
         weights: &BTreeMap<String, u32>,
         pause_ms: u64,
-        strikes: Strikes,
+        strikes: FaultTiming,
         contract: FaultContract,
     ) -> Result<Self, UnknownFault> {
         let mut kinds = Vec::new();
@@ -74,7 +74,7 @@ impl FaultPlan {
 impl Faults {
     /// First draws which kinds of faults are possible at all. A run with only a few kinds explores each of them more
     /// thoroughly.
-    pub(crate) fn drawn(mut rng: Rng, mut ids: Vec<NodeId>, strikes: Strikes) -> Self {
+    pub(crate) fn drawn(mut rng: Rng, mut ids: Vec<NodeId>, strikes: FaultTiming) -> Self {
         let mut kinds = KINDS[..DRAWN_KINDS].to_vec();
         kinds.retain(|_| rng.chance(1, 2));
         rng.shuffle(&mut ids);
@@ -85,8 +85,8 @@ impl Faults {
             .pick(&[300, 1_500, 4_000])
             .expect("there are three paces");
         let strikes = match strikes {
-            Strikes::AtStages if rng.chance(3, 4) => Strikes::AtStages,
-            _ => Strikes::AtAnyTime,
+            FaultTiming::AtStages if rng.chance(3, 4) => FaultTiming::AtStages,
+            _ => FaultTiming::AtAnyTime,
         };
         Faults {
             kinds,
@@ -129,7 +129,12 @@ impl Faults {
             .iter()
             .map(|(name, weight)| ((*name).to_owned(), *weight))
             .collect();
-        let plan = FaultPlan::new(&weights, pause_ms, Strikes::AtStages, FaultContract::Kept);
+        let plan = FaultPlan::new(
+            &weights,
+            pause_ms,
+            FaultTiming::AtStages,
+            FaultContract::Kept,
+        );
         Faults::planned(
             rng,
             ids,
@@ -154,7 +159,7 @@ impl Faults {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
             pause_ms: u64::MAX,
-            strikes: Strikes::AtStages,
+            strikes: FaultTiming::AtStages,
             fragile: BTreeSet::new(),
             contract: FaultContract::Kept,
             rng,
@@ -195,7 +200,7 @@ impl Faults {
 
     /// A node has just become leader or active. Returns the delay of a fault for it, if there is one.
     pub(crate) fn stage_reached(&mut self) -> Option<Time> {
-        let strikes = self.strikes == Strikes::AtStages && self.rng.chance(1, 2);
+        let strikes = self.strikes == FaultTiming::AtStages && self.rng.chance(1, 2);
         strikes.then(|| Time::from_micros(self.rng.below(40_000)))
     }
 }
@@ -208,7 +213,7 @@ impl fmt::Display for Faults {
             [] => f.write_str("no faults"),
             names => {
                 write!(f, "faults: {}", names.join(", "))?;
-                if self.strikes == Strikes::AtStages {
+                if self.strikes == FaultTiming::AtStages {
                     f.write_str("; some come just after an election or an activation")?;
                 }
                 match self.contract {
@@ -232,7 +237,7 @@ mod tests {
         FaultPlan::new(
             &weights.into(),
             1_000,
-            Strikes::AtStages,
+            FaultTiming::AtStages,
             FaultContract::Kept,
         )
     }

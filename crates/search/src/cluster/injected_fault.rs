@@ -189,25 +189,25 @@ impl Drawn {
 
     fn of_network(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
         let (id, other) = (self.id, self.other?);
-        let (this, that) = (|| selector(id), || selector(other));
+        let (target, peer) = (|| selector(id), || selector(other));
         let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
             let directions = [link(id, other), link(other, id)];
-            let restore = NetworkAction::Mend(this(), that());
+            let restore = NetworkAction::Mend(target(), peer());
             let now = directions.map(|direction| Action::from(action(direction)));
             (now.to_vec(), vec![restore.into()])
         };
         let actions = match kind {
-            FaultKind::BrokenConnections => only(NetworkAction::Break(this(), that())),
+            FaultKind::BrokenConnections => only(NetworkAction::Break(target(), peer())),
             FaultKind::Cut if self.coin => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
                 vec![NetworkAction::MendOneWay(link(id, other)).into()],
             ),
             FaultKind::Cut => (
-                vec![NetworkAction::Cut(this(), that()).into()],
-                vec![NetworkAction::Mend(this(), that()).into()],
+                vec![NetworkAction::Cut(target(), peer()).into()],
+                vec![NetworkAction::Mend(target(), peer()).into()],
             ),
             FaultKind::Isolate => {
-                let restore = |other: &NodeId| NetworkAction::Mend(this(), selector(*other));
+                let restore = |other: &NodeId| NetworkAction::Mend(target(), selector(*other));
                 let restores = self.others.iter().map(restore).map(Action::from);
                 let isolate = NetworkAction::Isolate(Nodes::one(id));
                 (vec![isolate.into()], restores.collect())
@@ -215,15 +215,15 @@ impl Drawn {
             FaultKind::DnsError => {
                 let resolve = |to| {
                     Action::from(NetworkAction::Resolve {
-                        name: that(),
+                        name: peer(),
                         to,
                         on: Some(Nodes::one(id)),
                     })
                 };
                 let wrong = rng.pick(&self.others).copied().map(selector);
                 let wrong =
-                    wrong.filter(|wrong| self.coin && self.may_misroute && *wrong != that());
-                (vec![resolve(wrong)], vec![resolve(Some(that()))])
+                    wrong.filter(|wrong| self.coin && self.may_misroute && *wrong != peer());
+                (vec![resolve(wrong)], vec![resolve(Some(peer()))])
             }
             FaultKind::Slow => {
                 let by = Time::from_millis(50 * (1 + self.many));

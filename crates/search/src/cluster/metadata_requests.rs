@@ -75,7 +75,7 @@ impl<'a> MetadataRequests<'a> {
     /// The kinds of requests that [`Self::drawn`] knows.
     pub(crate) const KINDS: u64 = 16;
     pub(crate) const TOPIC: u64 = 3;
-    /// The kinds that do not play the part of a broker.
+    /// The kinds of requests that admin clients send, as opposed to brokers.
     pub(crate) const OF_ADMIN_CLIENTS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
     pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
@@ -165,7 +165,7 @@ impl<'a> MetadataRequests<'a> {
 
     fn replica(&mut self, of: Option<&PartitionRecord>) -> NodeId {
         let replica = of
-            .and_then(|it| self.rng.pick(&it.replicas))
+            .and_then(|partition| self.rng.pick(&partition.replicas))
             .filter(|_| self.rng.chance(9, 10));
         replica.map_or_else(|| self.broker(), |id| NodeId(*id))
     }
@@ -179,10 +179,16 @@ impl<'a> MetadataRequests<'a> {
             .image
             .topics()
             .iter()
-            .flat_map(|topic| topic.partitions().map(move |it| (topic.name(), it)))
+            .flat_map(|topic| {
+                topic
+                    .partitions()
+                    .map(move |partition| (topic.name(), partition))
+            })
             .collect();
         match self.rng.pick(&all).filter(|_| self.rng.chance(14, 15)) {
-            Some((name, it)) => ((*name).to_owned(), it.partition_id, Some(it)),
+            Some((name, partition)) => {
+                ((*name).to_owned(), partition.partition_id, Some(partition))
+            }
             None => (self.text(&TOPICS), self.pick(&[0, 9]), None),
         }
     }
@@ -199,7 +205,7 @@ impl<'a> MetadataRequests<'a> {
             .image
             .cluster()
             .broker(broker)
-            .is_some_and(|it| it.fenced);
+            .is_some_and(|broker| broker.fenced);
         ClientAction::Metadata(MetadataRequest::Heartbeat {
             broker,
             wish,
@@ -235,20 +241,20 @@ impl<'a> MetadataRequests<'a> {
 
     fn new_topic(&mut self) -> MetadataRequest {
         let (is_placed, factor) = (self.rng.chance(2, 3), self.pick(&[1, 2, 2, 3, 3, 3, 4]));
-        let odd = self.rng.below(24);
+        let variant = self.rng.below(24);
         MetadataRequest::CreateTopic {
             name: self.text(&TOPICS),
-            partitions: (is_placed || odd == 0).then(|| {
-                if odd == 1 {
+            partitions: (is_placed || variant == 0).then(|| {
+                if variant == 1 {
                     self.pick(&[0, 10_001])
                 } else {
                     self.pick(&[1, 2, 3, 6])
                 }
             }),
             replication_factor: is_placed.then(|| {
-                if odd == 2 {
+                if variant == 2 {
                     self.pick(&[-2, 0, 5])
-                } else if odd < 6 {
+                } else if variant < 6 {
                     -1
                 } else {
                     factor as i32
@@ -270,7 +276,7 @@ impl<'a> MetadataRequests<'a> {
             .image
             .topics()
             .named(&topic)
-            .map_or(0, |it| it.partitions().count() as i32);
+            .map_or(0, |topic| topic.partitions().count() as i32);
         let more = if current > 8 {
             0
         } else {
@@ -278,7 +284,7 @@ impl<'a> MetadataRequests<'a> {
         };
         let assigned = self.pick(&[0, 0, 0, more, more, 1]);
         let assignments = (0..assigned)
-            .map(|_| self.brokers(known.map_or(1, |it| it.replicas.len())))
+            .map(|_| self.brokers(known.map_or(1, |partition| partition.replicas.len())))
             .collect();
         MetadataRequest::CreatePartitions {
             topic,
@@ -295,30 +301,34 @@ impl<'a> MetadataRequests<'a> {
             self.image
                 .cluster()
                 .broker(NodeId(*id))
-                .is_some_and(|it| !it.fenced && !it.in_controlled_shutdown)
+                .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
         let keeps = self.rng.range(1, 4);
-        let members = known
-            .iter()
-            .flat_map(|it| it.replicas.iter().map(move |id| (*id, *id == it.leader)));
+        let members = known.iter().flat_map(|partition| {
+            partition
+                .replicas
+                .iter()
+                .map(move |id| (*id, *id == partition.leader))
+        });
         let members = members
             .filter(|(id, leads)| *leads || (is_in_service(id) && self.rng.chance(keeps, 4)));
         let mut isr: Vec<NodeId> = members.map(|(id, _)| NodeId(id)).collect();
-        let odd = self.rng.below(16);
-        if odd == 0 {
+        let variant = self.rng.below(16);
+        if variant == 0 {
             isr.clear();
         }
-        if isr.is_empty() || odd == 1 {
+        if isr.is_empty() || variant == 1 {
             isr.push(self.replica(known));
         }
         MetadataRequest::AlterPartition {
             topic,
             partition,
             isr,
-            is_recovering: odd == 2
-                || (odd > 10 && known.is_some_and(|it| it.leader_recovery_state != 0)),
-            sender: (odd == 3).then(|| self.replica(known)),
-            wrong_epoch: (odd == 4 || odd == 5).then(|| {
+            is_recovering: variant == 2
+                || (variant > 10
+                    && known.is_some_and(|partition| partition.leader_recovery_state != 0)),
+            sender: (variant == 3).then(|| self.replica(known)),
+            wrong_epoch: (variant == 4 || variant == 5).then(|| {
                 self.pick(&[
                     OldLeader,
                     NewLeader,
@@ -333,8 +343,9 @@ impl<'a> MetadataRequests<'a> {
 
     fn reassignment(&mut self) -> MetadataRequest {
         let (topic, partition, known) = self.partition();
-        let is_moving = known
-            .is_some_and(|it| !it.adding_replicas.is_empty() || !it.removing_replicas.is_empty());
+        let is_moving = known.is_some_and(|partition| {
+            !partition.adding_replicas.is_empty() || !partition.removing_replicas.is_empty()
+        });
         let count = self.pick(&[1, 2, 3, 3, 4]);
         let factor = self.pick(&[
             FactorChange::Allowed,

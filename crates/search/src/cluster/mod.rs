@@ -26,13 +26,16 @@ mod requests;
 mod sequential;
 mod shape;
 
+#[doc(hidden)]
+pub use crate::compat::Strikes;
 pub(crate) use administration::{Administration, add, leader_voters, non_voters, remove, supports};
 pub(crate) use clients::Clients;
 pub use cluster::Cluster;
+pub(crate) use director::Director;
 pub use director::Supervision;
 pub use fault_kind::{FAULT_ALIASES, UnknownFault, stored_fault};
 pub use faults::FaultContract;
-pub use faults::{FaultPlan, Faults, Strikes};
+pub use faults::{FaultPlan, FaultTiming, Faults};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub(crate) use metadata_requests::MetadataRequests;
 pub(crate) use requests::any_request;

@@ -149,7 +149,7 @@ impl ClusterShape {
     }
 
     fn may_join(&self, id: NodeId) -> bool {
-        let mut rules = self.nodes.iter().filter(|(one, _)| *one == id);
+        let mut rules = self.nodes.iter().filter(|(other, _)| *other == id);
         rules.any(|(_, rules)| rules.raft.auto_join == releases::raft::AutoJoin::Configurable)
     }
 
@@ -199,6 +199,6 @@ fn formatted(preamble: &[Command]) -> Run {
                 .expect("every release formats a plain configuration");
         }
     }
-    run.take_said();
+    run.take_output();
     run
 }

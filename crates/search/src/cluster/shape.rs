@@ -6,7 +6,7 @@ use records::NodeId;
 use releases::raft::VoterRecords;
 use releases::{Definitions, Release, Rules};
 
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use scenario::action::QuorumKind;
 
 /// The cluster of a seed: its quorum and the releases of its nodes.
@@ -32,7 +32,7 @@ pub struct ClusterShape {
     pub(super) auto_join: AutoJoin,
     /// Number of records in a batch of the bootstrap transaction, if it has several batches.
     pub(super) small_appends: Option<u32>,
-    pub(super) quirks: Quirks,
+    pub(super) quirks: BugOverrides,
     pub(super) seed: u64,
     /// The release whose tool formats the directories. Without it, the oldest release is used, so that all nodes can
     /// read the files.
@@ -77,7 +77,8 @@ const TRANSACTION_BUGS: [&str; 3] = [
     "FORGOTTEN-TRANSACTION",
 ];
 
-/// The metadata log stays in `/data`, which is the first of these, a later one, or none. The other names sort before and after it.
+/// Layouts of `log.dirs`. The metadata log stays in `/data`, which comes first, comes later, or is absent. The other names sort before
+/// and after it.
 const LOG_DIRS: [&str; 4] = ["/data,/logs", "/bulk,/data", "/logs", "/bulk,/logs"];
 
 /// The id of the first node that is only a broker.
@@ -94,7 +95,7 @@ pub(crate) fn has_segment_key(rules: &Rules) -> bool {
 
 /// Whether one of the releases lacks KIP-853, and thus dynamic quorums and controllers that are not voters.
 fn has_only_static_voters(rules: &[Rules]) -> bool {
-    let mut kinds = rules.iter().map(|one| one.raft.voter_records);
+    let mut kinds = rules.iter().map(|rules| rules.raft.voter_records);
     kinds.any(|kind| kind == VoterRecords::Unsupported)
 }
 
@@ -104,7 +105,7 @@ impl ClusterShape {
     pub(crate) fn drawn(
         seed: u64,
         sizes: &[u64],
-        (rules, quirks): (&[Rules], &Quirks),
+        (rules, quirks): (&[Rules], &BugOverrides),
         (quorum, voters): (Option<QuorumKind>, Option<u64>),
     ) -> Self {
         let mut rng = Rng::from_seed(seed).fork("shape");
@@ -153,9 +154,12 @@ impl ClusterShape {
             return;
         };
         let release = first.release;
-        let others: Vec<&Rules> = rules.iter().filter(|one| one.release != release).collect();
+        let others: Vec<&Rules> = rules
+            .iter()
+            .filter(|other| other.release != release)
+            .collect();
         let done =
-            self.nodes.len() == 1 || self.nodes.iter().any(|(_, one)| one.release != release);
+            self.nodes.len() == 1 || self.nodes.iter().any(|(_, other)| other.release != release);
         if done {
             return;
         }
@@ -188,7 +192,7 @@ impl ClusterShape {
             has_several_directories: false,
             auto_join: AutoJoin::Disabled,
             small_appends: None,
-            quirks: Quirks::default(),
+            quirks: BugOverrides::default(),
             seed,
             tool: None,
             release_version: None,
@@ -202,7 +206,7 @@ impl ClusterShape {
 
     /// Adds or removes known bugs in every release.
     #[must_use]
-    pub fn with_quirks(self, quirks: Quirks) -> Self {
+    pub fn with_quirks(self, quirks: BugOverrides) -> Self {
         ClusterShape { quirks, ..self }
     }
 
@@ -441,7 +445,8 @@ mod tests {
         let rules = [Release::V4_3_1, Release::V4_4_0.of_jars(1)].map(Release::rules);
         let (mut layouts, mut seeds) = (BTreeSet::new(), 0);
         for seed in 0..60 {
-            let shape = ClusterShape::drawn(seed, &[3], (&rules, &Quirks::default()), (None, None));
+            let shape =
+                ClusterShape::drawn(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
             for (id, directories) in shape.log_dirs() {
                 assert!(
                     shape

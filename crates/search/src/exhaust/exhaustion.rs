@@ -75,7 +75,7 @@ impl Exhaustion {
         let true_at_start = self
             .expectations
             .iter()
-            .take_while(|one| start.holds(&one.value))
+            .take_while(|expectation| start.holds(&expectation.value))
             .count();
         let Some(last) = unmet.filter(|at| *at < true_at_start).max() else {
             return;
@@ -84,7 +84,7 @@ impl Exhaustion {
         self.warnings.extend(
             self.expectations
                 .drain(..=last)
-                .map(|one| Problem::new(one.span, why)),
+                .map(|expectation| Problem::new(expectation.span, why)),
         );
     }
 
@@ -168,7 +168,7 @@ impl Exhaustion {
     /// Requires that the commands have their effects on the path without deviations, which ends in this state.
     fn check_effects(&mut self, mut state: State) -> Result<(), NoStart> {
         state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
-        let unfired = state.cluster.run.in_vain();
+        let unfired = state.cluster.run.unfired_faults();
         state
             .lines
             .close(&mut state.cluster.run, &self.expectations);
@@ -244,8 +244,8 @@ fn step(state: &mut State) {
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.
 fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
     let is_last = |line: &&ScenarioLine| match line {
-        ScenarioLine::Statement(one) => matches!(
-            one.command.value,
+        ScenarioLine::Statement(statement) => matches!(
+            statement.command.value,
             Command::Judging(Judging::Expect(_, None)) | Command::Looking(_)
         ),
         _ => true,
@@ -253,12 +253,14 @@ fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Cond
     let mut lines = scenario.lines.clone();
     let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_last).count());
     let expectations =
-        scenario::document::statements(&last).filter_map(|one| match &one.command.value {
-            Command::Judging(Judging::Expect(condition, _)) => Some(Spanned {
-                value: condition.clone(),
-                span: one.command.span.clone(),
-            }),
-            _ => None,
+        scenario::document::statements(&last).filter_map(|statement| {
+            match &statement.command.value {
+                Command::Judging(Judging::Expect(condition, _)) => Some(Spanned {
+                    value: condition.clone(),
+                    span: statement.command.span.clone(),
+                }),
+                _ => None,
+            }
         });
     (Scenario { lines }, expectations.collect())
 }

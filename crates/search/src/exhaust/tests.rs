@@ -180,7 +180,7 @@ fn a_scenario_that_gives_no_start_is_refused() {
 }
 
 #[test]
-fn a_fingerprint_tells_a_byte_on_disk_and_a_message_in_flight() {
+fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
     let of = |rest: &str| {
         let run = engine::playback::finished(
             &parse(&format!("{THREE}{rest}")).unwrap(),

@@ -18,7 +18,7 @@ use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
 use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
-use crate::timeouts::{NOTICE_TIME, time_to_show};
+use crate::timeouts::{NOTICE_TIME, detection_time};
 
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -102,7 +102,7 @@ impl Searched {
             .take()
             .into_iter()
             .chain(other.counterexample);
-        self.counterexample = both.min_by_key(|one| one.violation.at);
+        self.counterexample = both.min_by_key(|example| example.violation.at);
     }
 }
 
@@ -245,7 +245,7 @@ impl Walk<'_> {
             (next.budget, next.since) = (next.budget.less(deviation.kind, deviation.cost), now);
             next.deviations
                 .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
-            // An action without a point in the next instant has its effect now, and can change that instant for all.
+            // An action that is not tied to a point in the next instant takes effect now, and can change that instant on every node.
             let is_armed = next.cluster.run.world().hash() == state.cluster.run.world().hash();
             let commuting = done
                 .iter()
@@ -365,7 +365,7 @@ impl Walk<'_> {
             && self.has_settled(&state)
         {
             // A broker that has stopped its heartbeats stays unfenced until its session expires.
-            let expired = state.cluster.run.now() + time_to_show(&state.cluster.run);
+            let expired = state.cluster.run.now() + detection_time(&state.cluster.run);
             state.advance(expired, |_| false);
             state.advance(expired + LIVENESS_BOUND, |run| run.holds(unfenced));
             deadline = self.settle(&mut state);

@@ -2,23 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use determinism::Time;
-use releases::Release;
-
-use super::exploration::Exploration;
-use super::outcome::SeedOutcome;
-use crate::Failure;
-
-/// A change shifts the timing of a run, so a failure that only one side has is looked for on the other in this many more schedules.
+/// A code change shifts the timing, so a failure of only one build is searched for in this many more schedules of the other.
 pub const OTHER_SCHEDULES: u64 = 4;
 
 /// The failures of one seed or scenario, by the side that has them.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Comparison<F> {
-    /// The baseline has these in no schedule.
+    /// The failures that only the candidate has.
     pub introduced: BTreeSet<F>,
-    /// The baseline has these, and the candidate has them in no schedule.
+    /// The failures that only the baseline has.
     pub fixed: BTreeSet<F>,
     pub shared: BTreeSet<F>,
 }
@@ -45,32 +38,6 @@ impl<F: Ord + Clone> Comparison<F> {
             fixed,
             shared,
         }
-    }
-}
-
-fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
-    outcome.all_violations().map(Failure::of).collect()
-}
-
-impl Exploration {
-    /// Compares the outcome of a seed with the same seed, in which `baseline` replaces every release of jars. It remains for callers of 0.1.2;
-    /// `explore` compares whole campaigns.
-    #[doc(hidden)]
-    pub fn compare(&self, outcome: &SeedOutcome, baseline: Release) -> Comparison<Failure> {
-        let theirs = self.with_jars(baseline);
-        let under = |side: &Exploration, schedule| {
-            failures(
-                &side
-                    .rerun(&[], Time::MAX, Some(schedule))
-                    .seed(outcome.seed),
-            )
-        };
-        Comparison::of(
-            (failures(outcome), |schedule| under(self, schedule)),
-            (failures(&theirs.seed(outcome.seed)), |schedule| {
-                under(&theirs, schedule)
-            }),
-        )
     }
 }
 

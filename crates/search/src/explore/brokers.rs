@@ -12,7 +12,7 @@ use scenario::{Condition, Spanned};
 
 use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND, PROMPTNESS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Faults, Strikes, Supervision, has_segment_key};
+use crate::cluster::{Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key};
 
 const BROKERS_SERVE: &str = "LIVE-2";
 
@@ -72,7 +72,7 @@ pub(super) fn seed(
     let faults = Faults::drawn(
         cluster.run.world().stream("faults"),
         voters,
-        Strikes::AtStages,
+        FaultTiming::AtStages,
     )
     .with_fragile(others);
     let drawn = format!("{shape}; {faults}");
@@ -135,14 +135,14 @@ fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     } else {
         shutdown_is_prompt(cluster, id);
     }
-    cluster.let_go(id, Time::ZERO);
+    cluster.allow_restart(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
     // Modelled seeds must keep their hashes.
     if cluster.run.has_real_node() {
         serve(cluster)?;
         cluster.director.hold(id);
         session_expires_after_a_failover(cluster, id);
-        cluster.let_go(id, Time::ZERO);
+        cluster.allow_restart(id, Time::ZERO);
         cluster.run_for(HEARTBEAT);
     }
     serve(cluster)
@@ -192,7 +192,7 @@ fn folders_follow_replicas(cluster: &mut Cluster) -> Option<Time> {
             let partition = topics
                 .named(&topic)
                 .and_then(|topic| topic.partition(number));
-            let sense = if partition.is_some_and(|it| it.replicas.contains(&id.0)) {
+            let sense = if partition.is_some_and(|partition| partition.replicas.contains(&id.0)) {
                 Sense::Holds
             } else {
                 Sense::HoldsNot
@@ -281,7 +281,7 @@ mod tests {
             cluster.run_for(Time::from_millis(100));
         }
         check(&mut cluster);
-        cluster.violations().first().map(|one| one.id)
+        cluster.violations().first().map(|violation| violation.id)
     }
 
     const BROKER: NodeId = NodeId(FIRST_BROKER);
@@ -291,22 +291,22 @@ mod tests {
         let checks: [(fn(&mut Cluster), _, _); 5] = [
             (no_broker_is_fenced, "isolate B", BROKERS_SERVE),
             (
-                |it| _ = session_expires(it, BROKER),
+                |cluster| _ = session_expires(cluster, BROKER),
                 "pause 1",
                 BROKERS_SERVE,
             ),
             (
-                |it| _ = session_expires_after_a_failover(it, BROKER),
+                |cluster| _ = session_expires_after_a_failover(cluster, BROKER),
                 "set 1 broker.session.timeout.ms 90000",
                 BROKERS_SERVE,
             ),
             (
-                |it| _ = shutdown_is_prompt(it, BROKER),
+                |cluster| _ = shutdown_is_prompt(cluster, BROKER),
                 "isolate B",
                 PROMPTNESS,
             ),
             (
-                |it| _ = folders_follow_replicas(it),
+                |cluster| _ = folders_follow_replicas(cluster),
                 "pause B",
                 BROKERS_SERVE,
             ),

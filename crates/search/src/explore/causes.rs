@@ -51,7 +51,11 @@ impl Seed<'_> {
     /// bug, which can show at any time.
     fn horizon(&self, without: &[&str]) -> Time {
         let is_wide = |id: &&str| Quirk::named(id).is_ok_and(changes_most_runs);
-        let has_wait = self.1.violations.iter().any(|one| one.node.is_none());
+        let has_wait = self
+            .1
+            .violations
+            .iter()
+            .any(|violation| violation.node.is_none());
         let last = self.1.remarks.last_symptom.values().max();
         match last {
             Some(last)
@@ -95,7 +99,8 @@ impl Subject for Seed<'_> {
         let horizon = schedule.map_or(self.horizon(without), |_| Time::MAX);
         let run = self.0.rerun(without, horizon, schedule).seed(self.1.seed);
         let mut found = evidence(
-            run.all_violations().filter(|one| one.at < horizon),
+            run.all_violations()
+                .filter(|violation| violation.at < horizon),
             run.events,
         );
         found.events = found.events.filter(|_| horizon == Time::MAX);

@@ -25,7 +25,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
     let mut rng = Rng::from_seed(seed).fork("directories");
     let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
     let first = drawn(shape, &mut rng);
-    let each = shape.releases().map(|(id, _)| {
+    let descriptions = shape.releases().map(|(id, _)| {
         let own = drawn(shape, &mut rng);
         let directory = Directory {
             state: if states_differ {
@@ -42,7 +42,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
         bring_into(cluster, id, &directory);
         directory.state.to_string()
     });
-    let states = each.collect::<Vec<_>>().join(" ");
+    let states = descriptions.collect::<Vec<_>>().join(" ");
     cluster.run_for(Time::ZERO);
     let options = if options_differ {
         "different"
@@ -56,9 +56,9 @@ fn drawn(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
     let newest = shape.releases().map(|(_, release)| release).max();
     let new_tool = newest
-        .filter(|one| {
-            one.base() >= Release::V4_4_0
-                && one.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
+        .filter(|release| {
+            release.base() >= Release::V4_4_0
+                && release.rules().storage.bootstrap_file != BootstrapFile::LegacyFile
         })
         .unwrap_or(Release::V4_4_0);
     let is_supported = |name: &&str| {

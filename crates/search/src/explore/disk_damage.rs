@@ -111,7 +111,7 @@ impl PlannedDamage {
                 cluster.act(swap());
                 run_for_a_while(cluster, &[victim, other], WRONG_DISK_TIME);
                 cluster.act(swap());
-                cluster.let_go(other, Time::from_millis(self.rng.range(0, 3_000)));
+                cluster.allow_restart(other, Time::from_millis(self.rng.range(0, 3_000)));
             }
             DiskDamage::Cloned => {
                 let other = self.rng.pick(&cluster.others(victim)).copied()?;
@@ -160,7 +160,7 @@ impl PlannedDamage {
                 }
             }
         }
-        cluster.let_go(victim, Time::from_millis(self.rng.range(200, 5_000)));
+        cluster.allow_restart(victim, Time::from_millis(self.rng.range(200, 5_000)));
         let node = Spanned::made(NodeSelector::Number(victim));
         let caught_up = Condition::all([
             Fact::Working,

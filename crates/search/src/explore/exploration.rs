@@ -12,10 +12,10 @@ use super::selection::Selection;
 use super::situation::Situation;
 use super::{admin, brokers, directories, limits, membership, metadata, setup, storage, voters};
 use crate::cluster::{
-    Administration, Cluster, ClusterShape, FaultPlan, Faults, Strikes, Supervision,
+    Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
 use crate::delta_bugs;
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use scenario::action::QuorumKind;
 use scenario::condition::Fact;
 
@@ -51,7 +51,7 @@ enum SeedKind {
 pub struct Exploration {
     kind: SeedKind,
     rules: Vec<Rules>,
-    quirks: Quirks,
+    quirks: BugOverrides,
     selection: Selection,
     /// These two are set only in the runs that look for the cause of a failure.
     horizon: Time,
@@ -67,7 +67,7 @@ impl Exploration {
     pub fn new(
         profile: Profile,
         releases: &[Release],
-        quirks: Quirks,
+        quirks: BugOverrides,
     ) -> Result<Self, UnknownQuirk> {
         Self::of(SeedKind::Profile(profile), releases, quirks)
     }
@@ -80,14 +80,18 @@ impl Exploration {
     pub fn of_recipe(
         recipe: Recipe,
         releases: &[Release],
-        quirks: Quirks,
+        quirks: BugOverrides,
     ) -> Result<Self, RecipeError> {
         let plan = recipe.plan()?;
         let kind = SeedKind::Recipe(Box::new(recipe), plan);
         Ok(Self::of(kind, releases, quirks)?)
     }
 
-    fn of(kind: SeedKind, releases: &[Release], quirks: Quirks) -> Result<Self, UnknownQuirk> {
+    fn of(
+        kind: SeedKind,
+        releases: &[Release],
+        quirks: BugOverrides,
+    ) -> Result<Self, UnknownQuirk> {
         let rules = releases.iter().map(|release| quirks.rules(*release));
         Ok(Exploration {
             kind,
@@ -106,7 +110,10 @@ impl Exploration {
     /// If a selected situation does not support the selected number of voters.
     pub fn with(self, selection: Selection) -> Result<Self, ImpossibleSelection> {
         if let Some(voters) = selection.voters
-            && let Some(situation) = selection.situations.iter().find(|one| !one.takes(voters))
+            && let Some(situation) = selection
+                .situations
+                .iter()
+                .find(|situation| !situation.takes(voters))
         {
             return Err(ImpossibleSelection {
                 situation: *situation,
@@ -201,7 +208,7 @@ impl Exploration {
     }
 
     /// The bugs that were injected and removed.
-    pub fn quirks(&self) -> &Quirks {
+    pub fn quirks(&self) -> &BugOverrides {
         &self.quirks
     }
 
@@ -222,7 +229,7 @@ impl Exploration {
     }
 
     /// The same runs with `jars` in the place of every release of jars.
-    pub(super) fn with_jars(&self, jars: Release) -> Self {
+    pub(crate) fn with_jars(&self, jars: Release) -> Self {
         let mut other = self.clone();
         for rules in other
             .rules
@@ -269,7 +276,7 @@ impl Exploration {
             .then(|| format!("; {}", directories::prepare(&mut cluster, &shape, seed)));
         let mut starts = cluster.run.world().stream("pauses between starts");
         cluster.start_all(|| Time::from_millis(starts.below(START_SPREAD_MS)));
-        let faults = faults(&cluster, Strikes::AtStages);
+        let faults = faults(&cluster, FaultTiming::AtStages);
         let drawn = format!("{shape}{}; {faults}", states.unwrap_or_default());
         let mut draw = cluster.run.world().stream("length of the faults");
         let length = Time::from_millis(draw.range(2_000, 20_000));
@@ -288,7 +295,7 @@ impl Exploration {
             .with_drawn_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         let mut recovered_in = situation.run(&mut cluster);
-        let mut faults = faults(&cluster, Strikes::AtAnyTime);
+        let mut faults = faults(&cluster, FaultTiming::AtAnyTime);
         if situation == Situation::DiskLost {
             faults = faults.with_none_fragile();
         }
@@ -310,7 +317,7 @@ impl Exploration {
             .with_drawn_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
-        let faults = faults(&cluster, Strikes::AtStages).with_one_fragile();
+        let faults = faults(&cluster, FaultTiming::AtStages).with_one_fragile();
         let mut drawn = format!("{shape}; {faults}");
         let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
         if recovered_in.is_some() {
@@ -354,7 +361,7 @@ impl Exploration {
     }
 }
 
-fn faults(cluster: &Cluster, strikes: Strikes) -> Faults {
+fn faults(cluster: &Cluster, strikes: FaultTiming) -> Faults {
     let rng = cluster.run.world().stream("faults");
     Faults::drawn(rng, cluster.ids(), strikes)
 }

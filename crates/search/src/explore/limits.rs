@@ -76,7 +76,7 @@ impl Workload<'_> {
             self.requests()?;
             self.disturb()?;
             self.wait_for_controller()?;
-            // With a wrong image, LIN-3 has no true state to begin with.
+            // LIN-3 starts from the node's image, so it cannot be checked once that is wrong.
             if self
                 .cluster
                 .violations()

@@ -124,7 +124,7 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
         .iter()
         .flat_map(invariants::CommittedBatch::metadata);
     cluster.run.world().machines().any(is_older)
-        && records.any(|it| matches!(&it.record, MetadataRecord::FeatureLevel(it) if !supports(release, &it.name, it.feature_level)))
+        && records.any(|entry| matches!(&entry.record, MetadataRecord::FeatureLevel(feature) if !supports(release, &feature.name, feature.feature_level)))
 }
 
 /// Waits until every node has all records that are committed now.
@@ -273,7 +273,10 @@ mod tests {
             };
             cluster.act(fault);
             handover_is_prompt(&mut cluster);
-            assert_eq!(cluster.violations().first().map(|one| one.id), expected);
+            assert_eq!(
+                cluster.violations().first().map(|violation| violation.id),
+                expected
+            );
         }
     }
 }

@@ -30,7 +30,8 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved: Option<NodeId>) {
             continue;
         };
         // The configurations have the old address of a voter that moved. The other nodes need one more voter that they can ask.
-        let is_found = |id: &NodeId| Some(*id) != moved && voters.iter().any(|one| one.id == *id);
+        let is_found =
+            |id: &NodeId| Some(*id) != moved && voters.iter().any(|voter| voter.id == *id);
         let finds_none = !cluster.run.setting().controllers.iter().any(is_found);
         if !dynamic {
             return;

@@ -46,7 +46,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     if let Some(oldest) = oldest.filter(|oldest| *oldest >= Release::V3_9_0 && rng.chance(1, 4)) {
         let is_static = shape.quorum() == scenario::action::QuorumKind::Static;
         let version = rng.pick(&OLD_VERSIONS[if is_static { 0 } else { 2 }..]);
-        shape = shape.formatted_by(oldest, version.map(|it| (*it).to_owned()));
+        shape = shape.formatted_by(oldest, version.map(|version| (*version).to_owned()));
     }
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);

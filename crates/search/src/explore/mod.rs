@@ -69,5 +69,7 @@ pub use workload::{Measured, USUAL_VOTERS, Workload};
 #[doc(hidden)]
 pub use crate::cluster::{FAULT_ALIASES, stored_fault};
 pub use crate::cluster::{FaultContract, UnknownFault};
-pub use engine::run::Quirks;
+#[doc(hidden)]
+pub use crate::compat::Quirks;
+pub use engine::run::BugOverrides;
 pub use scenario::action::QuorumKind;

@@ -89,7 +89,7 @@ impl FromStr for Profile {
     type Err = UnknownProfile;
 
     fn from_str(text: &str) -> Result<Self, UnknownProfile> {
-        let found = Profile::all().find(|one| one.name() == text);
+        let found = Profile::all().find(|profile| profile.name() == text);
         found.ok_or_else(|| UnknownProfile(text.to_owned()))
     }
 }

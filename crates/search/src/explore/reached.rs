@@ -166,7 +166,7 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
     let is_custom = run
         .world()
         .machines()
-        .any(|one| !one.rules().release.changes().is_empty());
+        .any(|machine| !machine.rules().release.changes().is_empty());
     if is_custom && !bootstrap.differences.is_empty() && run.observer().is_formatted_alike() {
         let source = bootstrap
             .source

@@ -9,8 +9,8 @@ use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
 use super::outcome::SeedOutcome;
 use super::rejoin;
 use crate::cluster::{
-    Administration, Clients, ClusterShape, FaultContract, FaultPlan, Faults, Strikes, Supervision,
-    UnknownFault,
+    Administration, Clients, ClusterShape, FaultContract, FaultPlan, FaultTiming, Faults,
+    Supervision, UnknownFault,
 };
 use scenario::action::QuorumKind;
 use scenario::condition::Fact;
@@ -151,9 +151,9 @@ impl Recipe {
     pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
         self.check_numbers()?;
         let strikes = if self.at_activations {
-            Strikes::AtStages
+            FaultTiming::AtStages
         } else {
-            Strikes::AtAnyTime
+            FaultTiming::AtAnyTime
         };
         let pause_ms = self.longest_pause_ms;
         let plan = FaultPlan::new(&self.faults, pause_ms, strikes, self.contract);

@@ -39,8 +39,8 @@ impl SeedOutcome {
             if hash(group) == original {
                 continue;
             }
-            if let [one] = group {
-                taken.push(*one);
+            if let [rule] = group {
+                taken.push(*rule);
             } else {
                 let (first, second) = group.split_at(group.len() / 2);
                 groups.extend([second, first]);
@@ -58,23 +58,23 @@ impl SeedOutcome {
 mod tests {
     use releases::Release;
 
-    use crate::explore::{Exploration, Profile, Quirks};
+    use crate::explore::{BugOverrides, Exploration, Profile};
 
     #[test]
     fn a_bug_is_taken_only_by_the_seeds_that_it_changes() {
         let (with, without) = (vec!["KAFKA-20839".to_owned()], Vec::new());
-        let quirks = Quirks { with, without };
+        let quirks = BugOverrides { with, without };
         let runs = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], quirks).unwrap();
         let rules = runs.rules_in_force();
-        for (seed, meets_the_bug) in [(1, false), (448, true)] {
+        for (seed, hits_the_bug) in [(1, false), (448, true)] {
             let outcome = runs.seed(seed);
             let taken = outcome.rules_taken(&rules);
-            let has = |name: &str| taken.iter().any(|one| one.to_string().starts_with(name));
-            assert_eq!(has("KAFKA-20839"), meets_the_bug, "{seed}");
+            let has = |name: &str| taken.iter().any(|rule| rule.to_string().starts_with(name));
+            assert_eq!(has("KAFKA-20839"), hits_the_bug, "{seed}");
             assert!(has("listener.zero_checkpoint = "), "{seed}: {taken:?}");
             assert!(!has("safeguards.scram_is_written = "), "{seed}");
-            for one in &taken {
-                assert_eq!(outcome.rules_taken(&[*one]), [*one]);
+            for rule in &taken {
+                assert_eq!(outcome.rules_taken(&[*rule]), [*rule]);
             }
         }
     }

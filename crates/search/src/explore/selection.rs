@@ -20,7 +20,7 @@ impl Selection {
             [] => Situation::ALL.to_vec(),
             chosen => chosen.to_vec(),
         };
-        possible.retain(|one| self.voters.is_none_or(|voters| one.takes(voters)));
+        possible.retain(|situation| self.voters.is_none_or(|voters| situation.takes(voters)));
         possible
     }
 }

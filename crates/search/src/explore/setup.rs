@@ -1,7 +1,7 @@
 //! Profile `setup`: the creation of a cluster. Its faults are operator mistakes.
 
 use determinism::{Rng, Time};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
@@ -16,7 +16,7 @@ use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS, LIVENESS_BOUND};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, Supervision, supports};
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &Quirks) -> SeedOutcome {
+pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
     let oldest = shape
         .releases()
@@ -185,7 +185,7 @@ fn drawn_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
 }
 
 /// The known bugs are declared after the older release has read the configuration, which an added bug could refuse.
-fn created_on(shape: ClusterShape, release: Release, quirks: &Quirks) -> Cluster {
+fn created_on(shape: ClusterShape, release: Release, quirks: &BugOverrides) -> Cluster {
     let mut cluster = shape.first_started_on(release).cluster(Supervision::OfAll);
     quirks
         .declarations()
@@ -193,7 +193,7 @@ fn created_on(shape: ClusterShape, release: Release, quirks: &Quirks) -> Cluster
     cluster
 }
 
-fn on_every_address(shape: ClusterShape, quirks: &Quirks, rng: &mut Rng) -> Cluster {
+fn on_every_address(shape: ClusterShape, quirks: &BugOverrides, rng: &mut Rng) -> Cluster {
     let listeners = if rng.chance(1, 2) {
         "CONTROLLER://:9093"
     } else {
@@ -207,7 +207,7 @@ fn on_every_address(shape: ClusterShape, quirks: &Quirks, rng: &mut Rng) -> Clus
 }
 
 /// A cluster that was upgraded from its initial metadata.version, has a snapshot with the new one, and is down for a release upgrade.
-fn upgraded(shape: ClusterShape, quirks: &Quirks) -> Cluster {
+fn upgraded(shape: ClusterShape, quirks: &BugOverrides) -> Cluster {
     let (first, releases) = (Release::V3_9_2, shape.releases().collect::<Vec<_>>());
     let shape = shape
         .formatted_by(first, Some("3.3-IV0".to_owned()))

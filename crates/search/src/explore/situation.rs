@@ -153,11 +153,16 @@ impl FromStr for Situation {
     type Err = UnknownSituation;
 
     fn from_str(text: &str) -> Result<Self, UnknownSituation> {
-        let found = Situation::ALL.into_iter().find(|one| one.name() == text);
+        let found = Situation::ALL
+            .into_iter()
+            .find(|situation| situation.name() == text);
         found.ok_or_else(|| UnknownSituation {
             found: text.to_owned(),
-            nearest: releases::nearest(text, Situation::ALL.iter().map(|one| one.name()))
-                .to_string(),
+            nearest: releases::nearest(
+                text,
+                Situation::ALL.iter().map(|situation| situation.name()),
+            )
+            .to_string(),
         })
     }
 }
@@ -179,11 +184,11 @@ mod tests {
     }
 
     #[test]
-    fn three_and_five_voters_can_be_in_any() {
+    fn every_situation_supports_three_and_five_voters() {
         assert!(
             Situation::ALL
                 .iter()
-                .all(|one| one.takes(3) && one.takes(5))
+                .all(|situation| situation.takes(3) && situation.takes(5))
         );
     }
 }

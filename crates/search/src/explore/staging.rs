@@ -95,7 +95,7 @@ impl Situation {
 fn recover_without(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let rest = cluster.others(leader);
     let elapsed = makes_progress(cluster, &rest);
-    cluster.let_go(leader, Time::ZERO);
+    cluster.allow_restart(leader, Time::ZERO);
     elapsed?;
     all_make_progress(cluster)
 }
@@ -108,7 +108,7 @@ fn all_killed(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     rng.shuffle(&mut ids);
     let back = &ids[..=ids.len() / 2];
     for id in back {
-        cluster.let_go(*id, Time::from_millis(rng.range(0, 500)));
+        cluster.allow_restart(*id, Time::from_millis(rng.range(0, 500)));
     }
     makes_progress(cluster, back)
 }
@@ -191,7 +191,7 @@ fn disk_lost(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Tim
     let lost = rng.pick(&ids).copied().unwrap_or(leader);
     let committed = cluster.run.high_watermark();
     lose_disk(cluster, lost);
-    cluster.let_go(lost, Time::from_millis(rng.range(200, 5_000)));
+    cluster.allow_restart(lost, Time::from_millis(rng.range(200, 5_000)));
     let caught_up = Condition::all([
         Fact::Working,
         Fact::Running(Nodes::one(lost)),
@@ -222,7 +222,7 @@ pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) 
 }
 
 fn cut(cluster: &mut Cluster, order: &[NodeId], missing: &[(usize, usize)]) {
-    for (one, other) in missing {
-        cluster.act(NetworkAction::Cut(node(order[*one]), node(order[*other])));
+    for (from, other) in missing {
+        cluster.act(NetworkAction::Cut(node(order[*from]), node(order[*other])));
     }
 }

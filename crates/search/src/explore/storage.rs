@@ -127,7 +127,7 @@ fn rest(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 }
 
 /// A follower whose data the others can replace: all nodes are voters and in step, and there are at least three.
-fn dispensable(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
+fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
     cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(ALL_CATCH_UP))?;
     let is_whole = leader_voters(&cluster.run)?.0.iter().all(|voter| {
         let own = cluster
@@ -143,16 +143,16 @@ fn dispensable(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
 }
 
 fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let id = dispensable(cluster, rng)?;
+    let id = redundant_follower(cluster, rng)?;
     lose_disk(cluster, id);
-    cluster.let_go(id, Time::from_secs(1));
+    cluster.allow_restart(id, Time::from_secs(1));
     cluster.run_for(Time::from_secs(2));
     liveness::all_catch_up(cluster).map(drop)
 }
 
 /// The process may refuse the damaged disk, or exit later. It must not serve wrong metadata. Then the disk is restored.
 fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    let id = dispensable(cluster, rng)?;
+    let id = redundant_follower(cluster, rng)?;
     cluster.hold_down(id);
     cluster.act(back_up(id));
     cluster.run_for(Time::ZERO);
@@ -161,7 +161,7 @@ fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     }
     run_for_a_while(cluster, &[id], Time::from_secs(1));
     cluster.act(restore(id));
-    cluster.let_go(id, Time::from_millis(100));
+    cluster.allow_restart(id, Time::from_millis(100));
     cluster.run_for(Time::from_secs(1));
     liveness::all_catch_up(cluster).map(drop)
 }

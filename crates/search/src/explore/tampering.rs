@@ -35,7 +35,11 @@ fn tamper(cluster: &mut Cluster, id: NodeId, how: impl Fn(&mut SimDisk)) {
 
 fn violated(cluster: Cluster) -> Vec<&'static str> {
     let outcome = SeedOutcome::of(cluster, 1, String::new(), None);
-    let mut ids: Vec<&str> = outcome.violations.iter().map(|one| one.id).collect();
+    let mut ids: Vec<&str> = outcome
+        .violations
+        .iter()
+        .map(|violation| violation.id)
+        .collect();
     ids.sort_unstable();
     ids
 }
@@ -96,7 +100,7 @@ fn a_high_watermark_over_logs_that_are_gone() {
 }
 
 #[test]
-fn a_node_that_knows_something_else() {
+fn a_diverged_image_is_reported() {
     let mut cluster = running(1);
     cluster.run_for(Time::from_secs(5));
     let other = running(2);

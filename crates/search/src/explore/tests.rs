@@ -3,7 +3,7 @@ use releases::Release;
 use engine::playback::{Options, run};
 use scenario::{Problem, parse};
 
-use super::{Exploration, Profile, Quirks, QuorumKind, Selection, Situation};
+use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};
 
 /// The range in which the injected bug must show: about one seed in 750 does.
 const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
@@ -11,25 +11,25 @@ const INJECTED_BUG_SEEDS: std::ops::Range<u64> = 440..460;
 /// About one seed in two hundred of profile `membership` triggers this bug.
 const SEED_OF_VOTERS_AFTER_TRUNCATION: u64 = 92;
 
-fn injected() -> Quirks {
-    Quirks {
+fn injected() -> BugOverrides {
+    BugOverrides {
         with: vec!["KAFKA-20839".to_owned()],
         without: Vec::new(),
     }
 }
 
-fn fixed(ids: &[&str]) -> Quirks {
-    Quirks {
+fn fixed(ids: &[&str]) -> BugOverrides {
+    BugOverrides {
         with: Vec::new(),
         without: ids.iter().map(|id| (*id).to_owned()).collect(),
     }
 }
 
-fn of(profile: Profile, releases: &[Release], quirks: Quirks) -> Exploration {
+fn of(profile: Profile, releases: &[Release], quirks: BugOverrides) -> Exploration {
     Exploration::new(profile, releases, quirks).expect("these are known bugs")
 }
 
-fn bootstrap(quirks: Quirks) -> Exploration {
+fn bootstrap(quirks: BugOverrides) -> Exploration {
     of(Profile::Bootstrap, &[Release::V4_4_0], quirks)
 }
 
@@ -44,10 +44,10 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
         found
             .violations
             .iter()
-            .all(|one| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&one.id)),
+            .all(|violation| ["LIVE-1", "BOOT-1", "BOOT-3", "EXIT-1"].contains(&violation.id)),
         "{found:?}"
     );
-    let fixed = bootstrap(Quirks::default()).seed(found.seed);
+    let fixed = bootstrap(BugOverrides::default()).seed(found.seed);
     assert_eq!(fixed.violations, []);
 }
 
@@ -69,21 +69,24 @@ fn a_sample_of_each_profile_passes() {
 }
 
 #[test]
-fn a_seed_is_a_run() {
+fn a_seed_determines_its_run() {
     for profile in Profile::all() {
         let exploration = of(profile, &[Release::V4_3_1, Release::V4_4_0], injected());
-        let one = exploration.seed(7);
-        assert_eq!(one, exploration.seed(7));
-        assert_ne!(one.hash, exploration.seed(8).hash);
+        let first = exploration.seed(7);
+        assert_eq!(first, exploration.seed(7));
+        assert_ne!(first.hash, exploration.seed(8).hash);
     }
 }
 
 #[test]
 fn a_bug_of_every_release_shows_where_voters_change() {
     let exploration = |quirks| of(Profile::Membership, &[Release::V4_4_0], quirks);
-    let found = exploration(Quirks::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
+    let found = exploration(BugOverrides::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
     assert!(
-        found.violations.iter().any(|one| one.id == "Q-1"),
+        found
+            .violations
+            .iter()
+            .any(|violation| violation.id == "Q-1"),
         "{found:?}"
     );
     let passing =
@@ -92,14 +95,14 @@ fn a_bug_of_every_release_shows_where_voters_change() {
 }
 
 #[test]
-fn what_is_chosen_is_not_drawn() {
+fn selected_parameters_override_the_seed() {
     let chosen = Selection {
         situations: vec![Situation::Split],
         voters: Some(3),
         quorum: Some(QuorumKind::Static),
     };
     let both = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = of(Profile::Quorum, &both, Quirks::default())
+    let exploration = of(Profile::Quorum, &both, BugOverrides::default())
         .with(chosen)
         .unwrap();
     for seed in 1..=6 {
@@ -116,7 +119,7 @@ fn what_is_chosen_is_not_drawn() {
         voters: Some(4),
         quorum: None,
     };
-    let exploration = of(Profile::Quorum, &[Release::V4_4_0], Quirks::default());
+    let exploration = of(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
     assert!(exploration.with(impossible).is_err());
 }
 
@@ -129,7 +132,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
                 voters: Some(voters),
                 quorum: None,
             };
-            let exploration = of(Profile::Quorum, &[Release::V4_4_0], Quirks::default());
+            let exploration = of(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
             let outcome = exploration.with(chosen).unwrap().seed(3);
             assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
         }

@@ -131,7 +131,7 @@ impl Workload {
                 // A disk may be lost only while all nodes are in step, which they never are under this load.
                 let runs = Situation::ALL
                     .into_iter()
-                    .filter(|one| *one != Situation::DiskLost)
+                    .filter(|situation| *situation != Situation::DiskLost)
                     .map(run);
                 runs.fold(Measured::default(), Measured::and)
             }

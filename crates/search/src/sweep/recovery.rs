@@ -1,4 +1,4 @@
-//! Continues a run with a fault until the cluster has recovered, as far as it does without the fault.
+//! Continues a run after its fault until the cluster reaches the state of the fault-free run.
 
 use std::collections::BTreeSet;
 
@@ -18,7 +18,7 @@ use world::{Direction, LinkState, Machine};
 
 use crate::explore::LIVENESS_BOUND;
 use crate::shrink::files_of;
-use crate::timeouts::{NOTICE_TIME, time_to_show};
+use crate::timeouts::{NOTICE_TIME, detection_time};
 
 /// A stage of the recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -90,7 +90,7 @@ fn unimpaired(run: &Run) -> Vec<NodeId> {
 #[derive(Debug, Default)]
 pub(super) struct Recovery {
     stages: BTreeSet<Stage>,
-    /// The reason of each node that stays down by itself.
+    /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
     /// The `never` lines that hold only because the scenario ends.
     bounded: Vec<Span>,
@@ -107,7 +107,7 @@ impl Recovery {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
             // The scenario may leave a fault in force that no timer has noticed yet.
-            cluster.execute(Timing::RunFor(NOTICE_TIME + time_to_show(cluster.run())).into())?;
+            cluster.execute(Timing::RunFor(NOTICE_TIME + detection_time(cluster.run())).into())?;
             for stage in Stage::ALL {
                 if !wait_for(stage, cluster)? {
                     break;
@@ -154,7 +154,7 @@ impl Recovery {
         restart: Time,
     ) -> Result<(), Problem> {
         cluster.stop_watching(&self.bounded);
-        let earliest = restart + time_to_show(cluster.run());
+        let earliest = restart + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
         }
@@ -178,7 +178,7 @@ impl Recovery {
         )))
     }
 
-    /// The nodes that are down by themselves only in this run, and the number of exits that only the run without a fault has.
+    /// The nodes that exited only in this run, and the number of exits that only the fault-free run has.
     fn compare_exits(&self, run: &Run) -> (Vec<NodeId>, usize) {
         let (mut usual, mut more) = (self.exits.clone(), Vec::new());
         for machine in run.world().machines() {

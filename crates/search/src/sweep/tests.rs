@@ -32,10 +32,13 @@ fn every_point_injects_its_fault() {
             outcome.warnings
         );
         if let SweepPoint::Crash { node, at, .. } = point {
-            let ends = |one: &JournalEntry| {
-                one.node == Some(*node)
-                    && one.at == *at
-                    && matches!(one.what, JournalEvent::Ended(_) | JournalEvent::Refused(_))
+            let ends = |entry: &JournalEntry| {
+                entry.node == Some(*node)
+                    && entry.at == *at
+                    && matches!(
+                        entry.what,
+                        JournalEvent::Ended(_) | JournalEvent::Refused(_)
+                    )
             };
             assert!(outcome.journal.iter().any(ends), "{point}");
         }

@@ -83,7 +83,7 @@ impl UpgradePathBuilder {
         self
     }
 
-    /// Sets the past of the cluster.
+    /// Sets what happens to the cluster before the upgrade.
     pub fn history(mut self, history: History) -> Self {
         self.path.setup.history = history;
         self

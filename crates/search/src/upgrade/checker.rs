@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use engine::judge::{Accepted, Policy, Status};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use invariants::known_failures::KnownFailure;
-use invariants::{OwnInvariant, Symptom};
+use invariants::{CustomInvariant, Symptom};
 use node::ExitReason;
 use releases::Rules;
 
@@ -28,25 +28,25 @@ const ACCEPTED_SIGNATURE: &str = "an accepted signature";
 pub struct Checker {
     accepted: Accepted,
     signatures: Vec<String>,
-    bugs: Quirks,
-    invariants: Vec<Arc<dyn OwnInvariant>>,
+    bugs: BugOverrides,
+    invariants: Vec<Arc<dyn CustomInvariant>>,
     error: Option<Error>,
 }
 
 impl Checker {
     /// Fails every path that goes wrong, even for a known bug of Kafka. This is `explore --accept none`.
     pub fn strict() -> Self {
-        Checker::of(Accepted::Only([].into()), Quirks::default())
+        Checker::of(Accepted::Only([].into()), BugOverrides::default())
     }
 
     /// Fails a path only for a cause that is new or injected. This is the default of `explore`.
     pub fn accepting_known_hazards() -> Self {
-        Checker::of(Accepted::All, Quirks::default())
+        Checker::of(Accepted::All, BugOverrides::default())
     }
 
-    /// For the program, which has validated the names.
+    /// Creates a checker from names that the caller has already validated.
     #[doc(hidden)]
-    pub fn of(accepted: Accepted, bugs: Quirks) -> Self {
+    pub fn of(accepted: Accepted, bugs: BugOverrides) -> Self {
         let accepted = if accepted == Accepted::Usual {
             Accepted::All
         } else {
@@ -97,7 +97,7 @@ impl Checker {
     }
 
     /// Checks a fresh copy of this invariant on each path. Its violation is never accepted.
-    pub fn with_invariant(mut self, invariant: impl OwnInvariant + 'static) -> Self {
+    pub fn with_invariant(mut self, invariant: impl CustomInvariant + 'static) -> Self {
         if invariants::Invariants::input_of(invariant.id()).is_some() {
             self.reject(format!(
                 "{} is a built-in invariant; give yours another id",
@@ -120,7 +120,7 @@ impl Checker {
         }
     }
 
-    /// Like [`Self::check`], but a failed path is no error.
+    /// Like [`Self::check`], but returns the verdict of a failed path as `Ok`.
     #[doc(hidden)]
     pub fn verdict(&self, path: &UpgradePath) -> Result<Verdict, Error> {
         Ok(self.judge(self.execute(path)?))
@@ -128,13 +128,13 @@ impl Checker {
 
     /// The injected and fixed bugs, or the first invalid argument.
     #[doc(hidden)]
-    pub fn bugs(&self) -> Result<&Quirks, Error> {
+    pub fn bugs(&self) -> Result<&BugOverrides, Error> {
         self.error.clone().map_or(Ok(&self.bugs), Err)
     }
 
     /// The caller's invariants.
     #[doc(hidden)]
-    pub fn invariants(&self) -> Vec<&dyn OwnInvariant> {
+    pub fn invariants(&self) -> Vec<&dyn CustomInvariant> {
         self.invariants
             .iter()
             .map(|invariant| &**invariant)

@@ -23,7 +23,7 @@ pub enum Error {
         /// What is wrong with it.
         reason: Unsupported,
     },
-    /// There can be no such cluster.
+    /// The cluster's configuration is not supported.
     #[error("this cluster is not supported: {0}")]
     UnsupportedCluster(Unsupported),
     /// No release to upgrade to is at least as new as a release to upgrade from.

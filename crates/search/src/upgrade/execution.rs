@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use engine::judge::{Judgement, Policy};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use invariants::known_failures::Circumstance;
-use invariants::{OwnInvariant, Remarks};
+use invariants::{CustomInvariant, Remarks};
 use releases::{Quirk, Rules};
 
 use super::expected::Expected;
@@ -23,7 +23,7 @@ use crate::known_bugs::evidence;
 /// A finished run. It ends with the first step that cannot be completed.
 pub(super) struct Execution<'a> {
     pub(super) path: &'a UpgradePath,
-    bugs: &'a Quirks,
+    bugs: &'a BugOverrides,
     /// The state that each step of the path promises.
     pub(super) states: Vec<Expected>,
     /// The end and the fault of each step that was begun.
@@ -35,8 +35,8 @@ pub(super) struct Execution<'a> {
 impl<'a> Execution<'a> {
     pub(super) fn of(
         path: &'a UpgradePath,
-        bugs: &'a Quirks,
-        invariants: &[&dyn OwnInvariant],
+        bugs: &'a BugOverrides,
+        invariants: &[&dyn CustomInvariant],
     ) -> Self {
         Self::up_to(usize::MAX, path, bugs, invariants)
     }
@@ -44,8 +44,8 @@ impl<'a> Execution<'a> {
     fn up_to(
         steps: usize,
         path: &'a UpgradePath,
-        bugs: &'a Quirks,
-        invariants: &[&dyn OwnInvariant],
+        bugs: &'a BugOverrides,
+        invariants: &[&dyn CustomInvariant],
     ) -> Self {
         let states = Expected::along(path).expect("only supported paths can be built");
         let mut cluster = preamble::cluster(path, &states[0], bugs);

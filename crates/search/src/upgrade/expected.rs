@@ -43,7 +43,7 @@ pub(super) fn table(release: Release) -> &'static FeatureTable {
     release.features()
 }
 
-/// The last step of the upgrade guide of a release. `--release-version` came with the updates that are all or nothing.
+/// The last step in a release's upgrade guide. `--release-version` was introduced together with atomic feature updates.
 pub(super) fn finalization(release: Release) -> FeatureLevel {
     let feature = match release.rules().controller.feature_updates {
         FeatureUpdates::AllOrNothing => RELEASE_VERSION,

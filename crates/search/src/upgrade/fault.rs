@@ -1,4 +1,4 @@
-//! Draws a fault from what a step does without it. Runs are deterministic, so the step reaches that point again.
+//! Chooses the moment of a fault from a fault-free run of the step. Runs are deterministic, so the step reaches that moment again.
 
 use std::fmt;
 
@@ -92,7 +92,8 @@ impl InjectedFault {
         }
     }
 
-    /// Draws from what such a step usually does. A real node cannot be copied, and to repeat its past would double the cost of a path.
+    /// Chooses the moment from the typical behaviour of such a step. Real nodes cannot be cloned, and a replay would double the cost of a
+    /// path.
     pub(super) fn estimate(
         kind: Fault,
         step: Step,
@@ -121,7 +122,7 @@ impl InjectedFault {
         }
     }
 
-    /// The node that it was meant for.
+    /// The target node of the fault.
     pub fn node(&self) -> Option<NodeId> {
         self.target.map(|(node, _)| node)
     }
@@ -155,7 +156,7 @@ impl InjectedFault {
             Some((_, Moment::Period { start, length })) if start + length >= cluster.run.now() => {
                 cluster.run_for((start + length).since(cluster.run.now()));
             }
-            Some((node, _)) if !cluster.run.in_vain().is_empty() => {
+            Some((node, _)) if !cluster.run.unfired_faults().is_empty() => {
                 cluster.perform(ProcessAction::Disarm(Nodes::one(node)));
             }
             _ => {}

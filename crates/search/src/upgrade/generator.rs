@@ -226,7 +226,7 @@ impl Draft<'_> {
             self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
         }
         self.maintain(1, 4);
-        // An upgrade meets a partition, and the operator hurries back by restarting everything.
+        // A network partition interrupts the upgrade, and the operator rolls back with a full restart.
         if self.rng.chance(1, 10) && self.switch(to) {
             let last = self.path.steps.len() - 1;
             self.path.steps[last].fault = Some(Fault::Partition);

@@ -18,7 +18,7 @@ pub struct Hazard {
 const RESTART: &str = "Start the process again.";
 const ONE_BY_ONE: &str = "Until every controller runs 4.1 or later, upgrade features one by one, and leave out kraft.version.";
 
-/// The hazards that an upgrade reaches in another way than their own description says.
+/// The hazards whose trigger during an upgrade differs from their general description.
 #[rustfmt::skip]
 const PRECONDITIONS: &[(&str, &str)] = &[
     ("kraft-version-only-pretends", "`upgrade --release-version` reaches a controller before 4.1, which records kraft.version 1 without \

@@ -30,7 +30,7 @@ const NODES_CATCH_UP: &str = "LIVE-3";
 /// The pauses in milliseconds before each repetition of a request. A leader refuses kraft.version 1 for some seconds after its election.
 const BACKOFFS: [u64; 7] = [250, 500, 1_000, 2_000, 4_000, 8_000, 16_000];
 
-/// Its methods return `None` if the path cannot go on. The run then has a violation, or a process has exited.
+/// Executes the steps of a path. Methods return `None` if a violation or an exit ends the path.
 #[derive(Clone, Debug)]
 pub(super) struct Operator<'a> {
     pub(super) cluster: Cluster,
@@ -163,7 +163,7 @@ impl Operator<'_> {
         Some(())
     }
 
-    /// Gives the cluster its past.
+    /// Creates the metadata, snapshots and retention that the cluster has before the upgrade.
     pub(super) fn age(&mut self, has_jars: bool) -> Option<()> {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
@@ -393,7 +393,7 @@ impl Operator<'_> {
         Some(())
     }
 
-    /// Nobody waits for the response, so the request overlaps with what the operator does next.
+    /// The response is not awaited, so the request overlaps with the operator's next action.
     fn send_client_request(&mut self) {
         if self.goal.setup.has_clients
             && let Some(request) = workload::random(&self.cluster.run, &mut self.rng)

@@ -1,4 +1,4 @@
-//! [`UpgradePath`]: a cluster, its past, and the steps of its upgrade.
+//! [`UpgradePath`]: a cluster, its history, and the steps of its upgrade.
 
 use std::fmt;
 
@@ -65,7 +65,7 @@ pub enum Brokers {
     Combined,
 }
 
-/// The past of a cluster. Each value includes those before it.
+/// What happened to a cluster before its upgrade. Each value includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum History {

@@ -1,7 +1,7 @@
 //! The configurations and the first disks of a path's cluster.
 
 use engine::describe::version_name;
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use engine::run::setting::address;
 use records::NodeId;
 use records::feature::{METADATA_VERSION, MetadataVersion};
@@ -42,7 +42,7 @@ pub(super) fn format(state: &Expected, nodes: Vec<NodeId>, voters: Option<Format
 }
 
 /// The formatted nodes, none of which runs.
-pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &Quirks) -> Cluster {
+pub(super) fn cluster(path: &UpgradePath, first: &Expected, bugs: &BugOverrides) -> Cluster {
     let setup = &path.setup;
     let added = path
         .steps()

@@ -73,7 +73,7 @@ impl UpgradePath {
         });
         (0..count).for_each(|number| add(&|path| path.steps[number].fault = None));
         for number in 1..count {
-            add(&|path| path.steps[number].step = plainer(path.steps[number].step));
+            add(&|path| path.steps[number].step = simplified(path.steps[number].step));
         }
         add(&|path| path.setup.brokers = Brokers::None);
         if let Brokers::Separate(_) = self.setup.brokers {
@@ -93,7 +93,7 @@ impl UpgradePath {
 }
 
 /// The same operation in a form that a smaller cluster can take.
-fn plainer(step: Step) -> Step {
+fn simplified(step: Step) -> Step {
     match step {
         Step::Roll(release, _) | Step::PartialRoll(release, ..) | Step::Restart(release) => {
             Step::Roll(release, RollOrder::LeaderLast)

@@ -28,7 +28,7 @@ const USERS: [&str; 3] = [
     "delete-credential bob SCRAM-SHA-512",
 ];
 
-/// The requests that give a cluster its past. Each of them must succeed.
+/// The requests that create a cluster's initial metadata. Each of them must succeed.
 pub(super) fn history(state: &Expected, has_jars: bool) -> Vec<ClientAction> {
     let is_scripted = state.setup.brokers == Brokers::None;
     let brokers = SCRIPTED_BROKERS

@@ -15,8 +15,8 @@ const TEXT: usize = 30;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let nodes = stepper.play.lanes.nodes().count();
-    let room = (usize::from(area.width) - TIME - TEXT) / LANE;
-    let lanes = around(stepper.node, nodes, room);
+    let capacity = (usize::from(area.width) - TIME - TEXT) / LANE;
+    let lanes = around(stepper.node, nodes, capacity);
     let rows = usize::from(area.height) - 1;
     let before: Vec<usize> = stepper.earlier().take(rows - 1).collect();
     let after: Vec<usize> = stepper.later().take(rows - 1).collect();
@@ -36,11 +36,11 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(Paragraph::new(table), area);
 }
 
-/// At most `room` of `count` items, with the selected one among them.
-pub(super) fn around(selected: usize, count: usize, room: usize) -> std::ops::Range<usize> {
-    let room = room.min(count);
-    let from = selected.saturating_sub(room / 2).min(count - room);
-    from..from + room
+/// A window of at most `capacity` of `count` items that contains the selected one.
+pub(super) fn around(selected: usize, count: usize, capacity: usize) -> std::ops::Range<usize> {
+    let capacity = capacity.min(count);
+    let from = selected.saturating_sub(capacity / 2).min(count - capacity);
+    from..from + capacity
 }
 
 fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {

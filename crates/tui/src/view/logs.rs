@@ -35,14 +35,14 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"
     );
-    let room = (usize::from(area.width) - heading.len()) / CELL;
+    let capacity = (usize::from(area.width) - heading.len()) / CELL;
     let end = rows.iter().map(|row| row.end).max().unwrap_or(0);
-    let first = (end - room as i64).max(0);
-    let offsets = first..first + room as i64;
+    let first = (end - capacity as i64).max(0);
+    let offsets = first..first + capacity as i64;
     let mut ruler = String::new();
     for offset in offsets.clone().filter(|offset| offset % 5 == 0) {
         let column = (offset - first) as usize * CELL;
-        if column >= ruler.len() && column + offset.to_string().len() <= room * CELL {
+        if column >= ruler.len() && column + offset.to_string().len() <= capacity * CELL {
             ruler = format!("{ruler:<column$}{offset} ");
         }
     }

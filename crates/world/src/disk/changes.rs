@@ -1,7 +1,7 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
-/// More than any one event changes, apart from a start and a cleaning of the log.
+/// The capacity of the list. Only a process start or a log cleaning changes more paths in one event.
 const MAX_CHANGES: usize = 16;
 
 /// The paths that the latest operations changed, so that an observer need not list the directories. Operations have the numbers of
@@ -23,7 +23,7 @@ pub(super) struct Change {
 }
 
 impl Changes {
-    /// The last of this many operations changed what a path means, or what it means after a power loss.
+    /// Records that the latest operation changed the current or the durable state of a path.
     pub(super) fn note(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
         if self
             .recent
@@ -49,7 +49,7 @@ impl Changes {
         }
     }
 
-    /// Anything may have changed after this many operations.
+    /// Records an untracked change, which makes the list incomplete up to this operation.
     pub(super) fn interrupt(&mut self, operations: u64) {
         self.from = operations + 1;
     }

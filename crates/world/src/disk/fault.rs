@@ -12,7 +12,7 @@ pub enum FaultEffect {
     Fail(String),
     /// A sync succeeds, and does nothing.
     IgnoreSync,
-    /// A read returns one wrong bit: the one with this number, or, if there are fewer, with the rest of a division.
+    /// A read returns one flipped bit. The value is its index, modulo the number of bits read.
     FlipBit(u64),
 }
 

@@ -96,9 +96,8 @@ impl File {
         }
     }
 
-    /// Removes the data that was not synced. If there are draws, a part of this data had reached the disk: any number of
-    /// the appended bytes, or a truncation with all that was appended after it. The disk writes names and sizes in order, so it
-    /// has no truncation without all changes of names.
+    /// Discards unsynced data. In a torn power loss a random part survives: a prefix of the appended bytes, or a truncation with
+    /// everything appended after it. File system metadata is written in order, so a truncation survives only if all directory changes do.
     pub(super) fn lose_unsynced(&mut self, draws: Option<&mut Rng>, has_all_names: bool) {
         match (std::mem::take(&mut self.durable), draws) {
             (Durable::Prefix(synced), None) => self.written.truncate(synced),

@@ -5,7 +5,7 @@ use super::names::Name;
 use super::sim_disk::SimDisk;
 
 impl SimDisk {
-    /// Adds all that can decide a later operation or a power loss. A file counts by its content, not by its number.
+    /// Adds all state that affects later operations or a power loss. Files are identified by content, not by id.
     pub(crate) fn fingerprint(&self, into: &mut Fingerprint) {
         let SimDisk {
             names,

@@ -1,4 +1,4 @@
-//! Lets the armed faults of a disk happen.
+//! Fires the armed faults of a disk.
 
 use bytes::Bytes;
 use determinism::Rng;
@@ -10,8 +10,8 @@ use disk::DiskState;
 
 pub(super) const NO_SPACE: &str = "no space left on device";
 
-/// Why a disk in this state refuses an operation; `None` if it does not. An append to a full disk is refused by [`SimDisk`]
-/// itself, after a part of it.
+/// Why a disk in this state refuses an operation; `None` if it does not. [`SimDisk`] handles an append to a full disk itself, as a
+/// partial write.
 fn refusal(state: DiskState, operation: Operation) -> Option<&'static str> {
     match (state, operation) {
         // The directories of a controller exist after its first start.
@@ -65,17 +65,17 @@ impl SimDisk {
         if self.faults.is_empty() {
             return Ok(());
         }
-        self.bite(operation, path, old)
+        self.fire_due_fault(operation, path, old)
     }
 
-    /// The same for a sync. Returns whether it must do its work.
+    /// Like `check`, for a sync. Returns false if a fault turns the sync into a no-op.
     pub(super) fn check_sync(&mut self, operation: Operation, path: &str) -> Result<bool> {
         self.check(operation, path)?;
         Ok(!std::mem::take(&mut self.ignores_sync))
     }
 
-    /// What a read returns instead of these bytes.
-    pub(super) fn as_read(&mut self, bytes: Bytes) -> Bytes {
+    /// Applies a pending bit flip to the result of a read.
+    pub(super) fn apply_flip(&mut self, bytes: Bytes) -> Bytes {
         let Some(bit) = self.flips.take() else {
             return bytes;
         };
@@ -89,19 +89,24 @@ impl SimDisk {
         bytes.into()
     }
 
-    fn bite(&mut self, operation: Operation, path: &str, old: Option<&str>) -> Result<()> {
-        let mut bitten = None;
+    fn fire_due_fault(
+        &mut self,
+        operation: Operation,
+        path: &str,
+        old: Option<&str>,
+    ) -> Result<()> {
+        let mut due_fault = None;
         for (at, fault) in self.faults.iter_mut().enumerate() {
             let concerns = |path| fault.concerns(operation, path);
             if concerns(path) || old.is_some_and(concerns) {
                 if fault.after == 0 {
-                    bitten = bitten.or(Some(at));
+                    due_fault = due_fault.or(Some(at));
                 } else {
                     fault.after -= 1;
                 }
             }
         }
-        let Some(at) = bitten else { return Ok(()) };
+        let Some(at) = due_fault else { return Ok(()) };
         let effect = self.faults.remove(at).effect;
         self.errors += u64::from(!matches!(
             effect,

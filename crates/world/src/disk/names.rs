@@ -17,15 +17,16 @@ pub(super) enum Name {
 
 /// The path in the form of the map keys.
 pub(super) fn key(path: &str) -> Cow<'_, str> {
-    // Every operation comes here, so one pass finds all paths that may have another form.
+    // This runs for every operation, so a single pass detects the paths that need normalizing.
     let bytes = path.as_bytes();
-    // Without an early end, the compiler compares many bytes at once.
+    // A fold without short-circuiting can be vectorized.
     let pairs = bytes.iter().zip(bytes.get(1..).unwrap_or_default());
-    let odd = pairs.fold(false, |odd, (one, next)| {
-        odd | ((*one == b'/') & matches!(next, b'/' | b'.'))
+    let has_redundancy = pairs.fold(false, |has_redundancy, (byte, next)| {
+        has_redundancy | ((*byte == b'/') & matches!(next, b'/' | b'.'))
     });
-    let tidy = !path.starts_with("./") && !odd && (path == "/" || !path.ends_with(['/', '.']));
-    if tidy {
+    let is_normalized =
+        !path.starts_with("./") && !has_redundancy && (path == "/" || !path.ends_with(['/', '.']));
+    if is_normalized {
         Cow::Borrowed(path)
     } else {
         Cow::Owned(paths::clean(path))

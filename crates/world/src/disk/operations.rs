@@ -175,7 +175,7 @@ impl Disk for SimDisk {
         self.check(Operation::Read, path)?;
         let id = self.existing(Operation::Read, path)?;
         let bytes = self.read_file(id);
-        Ok(self.as_read(bytes))
+        Ok(self.apply_flip(bytes))
     }
 
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
@@ -184,7 +184,7 @@ impl Disk for SimDisk {
         let id = self.existing(Operation::Read, path)?;
         if self.flips.is_some() {
             let bytes = self.read_file(id);
-            return Ok(vec![self.as_read(bytes)]);
+            return Ok(vec![self.apply_flip(bytes)]);
         }
         let (content, shared) = self.content_mut(id);
         Ok(content.read_extents(shared).to_vec())
@@ -199,7 +199,7 @@ impl Disk for SimDisk {
         self.check(Operation::Read, path)?;
         let id = self.existing(Operation::Read, path)?;
         let bytes = self.file_mut(id).written.read_at(at, length);
-        Ok(self.as_read(bytes))
+        Ok(self.apply_flip(bytes))
     }
 
     fn writes_may_fail(&self) -> bool {

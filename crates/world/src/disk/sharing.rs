@@ -1,4 +1,4 @@
-//! Sharing given files between the disks of several nodes.
+//! Shares input files between the disks of several nodes.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;

@@ -27,12 +27,12 @@ pub struct SimDisk {
     pub(super) names: OrdMap<Arc<str>, Name>,
     pub(super) durable_names: OrdMap<Arc<str>, Name>,
     pub(super) files: OrdMap<FileId, File>,
-    /// The files that have lost their name, but that a power loss may bring back.
+    /// The unlinked files that a power loss may restore.
     pub(super) unlinked: Vec<FileId>,
     pub(super) shared: SharedFiles,
     /// The changes of names since the last `sync_dir` of their directory, in order.
     pub(super) unsynced_names: Vec<NameChange>,
-    /// The paths that may have another durable meaning.
+    /// The paths whose durable entry may differ from the current one.
     pub(super) changed_paths: Vec<Arc<str>>,
     pub(super) next_file: FileId,
     pub(super) faults: Vec<DiskFault>,
@@ -52,7 +52,7 @@ pub struct SimDisk {
     pub(super) state: Power,
     /// Whether the current sync does nothing.
     pub(super) ignores_sync: bool,
-    /// The bit that the current read returns wrong.
+    /// The bit that the current read flips.
     pub(super) flips: Option<u64>,
     pub(super) disk_state: DiskState,
     /// How long the operations since the last call of `take_lag` took.
@@ -66,7 +66,7 @@ pub(super) enum Power {
     Crashed,
 }
 
-/// One change of the directories: the new meaning of some names, or their end.
+/// One atomic change of directory entries. `None` removes an entry.
 pub(super) type NameChange = Vec<(Arc<str>, Option<Name>)>;
 
 impl SimDisk {
@@ -337,7 +337,7 @@ impl SimDisk {
         self.files.keys().copied().collect()
     }
 
-    /// Gives a file a name, which another file may lose.
+    /// Links a file at a path, replacing any file that is there.
     pub(super) fn link(&mut self, path: &Arc<str>, id: FileId) {
         self.file_mut(id).paths.push(path.clone());
         if let Some(Name::File(replaced)) = self.names.insert(path.clone(), Name::File(id)) {

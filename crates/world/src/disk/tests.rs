@@ -7,7 +7,7 @@ use determinism::Time;
 use disk::{Disk, DiskError, Operation};
 
 #[test]
-fn it_is_a_disk() {
+fn implements_the_disk_contract() {
     disk::suite::run(|_case| (SimDisk::new(), "/root".to_owned()));
     disk::suite::run(|_case| (SimDisk::new(), "root".to_owned()));
 }
@@ -81,7 +81,7 @@ fn a_power_loss_at_an_operation() {
 }
 
 #[test]
-fn an_unsynced_cut_comes_back() {
+fn an_unsynced_truncation_is_undone() {
     let mut d = disk();
     d.put("/d/a", Bytes::from_static(b"synced"));
     d.truncate("/d/a", 2).unwrap();
@@ -128,7 +128,7 @@ fn operations_are_counted_and_one_can_be_chosen() {
 }
 
 #[test]
-fn a_cut_is_durable_after_the_sync_of_another_file() {
+fn a_truncation_is_durable_after_the_sync_of_another_file() {
     let mut d = disk();
     d.put("/d/a", Bytes::from_static(b"synced"));
     d.put("/d/b", Bytes::new());

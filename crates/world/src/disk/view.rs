@@ -1,4 +1,4 @@
-//! Looks at a disk from outside. This is no operation of a process, so it causes no fault.
+//! Inspects a disk from outside a process. These reads trigger no faults.
 
 use std::ops::Bound;
 use std::sync::Arc;
@@ -50,7 +50,7 @@ impl FileView<'_> {
 
     /// Whether the whole current content would survive a power loss.
     pub fn is_kept(&self) -> bool {
-        self.disk.keeps_file(self.path, self.id)
+        self.disk.is_file_durable(self.path, self.id)
     }
 }
 
@@ -68,7 +68,7 @@ impl SimDisk {
         }
     }
 
-    /// The current content of a file. This is not an operation of a process, so it causes no fault.
+    /// The current content of a file; `None` if it does not exist. This read triggers no fault.
     pub fn look(&self, path: &str) -> Option<Bytes> {
         self.look_at(path, 0)
     }
@@ -86,12 +86,12 @@ impl SimDisk {
     pub fn keeps(&self, path: &str) -> bool {
         let path = &*key(path);
         match self.names.get(path) {
-            Some(Name::File(id)) => self.keeps_file(path, *id),
+            Some(Name::File(id)) => self.is_file_durable(path, *id),
             Some(Name::Directory) | None => true,
         }
     }
 
-    fn keeps_file(&self, path: &str, id: FileId) -> bool {
+    fn is_file_durable(&self, path: &str, id: FileId) -> bool {
         let file = self.files.get(&id);
         file.is_none_or(|file| {
             file.written.size() == 0

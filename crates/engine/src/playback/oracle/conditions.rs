@@ -217,10 +217,10 @@ impl Comparison {
         };
         for of_form in &self.samples {
             if self.rng.chance(1, rarity) {
-                let one = self.rng.pick(of_form).unwrap();
-                let value = check(one.form, &one.text, &one.condition);
-                if value.is_some() || !one.has_role {
-                    self.reached.insert((one.form, value));
+                let sample = self.rng.pick(of_form).unwrap();
+                let value = check(sample.form, &sample.text, &sample.condition);
+                if value.is_some() || !sample.has_role {
+                    self.reached.insert((sample.form, value));
                 }
             }
         }
@@ -249,7 +249,11 @@ impl Watcher<'_> {
             run,
             last_request: self.last_request.as_ref(),
         };
-        for (condition, highest) in self.never.iter_mut().filter(|one| one.1 != Some(true)) {
+        for (condition, highest) in self
+            .never
+            .iter_mut()
+            .filter(|watched| watched.1 != Some(true))
+        {
             *highest = manual.value(condition).max(*highest);
         }
         // Most events are fetches of an idle cluster, and a sample of the forms is enough after those.
@@ -370,14 +374,14 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
             .agent
             .failures
             .iter()
-            .any(|one| one.span == (number..usize::MAX));
+            .any(|failure| failure.span == (number..usize::MAX));
         if has_failed == (*highest == Some(false)) {
             let what =
                 format!("seed {seed}: `{condition}` reached {highest:?}; failed: {has_failed}");
             watcher.comparison.wrong.entry("never").or_insert(what);
         }
     }
-    watcher.never.into_iter().map(|one| one.1).collect()
+    watcher.never.into_iter().map(|watched| watched.1).collect()
 }
 
 #[test]
@@ -392,7 +396,7 @@ fn every_condition_has_its_documented_value() {
         .flat_map(|form| [(*form, Some(false)), (*form, Some(true))]);
     let documented = known.chain(THREE_VALUED.iter().map(|form| (*form, None)));
     let missed: Vec<_> = documented
-        .filter(|one| !comparison.reached.contains(one))
+        .filter(|case| !comparison.reached.contains(case))
         .collect();
     let wrong = comparison.wrong;
     assert!(

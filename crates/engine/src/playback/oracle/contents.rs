@@ -29,7 +29,7 @@ pub(super) fn records(machine: &Machine, end: i64) -> Vec<MetadataRecord> {
     let batches = batches(machine).into_iter();
     let data = batches.filter(|batch| !batch.is_control() && batch.last_offset() < end);
     let all = data.flat_map(|batch| batch.data_records().unwrap());
-    all.map(|one| one.record).collect()
+    all.map(|entry| entry.record).collect()
 }
 
 pub(super) fn log_end(machine: &Machine) -> i64 {
@@ -59,13 +59,19 @@ pub(super) fn partitions(image: &MetadataImage, state: PartitionState) -> i64 {
     for topic in image.topics().iter() {
         let min = image.configs().get(2, topic.name(), "min.insync.replicas");
         let min = min.map_or(1, |text| text.parse().unwrap());
-        for one in topic.partitions() {
+        for partition in topic.partitions() {
             count += i64::from(match state {
-                PartitionState::Offline => one.leader < 0,
+                PartitionState::Offline => partition.leader < 0,
                 PartitionState::UnderMinIsr => {
-                    one.leader >= 0 && one.isr.len() < one.replicas.len().min(min)
+                    partition.leader >= 0 && partition.isr.len() < partition.replicas.len().min(min)
                 }
-                _ => one.leader < 0 || one.replicas.iter().any(|id| !one.isr.contains(id)),
+                _ => {
+                    partition.leader < 0
+                        || partition
+                            .replicas
+                            .iter()
+                            .any(|id| !partition.isr.contains(id))
+                }
             });
         }
     }

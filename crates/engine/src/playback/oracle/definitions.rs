@@ -1,5 +1,5 @@
-//! The table "Conditions" of docs/scenarios.md, evaluated naively. It uses nothing of `run::facts` and `run::select`,
-//! so that a mistake there is not repeated here.
+//! A naive implementation of the manual's table of conditions. It shares no code with `run::facts` and `run::select`, so it cannot repeat
+//! their mistakes.
 
 use config::ProcessRole::{Broker, Controller};
 use image::MetadataImage;
@@ -44,7 +44,7 @@ fn claim(node: &Node) -> Option<i32> {
 
 fn is_active(node: &Node) -> bool {
     let mut activations = node.activations().iter();
-    activations.any(|one| Some(one.epoch) == claim(node))
+    activations.any(|activation| Some(activation.epoch) == claim(node))
 }
 
 /// What a controller has committed, without an open transaction.
@@ -62,7 +62,7 @@ fn is_registered_controller(node: &Node) -> bool {
 fn is_registered(node: &Node) -> bool {
     let as_broker = node.broker().is_none_or(|broker| {
         let registration = node.image().cluster().broker(node.id());
-        registration.is_some_and(|one| one.incarnation_id == broker.incarnation())
+        registration.is_some_and(|record| record.incarnation_id == broker.incarnation())
     });
     as_broker && (node.controller().is_none() || is_registered_controller(node))
 }
@@ -91,28 +91,30 @@ impl<'a> Manual<'a> {
     }
 
     fn fact(&self, fact: &Fact) -> Value {
-        let runs =
-            |test: fn(&Node) -> bool| move |one: &Machine| Some(one.node().is_some_and(test));
+        let runs = |test: fn(&Node) -> bool| {
+            move |machine: &Machine| Some(machine.node().is_some_and(test))
+        };
         match fact {
             Fact::Active(on) => self.this_or_any(on, is_active),
             Fact::Claimed(on) => {
-                self.this_or_any(on, |one| claim(one).is_some() && !is_active(one))
+                self.this_or_any(on, |node| claim(node).is_some() && !is_active(node))
             }
             Fact::Leader(on) => self.this_or_any(on, leads),
             Fact::Leads(id, epoch) => {
-                let leaders = || self.running().filter(|one| leads(one));
-                let is_it = leaders().any(|one| (one.id(), one.epoch()) == (id.value, *epoch));
-                Some(is_it && leaders().all(|one| one.epoch() <= *epoch))
+                let leaders = || self.running().filter(|node| leads(node));
+                let leads_epoch =
+                    leaders().any(|node| (node.id(), node.epoch()) == (id.value, *epoch));
+                Some(leads_epoch && leaders().all(|node| node.epoch() <= *epoch))
             }
-            Fact::Working => Some(self.running().filter(|one| is_active(one)).any(|one| {
-                committed(one).is_some_and(|image| image.features().metadata_version().is_some())
+            Fact::Working => Some(self.running().filter(|node| is_active(node)).any(|node| {
+                committed(node).is_some_and(|image| image.features().metadata_version().is_some())
             })),
-            Fact::MovedOn(nodes, offset) => not(self.each(nodes, |one| {
-                let active = one.node().filter(|node| is_active(node));
+            Fact::MovedOn(nodes, offset) => not(self.each(nodes, |machine| {
+                let active = machine.node().filter(|node| is_active(node));
                 Some(active.and_then(|node| node.replica().high_watermark()) <= Some(*offset))
             })),
-            Fact::CaughtUp(nodes) => self.each(nodes, |one| {
-                Some(one.node().is_some_and(|node| self.is_caught_up(node)))
+            Fact::CaughtUp(nodes) => self.each(nodes, |machine| {
+                Some(machine.node().is_some_and(|node| self.is_caught_up(node)))
             }),
             Fact::InStep => Some(self.is_in_step()),
             Fact::Quiet => Some(self.is_quiet()),
@@ -120,18 +122,18 @@ impl<'a> Manual<'a> {
             Fact::VoterAt(id, port) => self.is_voter(id.value).map(|_| {
                 let voter = self
                     .leader()
-                    .and_then(|it| it.replica().voters().voter(id.value));
-                voter.is_some_and(|it| it.listeners.iter().any(|(_, at)| at.port == *port))
+                    .and_then(|node| node.replica().voters().voter(id.value));
+                voter.is_some_and(|voter| voter.listeners.iter().any(|(_, at)| at.port == *port))
             }),
             Fact::NonVoter(id) => not(self.is_voter(id.value)),
             Fact::Running(nodes) => self.each(nodes, runs(|_| true)),
-            Fact::Down(nodes) => self.each(nodes, |one| Some(one.node().is_none())),
+            Fact::Down(nodes) => self.each(nodes, |machine| Some(machine.node().is_none())),
             Fact::Exited(nodes, text) => {
-                self.each(nodes, |one| Some(has_exited(one, text.as_deref())))
+                self.each(nodes, |machine| Some(has_exited(machine, text.as_deref())))
             }
-            Fact::Registered(nodes) => self.each(nodes, |one| self.registered(one)),
-            Fact::Unfenced(nodes) => self.each(nodes, |one| self.unfenced(one)),
-            Fact::Fenced(nodes) => self.each(nodes, |one| self.fenced(one)),
+            Fact::Registered(nodes) => self.each(nodes, |machine| self.registered(machine)),
+            Fact::Unfenced(nodes) => self.each(nodes, |machine| self.unfenced(machine)),
+            Fact::Fenced(nodes) => self.each(nodes, |machine| self.fenced(machine)),
             Fact::Partitions(state, count) => {
                 Some(admits(*count, partitions(self.loaded()?, *state)))
             }
@@ -161,9 +163,11 @@ impl<'a> Manual<'a> {
             Fact::Exists(entity, on) => {
                 self.on_running(on, |node| has_entity(loaded(node)?, entity))
             }
-            Fact::LogEnd(count, on) => self.on(on, |one| Some(admits(*count, log_end(one)))),
-            Fact::Committed(count, on) => self.on(on, |one| {
-                match (one.node()?.replica().high_watermark(), count) {
+            Fact::LogEnd(count, on) => {
+                self.on(on, |machine| Some(admits(*count, log_end(machine))))
+            }
+            Fact::Committed(count, on) => self.on(on, |machine| {
+                match (machine.node()?.replica().high_watermark(), count) {
                     (None, Count::AtLeast(min)) if on.is_some() && *min > 0 => Some(false),
                     (known, _) => Some(admits(*count, known?)),
                 }
@@ -177,17 +181,17 @@ impl<'a> Manual<'a> {
                 self.activation(on, |row| admits(*count, row.bootstrap_records as i64))
             }
             Fact::Records(name, count, on) => self.records(name, *count, on),
-            Fact::OpenTransaction(on) => self.on(on, |one| Some(is_in_transaction(one))),
+            Fact::OpenTransaction(on) => self.on(on, |machine| Some(is_in_transaction(machine))),
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref()),
-            Fact::File(file) => self.all(&[file.value.node], |one| {
-                let path = format!("{}/{}", one.metadata_dir(), file.value.path);
-                let mut disk = one.disk().clone();
+            Fact::File(file) => self.all(&[file.value.node], |machine| {
+                let path = format!("{}/{}", machine.metadata_dir(), file.value.path);
+                let mut disk = machine.disk().clone();
                 disk.disarm();
                 disk.recover();
                 Some(disk.look(&path).is_some() || disk::Disk::list(&mut disk, &path).is_ok())
             }),
-            Fact::SameLog(nodes) => self.same(nodes, |one| Some(batches(one))),
-            Fact::SameImage(nodes) => self.same(nodes, |one| one.node().map(Node::image)),
+            Fact::SameLog(nodes) => self.same(nodes, |machine| Some(batches(machine))),
+            Fact::SameImage(nodes) => self.same(nodes, |machine| machine.node().map(Node::image)),
             // `writable` is defined by a trial, in `writes.rs`.
             other => panic!("{other} has no definition"),
         }
@@ -210,14 +214,14 @@ impl<'a> Manual<'a> {
 
     fn leader(&self) -> Option<&'a Node> {
         self.running()
-            .filter(|one| leads(one))
-            .max_by_key(|one| one.epoch())
+            .filter(|node| leads(node))
+            .max_by_key(|node| node.epoch())
     }
 
     fn active(&self) -> Option<&'a Node> {
         self.running()
-            .filter(|one| is_active(one))
-            .max_by_key(|one| claim(one))
+            .filter(|node| is_active(node))
+            .max_by_key(|node| claim(node))
     }
 
     /// The metadata of the active controller, once it has loaded them.
@@ -238,17 +242,17 @@ impl<'a> Manual<'a> {
             NodeSelector::Active => self.active().map(Node::id),
             NodeSelector::OldLeader => {
                 let journal = self.run.observer().journal().iter().rev();
-                let elected = journal.filter(|one| matches!(one.what, JournalEvent::Leads(_)));
+                let elected = journal.filter(|entry| matches!(entry.what, JournalEvent::Leads(_)));
                 elected
-                    .filter_map(|one| one.node)
+                    .filter_map(|entry| entry.node)
                     .find(|id| Some(*id) != leader)
             }
             NodeSelector::Follower => {
                 let followers = self
                     .running()
-                    .filter(|one| self.follows(one) && !leads(one));
+                    .filter(|node| self.follows(node) && !leads(node));
                 followers
-                    .filter(|one| one.replica().is_voter())
+                    .filter(|node| node.replica().is_voter())
                     .map(Node::id)
                     .min()
             }
@@ -258,17 +262,19 @@ impl<'a> Manual<'a> {
             | NodeSelector::Controllers
             | NodeSelector::All => None,
         };
-        let is_meant = |one: &&Machine| match selector {
+        let is_selected = |machine: &&Machine| match selector {
             NodeSelector::All => true,
-            NodeSelector::Running => one.node().is_some(),
-            NodeSelector::Brokers => one.has_role(Broker),
-            NodeSelector::Controllers => one.has_role(Controller),
+            NodeSelector::Running => machine.node().is_some(),
+            NodeSelector::Brokers => machine.has_role(Broker),
+            NodeSelector::Controllers => machine.has_role(Controller),
             NodeSelector::Followers => {
-                one.has_role(Controller) && one.node().is_some() && Some(one.id()) != leader
+                machine.has_role(Controller)
+                    && machine.node().is_some()
+                    && Some(machine.id()) != leader
             }
-            _ => Some(one.id()) == only,
+            _ => Some(machine.id()) == only,
         };
-        self.run.world().machines().filter(is_meant).collect()
+        self.run.world().machines().filter(is_selected).collect()
     }
 
     fn all(&self, selectors: &[NodeSelector], test: impl Fn(&'a Machine) -> Value) -> Value {
@@ -280,14 +286,15 @@ impl<'a> Manual<'a> {
     }
 
     fn each(&self, nodes: &Nodes, test: impl Fn(&'a Machine) -> Value) -> Value {
-        let selectors: Vec<_> = nodes.0.iter().map(|one| one.value).collect();
+        let selectors: Vec<_> = nodes.0.iter().map(|selector| selector.value).collect();
         self.all(&selectors, test)
     }
 
     /// By default on the leader.
     fn on(&self, on: &On, test: impl Fn(&'a Machine) -> Value) -> Value {
         self.all(
-            &[on.as_ref().map_or(NodeSelector::Leader, |one| one.value)],
+            &[on.as_ref()
+                .map_or(NodeSelector::Leader, |selector| selector.value)],
             test,
         )
     }
@@ -295,7 +302,7 @@ impl<'a> Manual<'a> {
     /// By default on every running node.
     fn on_running(&self, on: &On, test: impl Fn(&Node) -> Value) -> Value {
         if on.is_some() {
-            return self.on(on, |one| test(one.node()?));
+            return self.on(on, |machine| test(machine.node()?));
         }
         self.running().next()?;
         and(self.running().map(test))
@@ -303,15 +310,18 @@ impl<'a> Manual<'a> {
 
     fn this_or_any(&self, on: &On, test: fn(&Node) -> bool) -> Value {
         match on {
-            Some(_) => self.on(on, |one| Some(one.node().is_some_and(test))),
+            Some(_) => self.on(on, |machine| Some(machine.node().is_some_and(test))),
             None => Some(self.running().any(test)),
         }
     }
 
     fn activation(&self, on: &On, test: impl Fn(&ActivationRow) -> bool) -> Value {
-        let machines = self.select(on.as_ref().map_or(NodeSelector::All, |one| one.value));
+        let machines = self.select(
+            on.as_ref()
+                .map_or(NodeSelector::All, |selector| selector.value),
+        );
         let mut rows = self.run.observer().activations().iter();
-        rows.rfind(|row| machines.iter().any(|one| one.id() == row.node))
+        rows.rfind(|row| machines.iter().any(|machine| machine.id() == row.node))
             .map(test)
     }
 
@@ -319,22 +329,26 @@ impl<'a> Manual<'a> {
         let first = nodes
             .0
             .iter()
-            .flat_map(|one| self.select(one.value))
+            .flat_map(|selector| self.select(selector.value))
             .find_map(&of);
-        self.each(nodes, |one| Some(Some(of(one)?) == first))
+        self.each(nodes, |machine| Some(Some(of(machine)?) == first))
     }
 
     fn fetched_snapshot(&self, nodes: Option<&Nodes>) -> Value {
         let has = |node: &Node| node.replica().fetched_snapshot().is_some();
         match nodes {
-            Some(nodes) => self.each(nodes, |one| one.node().map(has)),
+            Some(nodes) => self.each(nodes, |machine| machine.node().map(has)),
             None => self.running().map(has).max(),
         }
     }
 
     fn metadata_version(&self, wanted: Option<&String>, on: &On) -> Value {
         self.on_running(on, |node| {
-            let level = node.image().features().metadata_version().map(|one| one.0);
+            let level = node
+                .image()
+                .features()
+                .metadata_version()
+                .map(|version| version.0);
             let named = |name: &String| {
                 scenario::feature_level("metadata.version", &scenario::Spanned::made(name.clone()))
                     .ok()
@@ -344,17 +358,17 @@ impl<'a> Manual<'a> {
     }
 
     fn records(&self, name: &str, count: Count, on: &On) -> Value {
-        self.on(on, |one| {
-            let end = one
+        self.on(on, |machine| {
+            let end = machine
                 .node()
                 .map_or(Some(i64::MAX), |node| node.replica().high_watermark());
-            let all = records(one, end?);
+            let all = records(machine, end?);
             let kinds = all.iter().map(MetadataRecord::kind);
             let named = kinds
                 .filter(|kind| kind.name() == name || kind.type_name() == name)
                 .count() as i64;
             // Any prefix of a dead node's log can be the committed one.
-            let least = if one.node().is_some() { named } else { 0 };
+            let least = if machine.node().is_some() { named } else { 0 };
             let values = (least..=named).map(|number| admits(count, number));
             values
                 .clone()
@@ -389,8 +403,8 @@ impl<'a> Manual<'a> {
     }
 
     fn is_in_step(&self) -> bool {
-        let state = |one: &Machine| {
-            let replica = one.node()?.replica();
+        let state = |machine: &Machine| {
+            let replica = machine.node()?.replica();
             Some((
                 replica.leader()?,
                 replica.epoch(),
@@ -400,18 +414,18 @@ impl<'a> Manual<'a> {
         let all: Vec<_> = self.run.world().machines().map(state).collect();
         let committed = self
             .running()
-            .filter_map(|one| one.replica().high_watermark())
+            .filter_map(|node| node.replica().high_watermark())
             .max();
         all[0].is_some_and(|(.., end)| end.offset == committed.unwrap_or(0))
-            && all.iter().all(|one| *one == all[0])
+            && all.iter().all(|other| *other == all[0])
     }
 
     fn is_quiet(&self) -> bool {
         let Some(active) = self.active() else {
             return false;
         };
-        let is_no_op = |one: &records::metadata::VersionedRecord| {
-            matches!(one.record, MetadataRecord::NoOp(_))
+        let is_no_op = |entry: &records::metadata::VersionedRecord| {
+            matches!(entry.record, MetadataRecord::NoOp(_))
         };
         let log = active.replica().log();
         let last = log.batches().rfind(|batch| {
@@ -440,16 +454,16 @@ impl<'a> Manual<'a> {
             return Some(false);
         };
         let registration = self.active()?.image().cluster().broker(machine.id());
-        Some(registration.is_some_and(|one| {
-            !one.fenced
+        Some(registration.is_some_and(|record| {
+            !record.fenced
                 && broker.state() == BrokerState::Running
-                && one.incarnation_id == broker.incarnation()
+                && record.incarnation_id == broker.incarnation()
         }))
     }
 
     fn fenced(&self, machine: &Machine) -> Value {
         let registration = self.active()?.image().cluster().broker(machine.id());
-        Some(registration.is_some_and(|one| one.fenced))
+        Some(registration.is_some_and(|record| record.fenced))
     }
 
     fn response(&self) -> Option<&'static str> {

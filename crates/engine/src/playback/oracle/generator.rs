@@ -174,7 +174,7 @@ pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
         (true, "set controller.quorum.fetch.timeout.ms 800;set controller.quorum.election.timeout.ms 300;"),
     ]
     .iter()
-    .filter_map(|(is_there, lines)| is_there.then_some(*lines))
+    .filter_map(|(has_match, lines)| has_match.then_some(*lines))
     .collect::<Vec<_>>()
     .join(";");
     let formatted = pick(rng, &["1 2 3", "1 2 3", "1 2 3", "1 2"]);

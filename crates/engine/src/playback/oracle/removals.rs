@@ -1,4 +1,4 @@
-//! A command without which the run is the same is reported as without effect.
+//! Tests that a command is reported as ineffective if removing it leaves the run unchanged.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -110,9 +110,9 @@ fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Played, Probl
         );
     }
     let outcome = executor.finish(&scenario, &options, Vec::new(), Vec::new());
-    let problems = outcome.ineffective.iter().map(|one| &one.problem);
+    let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
     played.reported = problems
-        .filter(|one| one.span.start >= header.len())
+        .filter(|problem| problem.span.start >= header.len())
         .map(index)
         .collect();
     (played.hash, played.journal) = (outcome.hash, outcome.journal);

@@ -1,4 +1,4 @@
-//! `writable` agrees with a write that is really tried, in a clone of the run.
+//! Tests `writable` against an actual write in a clone of the run.
 
 use determinism::{Rng, Time};
 use quorum_controller::ControllerRequest;
@@ -16,7 +16,7 @@ use crate::run::Run;
 /// How long the active controller takes to commit a write; `None` if it does not within a second.
 fn commit_time(run: &Run) -> Option<Time> {
     let mut trial = run.clone();
-    // A planned fault belongs to the future.
+    // `writable` ignores faults that have not fired yet.
     for id in run.setting().nodes() {
         trial.world_mut().disk_mut(id)?.disarm();
     }

@@ -20,18 +20,21 @@ const OWN: [&str; 7] = [
 
 /// The differences between the logs and the files of two nodes.
 pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
-    let (one, other) = (batches(a), batches(b));
-    let same = one
+    let (first, other) = (batches(a), batches(b));
+    let same = first
         .iter()
         .zip(&other)
-        .take_while(|(one, other)| one.bytes() == other.bytes());
+        .take_while(|(first, other)| first.bytes() == other.bytes());
     let same = same.count();
     let mut lines = vec![match same {
-        _ if same == one.len() && same == other.len() => "the same log".to_owned(),
+        _ if same == first.len() && same == other.len() => "the same log".to_owned(),
         0 => "nothing of the logs is the same".to_owned(),
-        _ => format!("the same log up to offset {}", one[same - 1].last_offset()),
+        _ => format!(
+            "the same log up to offset {}",
+            first[same - 1].last_offset()
+        ),
     }];
-    lines.extend(only(a, &one[same..]));
+    lines.extend(only(a, &first[same..]));
     lines.extend(only(b, &other[same..]));
     lines.extend(files(a, b));
     lines
@@ -73,8 +76,8 @@ fn files(a: &Machine, b: &Machine) -> Vec<String> {
         match (description(a), description(b)) {
             (Some(_), None) => lines.push(format!("{name}: only node {id_a} has it")),
             (None, Some(_)) => lines.push(format!("{name}: only node {id_b} has it")),
-            (Some(one), Some(other)) if one != other => {
-                lines.push(format!("{name} of node {id_a}: {one}"));
+            (Some(first), Some(other)) if first != other => {
+                lines.push(format!("{name} of node {id_a}: {first}"));
                 lines.push(format!("{name} of node {id_b}: {other}"));
             }
             _ => {}

@@ -30,9 +30,12 @@ pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     voters.sort_unstable();
     table.row(["voters".to_owned(), list(&voters)]);
     let cluster = image.cluster();
-    let controllers: Vec<i32> = cluster.controllers().map(|one| one.controller_id).collect();
+    let controllers: Vec<i32> = cluster
+        .controllers()
+        .map(|controller| controller.controller_id)
+        .collect();
     table.row(["controllers".to_owned(), list(&controllers)]);
-    let brokers: Vec<i32> = cluster.brokers().map(|one| one.broker_id).collect();
+    let brokers: Vec<i32> = cluster.brokers().map(|broker| broker.broker_id).collect();
     table.row(["brokers".to_owned(), list(&brokers)]);
     let (mut configs, mut users) = (image.configs().iter(), image.scram().iter());
     for (kind, resource, key, value) in configs.by_ref().take(max) {

@@ -12,12 +12,12 @@ use crate::run::Run;
 
 impl Run {
     pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
-        let lack = machine.process().and_then(|node| self.lack_of(node));
+        let lag = machine.process().and_then(|node| self.lag_of(node));
         let is_up = runs(machine, found);
-        if let Some(lack) = lack {
-            found.describe(|| lack.to_owned());
+        if let Some(lag) = lag {
+            found.describe(|| lag.to_owned());
         }
-        is_up && lack.is_none()
+        is_up && lag.is_none()
     }
 
     fn was_unregistered(&self, id: NodeId) -> bool {
@@ -25,10 +25,11 @@ impl Run {
         let mut records = committed
             .iter()
             .flat_map(invariants::CommittedBatch::metadata);
-        records.any(|it| matches!(&it.record, MetadataRecord::UnregisterController(it) if it.controller_id == id.0))
+        records.any(|entry| matches!(&entry.record, MetadataRecord::UnregisterController(removal) if removal.controller_id == id.0))
     }
 
-    /// Whether the loader differs from the controller as it does after a bug of deltas. SNAP-3 has reported that, and no wait helps.
+    /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. SNAP-3 reports that, and the images
+    /// never converge.
     fn has_wrong_delta(&self, node: NodeView<'_>) -> bool {
         let (rules, own, loaded) = (&node.rules().safeguards, node.newest_image(), node.image());
         let differs = !rules.deletion_clears_new_configs.is_present()
@@ -43,7 +44,7 @@ impl Run {
                 .any(|violation| violation.id == "SNAP-3")
     }
 
-    fn lack_of(&self, node: NodeView<'_>) -> Option<&'static str> {
+    fn lag_of(&self, node: NodeView<'_>) -> Option<&'static str> {
         let Some(current) = self.leading_process().map(NodeView::leader_and_epoch) else {
             return Some("nobody leads");
         };
@@ -75,11 +76,11 @@ impl Run {
             && node.registration_state() == RegistrationState::Pending
             && node.next_at(Thread::Registration) == Time::MAX
             && self.was_unregistered(node.id());
-        lack_of_registration(node).filter(|_| !stays_unregistered)
+        registration_lag(node).filter(|_| !stays_unregistered)
     }
 }
 
-fn lack_of_registration(node: NodeView<'_>) -> Option<&'static str> {
+fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
     // The manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
     node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;
@@ -101,7 +102,7 @@ fn lack_of_registration(node: NodeView<'_>) -> Option<&'static str> {
         registration
             .end_points
             .iter()
-            .any(|one| one.host == *at.host && one.port == at.port)
+            .any(|endpoint| endpoint.host == *at.host && endpoint.port == at.port)
     });
     (!is_named).then_some("it is registered at another address than the one at which it is reached")
 }

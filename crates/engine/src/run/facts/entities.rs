@@ -12,7 +12,7 @@ use super::truth::NO_ACTIVE;
 use super::{Found, Truth};
 use crate::run::Run;
 
-/// Checks the image of a node. What an incomplete image lacks may still exist, so it decides nothing.
+/// Checks the image of a node. The result is unknown while the image is incomplete.
 fn in_image(
     node: Option<NodeView<'_>>,
     found: &mut Found<'_>,

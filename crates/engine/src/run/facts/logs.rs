@@ -9,7 +9,7 @@ use scenario::action::{FileRef, NodeSelector, Nodes};
 use scenario::condition::{Count, On};
 use world::Machine;
 
-use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNS};
+use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNNING};
 use super::{Found, Truth, all, all_nodes, number};
 use crate::observer::log_reader;
 use crate::run::Run;
@@ -25,7 +25,7 @@ fn begins_transaction(batch: &Batch) -> Option<bool> {
         .then(|| records(batch))
         .into_iter()
         .flatten();
-    let markers = data.filter_map(|one| match one.record {
+    let markers = data.filter_map(|entry| match entry.record {
         MetadataRecord::BeginTransaction(_) => Some(true),
         MetadataRecord::EndTransaction(_) | MetadataRecord::AbortTransaction(_) => Some(false),
         _ => None,
@@ -100,7 +100,7 @@ impl Run {
             if machine.down().is_none() {
                 return Ok(count_records(machine, name, high_watermark(machine)?));
             }
-            // The high watermark went with the process, so any number of the records on the disk can be committed.
+            // The high watermark was lost with the process, so any prefix of the log may be committed.
             let most = count_records(machine, name, i64::MAX);
             let is_decided = (0..most).all(|fewer| count.admits(fewer) == count.admits(most));
             if is_decided { Ok(most) } else { Err(IS_DOWN) }
@@ -168,7 +168,7 @@ impl Run {
                 if any == Some(true) { "a" } else { "no" }
             )
         });
-        any.map_or(NONE_RUNS, Truth::from)
+        any.map_or(NONE_RUNNING, Truth::from)
     }
 
     pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Found<'_>) -> Truth {
@@ -178,16 +178,16 @@ impl Run {
         };
         all(machines, found, |machine, found| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
-            let is_there = machine.disk().has_entry(&path);
+            let has_match = machine.disk().has_entry(&path);
             found.describe(|| {
-                if is_there {
+                if has_match {
                     "it is there"
                 } else {
                     "it is not there"
                 }
                 .to_owned()
             });
-            is_there.into()
+            has_match.into()
         })
     }
 }

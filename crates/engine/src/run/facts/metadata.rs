@@ -4,7 +4,7 @@ use invariants::SourceKind;
 use node::NodeView;
 use scenario::condition::{Count, On};
 
-use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
+use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::{Found, Truth, all_nodes, number};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
@@ -29,7 +29,7 @@ impl Run {
             return if on.is_some() {
                 NO_SUCH_NODE
             } else {
-                NONE_RUNS
+                NONE_RUNNING
             };
         }
         all_nodes(machines, found, |machine, found| {

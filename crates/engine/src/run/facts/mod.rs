@@ -13,7 +13,7 @@ use node::{NodeView, RegistrationState};
 use records::NodeId;
 
 pub use self::truth::Truth;
-use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNS};
+use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::Run;
 use super::select::is_active;
 use scenario::action::{NodeSelector, Nodes};
@@ -73,14 +73,14 @@ impl Run {
 
     fn fact(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
         match fact {
-            Fact::Active(node) => self.part(node.as_ref(), is_active, "active", found),
+            Fact::Active(node) => self.has_holder(node.as_ref(), is_active, "active", found),
             Fact::Claimed(node) => {
                 let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.part(node.as_ref(), claimed, "claiming", found)
+                self.has_holder(node.as_ref(), claimed, "claiming", found)
             }
             Fact::Leader(node) => {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
-                self.part(node.as_ref(), leads, "leading", found)
+                self.has_holder(node.as_ref(), leads, "leading", found)
             }
             Fact::Quantified(Quantifier::Any, fact) => self.any(fact, found),
             Fact::Quantified(_, fact) => self.fact(fact, found),
@@ -148,12 +148,12 @@ impl Run {
         }
     }
 
-    /// `or` over the nodes of a fact.
+    /// Whether a fact holds for any of its nodes.
     fn any(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
             return self.fact(fact, found);
         };
-        let mut none = self.are_there(&nodes);
+        let mut none = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
             let truth = self.fact(&group::about(fact, Nodes::one(id)), &mut Found::Discard);
             if truth == Truth::True {
@@ -179,7 +179,7 @@ impl Run {
     fn epoch(&self, count: Count, found: &mut Found<'_>) -> Truth {
         let nodes = self.world().machines().filter_map(Machine::process);
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
-        number("epoch", count, epoch.ok_or(NONE_RUNS), found)
+        number("epoch", count, epoch.ok_or(NONE_RUNNING), found)
     }
 
     fn response(&self, wanted: &str, found: &mut Found<'_>) -> Truth {
@@ -206,45 +206,45 @@ impl Run {
     }
 
     /// Whether this node, or any node, has a certain role.
-    fn part(
+    fn has_holder(
         &self,
         on: Option<&Spanned<NodeSelector>>,
-        plays: impl Fn(NodeView<'_>) -> bool,
+        has_role: impl Fn(NodeView<'_>) -> bool,
         what: &str,
         found: &mut Found<'_>,
     ) -> Truth {
-        let playing = || {
+        let holders = || {
             let nodes = self.world().machines().filter_map(Machine::process);
-            nodes.filter(|node| plays(*node)).map(NodeView::id)
+            nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
         found.describe(|| {
-            let names: Vec<String> = playing().map(|id| format!("node {id}")).collect();
+            let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
             match names.as_slice() {
                 [] => format!("nobody is {what}"),
                 some => format!("{what}: {}", some.join(", ")),
             }
         });
         match on.map(|selector| selector.value) {
-            None => playing().next().is_some().into(),
-            Some(NodeSelector::Number(id)) => playing().any(|one| one == id).into(),
+            None => holders().next().is_some().into(),
+            Some(NodeSelector::Number(id)) => holders().any(|holder| holder == id).into(),
             Some(selector) => match self.select(selector).as_slice() {
                 [] => NO_SUCH_NODE,
                 wanted => wanted
                     .iter()
-                    .all(|id| playing().any(|one| one == *id))
+                    .all(|id| holders().any(|holder| holder == *id))
                     .into(),
             },
         }
     }
 
     /// Unknown if one of the roles has no node.
-    fn are_there(&self, nodes: &Nodes) -> Truth {
-        let is_there = |one: &Spanned<NodeSelector>| {
+    fn all_selectors_match(&self, nodes: &Nodes) -> Truth {
+        let has_match = |selector: &Spanned<NodeSelector>| {
             self.world()
                 .machines()
-                .any(|machine| self.means(one.value, machine.id()))
+                .any(|machine| self.means(selector.value, machine.id()))
         };
-        if !nodes.0.is_empty() && nodes.0.iter().all(is_there) {
+        if !nodes.0.is_empty() && nodes.0.iter().all(has_match) {
             Truth::True
         } else {
             NO_SUCH_NODE
@@ -258,17 +258,17 @@ impl Run {
         found: &mut Found<'_>,
         check: impl Fn(&Machine, &mut Found<'_>) -> Truth,
     ) -> Truth {
-        let is_meant = |machine: &&Machine| {
+        let is_selected = |machine: &&Machine| {
             nodes
                 .0
                 .iter()
-                .any(|one| self.means(one.value, machine.id()))
+                .any(|selector| self.means(selector.value, machine.id()))
         };
-        let truth = all_nodes(self.world().machines().filter(is_meant), found, check);
+        let truth = all_nodes(self.world().machines().filter(is_selected), found, check);
         if truth != Truth::True {
             return truth;
         }
-        let truth = self.are_there(nodes);
+        let truth = self.all_selectors_match(nodes);
         found.describe(|| {
             if truth == Truth::True {
                 "it is true for each node"
@@ -302,17 +302,19 @@ impl Run {
             .iter()
             .filter_map(|id| Some((*id, value_of(self.world().machine(*id)?)?)));
         let values: Vec<(NodeId, T)> = values.collect();
-        if let Some(((first, one), rest)) = values.split_first()
-            && let Some((id, _)) = rest.iter().find(|(_, other)| other != one)
+        if let Some(((first, expected), rest)) = values.split_first()
+            && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
             found.describe(|| format!("nodes {first} and {id} differ in their {what}"));
             return Truth::False;
         }
-        let truth = self.are_there(nodes).and(if values.len() < ids.len() {
-            IS_DOWN
-        } else {
-            Truth::True
-        });
+        let truth = self
+            .all_selectors_match(nodes)
+            .and(if values.len() < ids.len() {
+                IS_DOWN
+            } else {
+                Truth::True
+            });
         found.describe(|| match truth {
             Truth::True => format!("the same {what}"),
             _ => format!("not every {what} is there"),
@@ -321,7 +323,7 @@ impl Run {
     }
 }
 
-/// `and` over all items. `found` describes the first one that is not true, or else the last one.
+/// The conjunction over all items. `found` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
     found: &mut Found<'_>,

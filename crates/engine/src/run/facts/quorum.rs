@@ -19,7 +19,7 @@ impl Run {
         node.is_some_and(|node| (node.id(), node.epoch()) == (id, epoch))
     }
 
-    /// Makes the current leader the one of `leader-unchanged`. Returns whether there is one.
+    /// Records the current leader as the reference for `leader-unchanged`. Returns whether there is a leader.
     pub(crate) fn mark_leader(&mut self) -> bool {
         let current = self.leading_process().map(|node| (node.id(), node.epoch()));
         self.effects.marked_leader = current.or(self.effects.marked_leader);
@@ -72,14 +72,14 @@ impl Run {
             if works {
                 "a controller is active, and a metadata.version is committed".to_owned()
             } else {
-                self.lacking()
+                self.why_not_ready()
             }
         });
         works
     }
 
     /// Describes why no controller is working.
-    fn lacking(&self) -> String {
+    fn why_not_ready(&self) -> String {
         let machines = || self.world().machines();
         if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
             let id = machine.id();
@@ -98,13 +98,16 @@ impl Run {
     }
 
     pub(super) fn moved_on(&self, nodes: &Nodes, offset: i64, found: &mut Found<'_>) -> Truth {
-        let ids = nodes.0.iter().flat_map(|one| self.select(one.value));
+        let ids = nodes
+            .0
+            .iter()
+            .flat_map(|selector| self.select(selector.value));
         let mut running = ids.filter_map(|id| self.world().machine(id)?.process());
         found.describe(|| {
             format!("none of them is active and commits anything beyond offset {offset}")
         });
         let has_moved = running.any(|node| is_active(node) && node.high_watermark() > Some(offset));
-        match self.are_there(nodes) {
+        match self.all_selectors_match(nodes) {
             unknown @ Truth::Unknown(_) if !has_moved => unknown,
             _ => has_moved.into(),
         }
@@ -155,13 +158,15 @@ impl Run {
 
     pub(super) fn voter_at(&self, id: NodeId, port: u16, found: &mut Found<'_>) -> Truth {
         let is_voter = self.voter(id, found);
-        let voter = self.leading_process().and_then(|it| it.voters().voter(id));
+        let voter = self
+            .leading_process()
+            .and_then(|node| node.voters().voter(id));
         let Some(voter) = voter.filter(|_| is_voter == Truth::True) else {
             return is_voter;
         };
         let ports = || voter.listeners.iter().map(|(_, at)| at.port);
         found.describe(|| format!("its ports are {:?}", ports().collect::<Vec<_>>()));
-        ports().any(|it| it == port).into()
+        ports().any(|other| other == port).into()
     }
 
     pub(super) fn quiet(&self, found: &mut Found<'_>) -> bool {

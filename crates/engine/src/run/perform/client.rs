@@ -278,7 +278,7 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: known.broker_epoch,
                 metadata_offset: node.high_watermark().unwrap_or(0),
-                wish: BrokerWish::Serve,
+                change_: BrokerWish::Serve,
                 offline_log_dirs: Vec::new(),
                 cordoned_log_dirs: None,
             })

@@ -108,9 +108,9 @@ impl Run {
                 Ok(())
             }
             DiskAction::Swap(a, b) => {
-                let (one, other) = (self.disk_of(a.value), self.disk_of(b.value));
+                let (first, other) = (self.disk_of(a.value), self.disk_of(b.value));
                 self.replace_disk(a.value, other, span)?;
-                self.replace_disk(b.value, one, span)
+                self.replace_disk(b.value, first, span)
             }
             DiskAction::BackUp { node, name } => {
                 let mut disk = self.disk_of(node.value);

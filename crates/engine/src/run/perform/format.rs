@@ -152,7 +152,7 @@ impl Run {
 
     /// `ID@HOST:PORT:DIRECTORY,…`. It is the same for all nodes that are formatted with this option.
     fn initial_controllers(&self) -> String {
-        let each = self.setting().controllers.iter().map(|id| {
+        let voters = self.setting().controllers.iter().map(|id| {
             let configured = self.world().machine(*id).and_then(|machine| {
                 let mut endpoints = machine.config().endpoints().iter();
                 endpoints.next().map(|(_, at)| at.to_string())
@@ -160,7 +160,7 @@ impl Run {
             let at = configured.unwrap_or_else(|| address(*id));
             format!("{id}@{at}:{}", self.directory_id(*id))
         });
-        each.collect::<Vec<_>>().join(",")
+        voters.collect::<Vec<_>>().join(",")
     }
 
     fn directory_id(&self, id: NodeId) -> Uuid {

@@ -38,10 +38,10 @@ impl Run {
                 self.set_pace(nodes, &chosen, gain);
             }
             MachineAction::Disk(nodes, state) => {
-                let is_so = |run: &Run, id| {
+                let has_state = |run: &Run, id| {
                     run.world()
                         .machine(id)
-                        .is_some_and(|one| one.disk().disk_state() == *state)
+                        .is_some_and(|machine| machine.disk().disk_state() == *state)
                 };
                 if *state == world::DiskState::Slow(determinism::Time::ZERO) {
                     self.effects.note(Effect::None, || {
@@ -51,7 +51,7 @@ impl Run {
                 for id in self.except(
                     nodes,
                     span,
-                    is_so,
+                    has_state,
                     ("has its disk in this state already", Printed::No),
                 ) {
                     self.settle_disk_state(id);
@@ -66,13 +66,18 @@ impl Run {
 
     fn set_pace(&mut self, nodes: &Nodes, chosen: &[NodeId], gain: i32) {
         let now = self.now();
-        let has_it = |run: &Run, id| {
+        let has_gain = |run: &Run, id| {
             let clock = run.world().machine(id).map(world::Machine::wall_clock);
             clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
         };
-        self.note_idle(nodes, chosen, has_it, "has a clock with this pace already");
+        self.note_idle(
+            nodes,
+            chosen,
+            has_gain,
+            "has a clock with this pace already",
+        );
         for &id in chosen {
-            if !has_it(self, id) {
+            if !has_gain(self, id) {
                 self.effects.settle(|awaited| {
                     matches!(awaited, Awaited::Drift(node, _) if *node == id).then_some(false)
                 });

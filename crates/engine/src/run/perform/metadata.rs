@@ -67,7 +67,7 @@ impl Run {
             } => self.registration(node, image, (broker, directories, incarnation)),
             MetadataRequest::Heartbeat {
                 broker,
-                wish,
+                change_,
                 is_behind,
                 is_stale,
                 offline,
@@ -76,7 +76,7 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
                 metadata_offset: node.high_watermark().filter(|_| !is_behind).unwrap_or(0) - 1,
-                wish,
+                change_,
                 offline_log_dirs: offline
                     .iter()
                     .map(|number| directory(broker, *number))
@@ -171,10 +171,10 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     let change = InSync {
         partition: *partition,
         leader_epoch: known
-            .map_or(0, |it| it.leader_epoch)
+            .map_or(0, |partition| partition.leader_epoch)
             .wrapping_add(is(WrongEpoch::NewLeader) - is(WrongEpoch::OldLeader)),
         partition_epoch: known
-            .map_or(0, |it| it.partition_epoch)
+            .map_or(0, |partition| partition.partition_epoch)
             .wrapping_add(is(WrongEpoch::NewPartition) - is(WrongEpoch::OldPartition)),
         isr,
         recovery_state: i8::from(*is_recovering),

@@ -23,12 +23,12 @@ impl Run {
             _ => Vec::new(),
         };
         let is_impaired = |(from, to): &(&Spanned<NodeSelector>, &Spanned<NodeSelector>)| {
-            let is_it = |from| {
+            let has_impaired_link = |from| {
                 self.select(to.value)
                     .into_iter()
                     .any(|to| self.world().network().is_impaired(Direction { from, to }))
             };
-            self.select(from.value).into_iter().any(is_it)
+            self.select(from.value).into_iter().any(has_impaired_link)
         };
         let is_heal = *action == NetworkAction::Heal;
         if is_heal && self.world().network().is_whole()
@@ -146,18 +146,18 @@ impl Run {
     ) {
         let (a, b) = (self.one_side(a, span), self.one_side(b, span));
         let pairs = a.iter().flat_map(|a| b.iter().map(move |b| (*a, *b)));
-        let pairs: Vec<_> = pairs.filter(|(one, other)| one != other).collect();
+        let pairs: Vec<_> = pairs.filter(|(from, other)| from != other).collect();
         self.warn_without_link(&a, &b, pairs.is_empty(), span);
         if !pairs
             .iter()
-            .any(|(one, other)| self.world().has_requests_between(*one, *other))
+            .any(|(from, other)| self.world().has_requests_between(*from, *other))
         {
             self.effects.note(Effect::None, || {
                 "no request waits for its response there".to_owned()
             });
         }
-        for (one, other) in pairs {
-            self.world_mut().break_connections(one, other);
+        for (from, other) in pairs {
+            self.world_mut().break_connections(from, other);
         }
     }
 
@@ -167,9 +167,9 @@ impl Run {
         for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
             self.warn(span, format!("node {id} stands on both sides of a split"));
         }
-        for (i, one) in sides.iter().enumerate() {
+        for (i, side) in sides.iter().enumerate() {
             for other in &sides[i + 1..] {
-                self.cut_between(one, other, span);
+                self.cut_between(side, other, span);
             }
         }
     }
@@ -191,17 +191,17 @@ impl Run {
                 to: name,
             });
         let directions: Vec<Direction> = directions.collect();
-        let is_so = |direction: &Direction| {
+        let is_unchanged = |direction: &Direction| {
             self.world().network().resolved(*direction)
                 == resolved.unwrap_or(Resolved::Machine(name))
         };
         match resolved {
-            _ if directions.iter().all(is_so) => self.effects.note(Effect::None, || {
+            _ if directions.iter().all(is_unchanged) => self.effects.note(Effect::None, || {
                 "the name resolves like this already".to_owned()
             }),
             _ if directions
                 .iter()
-                .any(|one| self.world().has_requests_between(one.from, name)) => {}
+                .any(|direction| self.world().has_requests_between(direction.from, name)) => {}
             Some(wrong) => self.impair(&directions, Impairment::Name(wrong)),
             None => {}
         }
@@ -263,21 +263,27 @@ impl Run {
         }
     }
 
-    fn cut_between(&mut self, one: &[NodeId], other: &[NodeId], span: &Span) {
+    fn cut_between(&mut self, first: &[NodeId], other: &[NodeId], span: &Span) {
         let mut directions = Vec::new();
-        for a in one {
+        for a in first {
             for b in other.iter().filter(|b| *b != a) {
                 directions.push(Direction { from: *a, to: *b });
                 directions.push(Direction { from: *b, to: *a });
             }
         }
-        self.warn_without_link(one, other, directions.is_empty(), span);
+        self.warn_without_link(first, other, directions.is_empty(), span);
         self.cut(directions, span);
     }
 
     /// Warns if two sides have no link between them. If a side is empty, there was already a warning.
-    fn warn_without_link(&mut self, one: &[NodeId], other: &[NodeId], no_link: bool, span: &Span) {
-        if no_link && !one.is_empty() && !other.is_empty() {
+    fn warn_without_link(
+        &mut self,
+        first: &[NodeId],
+        other: &[NodeId],
+        no_link: bool,
+        span: &Span,
+    ) {
+        if no_link && !first.is_empty() && !other.is_empty() {
             self.warn(span, "there is no link between these nodes".to_owned());
         }
     }

@@ -106,7 +106,7 @@ impl Run {
         let has_none = |run: &Run, id| {
             run.world()
                 .machine(id)
-                .is_some_and(|one| one.disk().armed().is_empty())
+                .is_some_and(|machine| machine.disk().armed().is_empty())
         };
         for id in self.except(
             nodes,

@@ -107,7 +107,7 @@ impl Tool<'_> {
         let mut records = paths
             .filter_map(|path| disk.look(&path))
             .flat_map(|file| data_records(&file));
-        let level = records.find_map(|one| one.record.metadata_version());
+        let level = records.find_map(|entry| entry.record.metadata_version());
         // A tool that writes no bootstrap records for a node has still formatted it.
         let level = level.unwrap_or(self.rules.features.latest_production);
         let known = self.rules.features.metadata_version(level);
@@ -164,7 +164,7 @@ impl ToolResult {
     }
 }
 
-/// Transcripts have these texts.
+/// Stored transcripts contain these texts, so they cannot change.
 impl fmt::Display for ToolResult {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -5,14 +5,14 @@ use scenario::action::Declaration;
 
 /// Known bugs that are added to every release, and known bugs that are removed from every release.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Quirks {
+pub struct BugOverrides {
     /// The ids of the added bugs.
     pub with: Vec<String>,
     /// The ids of the removed bugs. They are removed after the others are added.
     pub without: Vec<String>,
 }
 
-impl Quirks {
+impl BugOverrides {
     /// Whether no bugs are added or removed.
     pub fn is_empty(&self) -> bool {
         self.with.is_empty() && self.without.is_empty()

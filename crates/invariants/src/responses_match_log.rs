@@ -10,9 +10,9 @@ use super::{Breach, Checker, Compared, Observation};
 /// A response such as a timeout is inconclusive, so both results are valid. If the same change was requested twice, the other request
 /// may have caused it.
 #[derive(Clone, Debug, Default)]
-pub struct AnswersAreTrue(pub(crate) History);
+pub struct ResponsesMatchLog(pub(crate) History);
 
-impl Checker for AnswersAreTrue {
+impl Checker for ResponsesMatchLog {
     fn id(&self) -> &'static str {
         "LIN-1"
     }
@@ -58,7 +58,7 @@ mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
     use super::super::testing::{Bench, voters};
-    use super::AnswersAreTrue;
+    use super::ResponsesMatchLog;
     use crate::observation::{AdminChange, Answer, Observed};
 
     fn key(id: i32) -> ReplicaKey {
@@ -67,7 +67,7 @@ mod tests {
 
     /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
     fn adds(answer: Answer, committed_before: bool) -> Result<(), String> {
-        let mut bench = Bench::<AnswersAreTrue>::new();
+        let mut bench = Bench::<ResponsesMatchLog>::new();
         bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
         bench.see(1, Observed::HighWatermark(1))?;
         let wish = &AdminChange::AddVoter(key(3));
@@ -93,7 +93,7 @@ mod tests {
 
     #[test]
     fn an_earlier_change_is_not_attributed_to_a_refused_request() {
-        let mut bench = Bench::<AnswersAreTrue>::new();
+        let mut bench = Bench::<ResponsesMatchLog>::new();
         for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1])] {
             assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
         }

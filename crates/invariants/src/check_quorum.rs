@@ -14,7 +14,7 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 /// The leader resets its timer when a majority has fetched since the last reset. Two rounds of this timer can therefore
 /// pass before it resigns. A process that was paused needs a moment until it notices.
 #[derive(Clone, Debug, Default)]
-pub struct LeaderIsHeard {
+pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
     overdue: BTreeMap<NodeId, (i32, u32)>,
     /// Requests to remove a voter.
@@ -24,12 +24,12 @@ pub struct LeaderIsHeard {
     removed: BTreeSet<NodeId>,
 }
 
-/// The number of consecutive overdue observations that is a violation. There is at most one observation per [`LOOK_MS`].
+/// The number of consecutive overdue observations that is a violation. There is at most one observation per [`CHECK_INTERVAL_MS`].
 const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
 /// The time between two observations of a leader.
-pub const LOOK_MS: u64 = 500;
+pub const CHECK_INTERVAL_MS: u64 = 500;
 
-impl Checker for LeaderIsHeard {
+impl Checker for CheckQuorum {
     fn id(&self) -> &'static str {
         "LDR-4"
     }
@@ -110,12 +110,12 @@ mod tests {
 
     use super::super::testing::Bench;
     use super::{
-        AdminChange, Answer, LeaderIsHeard, Leadership, MAX_OVERDUE_OBSERVATIONS, NodeId, Observed,
+        AdminChange, Answer, CheckQuorum, Leadership, MAX_OVERDUE_OBSERVATIONS, NodeId, Observed,
     };
 
     #[test]
     fn a_leader_that_stays_alone() {
-        let mut bench = Bench::<LeaderIsHeard>::new();
+        let mut bench = Bench::<CheckQuorum>::new();
         let mut see = |epoch, seconds| {
             let leadership = Leadership {
                 epoch,
@@ -141,7 +141,7 @@ mod tests {
 
     #[test]
     fn a_removed_leader_that_stays() {
-        let mut bench = Bench::<LeaderIsHeard>::new();
+        let mut bench = Bench::<CheckQuorum>::new();
         let leading = |is_voter| {
             Observed::Leading(Leadership {
                 epoch: 1,

@@ -16,7 +16,7 @@ type Levels = BTreeMap<String, i16>;
 /// kraft.version is not checked, because Kafka reports it before it is committed (`kraftVersion` in
 /// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
 #[derive(Clone, Debug, Default)]
-pub struct ToldFeatures {
+pub struct ReportedFeatures {
     now: Levels,
     /// The levels before the open transaction.
     before: Option<Levels>,
@@ -26,7 +26,7 @@ pub struct ToldFeatures {
     incomplete: bool,
 }
 
-impl Checker for ToldFeatures {
+impl Checker for ReportedFeatures {
     fn id(&self) -> &'static str {
         "FEAT-1"
     }
@@ -69,7 +69,7 @@ impl Checker for ToldFeatures {
     }
 }
 
-impl ToldFeatures {
+impl ReportedFeatures {
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
         match record {
             MetadataRecord::BeginTransaction(_) => self.before = Some(self.now.clone()),
@@ -119,10 +119,10 @@ mod tests {
     use std::collections::BTreeMap;
 
     use super::super::testing::{Bench, begin, data, end, metadata_version};
-    use super::{Observed, ToldFeatures};
+    use super::{Observed, ReportedFeatures};
 
     fn reported(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
-        let mut bench = Bench::<ToldFeatures>::new();
+        let mut bench = Bench::<ReportedFeatures>::new();
         let log = [metadata_version(20), begin(), metadata_version(21), end()];
         bench.see(1, Observed::Appended(&data(0, 1, &log)))?;
         bench.see(1, Observed::HighWatermark(4))?;

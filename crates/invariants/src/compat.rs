@@ -1,4 +1,35 @@
-//! Converts the frozen texts of violations to standard terms.
+//! What only earlier releases need: their names, and a reader for the frozen texts in stored results.
+
+use std::collections::BTreeSet;
+
+use crate::Invariants;
+use crate::known_failures::Circumstance;
+
+pub use crate::CustomInvariant as OwnInvariant;
+
+pub mod answers_are_true {
+    pub use crate::responses_match_log::ResponsesMatchLog as AnswersAreTrue;
+}
+
+pub mod formatted_as_asked {
+    pub use crate::formatted_as_requested::FormattedAsRequested as FormattedAsAsked;
+}
+
+pub mod leader_is_heard {
+    pub use crate::check_quorum::{CHECK_INTERVAL_MS as LOOK_MS, CheckQuorum as LeaderIsHeard};
+}
+
+pub mod told_features {
+    pub use crate::reported_features::ReportedFeatures as ToldFeatures;
+}
+
+#[doc(hidden)]
+impl Invariants {
+    #[deprecated = "each exit has its own circumstances: see `process_exits`"]
+    pub fn exit_in(&mut self, circumstances: BTreeSet<Circumstance>) {
+        self.reports.remarks.circumstances.extend(circumstances);
+    }
+}
 
 /// Phrases of the frozen texts, each with its replacement. No replacement contains a phrase of this table.
 const PHRASES: &[(&str, &str)] = &[

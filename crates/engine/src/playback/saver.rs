@@ -7,7 +7,7 @@ use determinism::Time;
 use crate::run::Run;
 
 /// Number of turns between two kept states while time advances.
-const TURNS_APART: u64 = 1_000;
+const SAVE_INTERVAL: u64 = 1_000;
 /// Maximum number of states that are kept while time advances. If there are more, every second one is dropped.
 const MAX_TURN_STATES: usize = 100;
 
@@ -25,7 +25,7 @@ pub struct Stop {
     pub(super) turns: u64,
 }
 
-/// The point at which the keeper is called.
+/// The point at which the state saver is called.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Occasion {
     /// After an event, or after an action of the agent, while time advances.
@@ -59,7 +59,7 @@ impl<S> Kept<S> {
 
 /// `S` is the state of the agent, which is kept with that of the run.
 #[derive(Clone, Debug)]
-pub(super) struct Keeper<S> {
+pub(super) struct StateSaver<S> {
     pub(super) stops: Vec<Stop>,
     pub(super) kept: Vec<Kept<S>>,
     /// The number of the command that is being executed.
@@ -69,14 +69,14 @@ pub(super) struct Keeper<S> {
     turns_apart: u64,
 }
 
-impl<S: Clone> Keeper<S> {
+impl<S: Clone> StateSaver<S> {
     pub(super) fn new() -> Self {
-        Keeper {
+        StateSaver {
             stops: Vec::new(),
             kept: Vec::new(),
             statement: 0,
             journal_len: 0,
-            turns_apart: TURNS_APART,
+            turns_apart: SAVE_INTERVAL,
         }
     }
 

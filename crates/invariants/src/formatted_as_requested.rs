@@ -12,9 +12,9 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 ///
 /// The tests of the tool compare its files with those of Kafka's tool byte by byte. This invariant sees the files of every run.
 #[derive(Clone, Debug, Default)]
-pub struct FormattedAsAsked;
+pub struct FormattedAsRequested;
 
-impl Checker for FormattedAsAsked {
+impl Checker for FormattedAsRequested {
     fn id(&self) -> &'static str {
         "TOOL-1"
     }
@@ -79,7 +79,7 @@ mod tests {
     use records::control::{Voter, VotersRecord};
 
     use super::super::testing::{Bench, metadata_version};
-    use super::{FormattedAsAsked, FormattedDisk, Observed};
+    use super::{FormattedAsRequested, FormattedDisk, Observed};
 
     #[test]
     fn a_voter_or_a_level_is_missing() {
@@ -100,7 +100,7 @@ mod tests {
                 levels: &[("metadata.version", 33)],
                 records: &[metadata_version(level)],
             };
-            Bench::<FormattedAsAsked>::new().see(1, Observed::Formatted(disk))
+            Bench::<FormattedAsRequested>::new().see(1, Observed::Formatted(disk))
         };
         assert_eq!(see(&[2, 1], 33), Ok(()));
         assert!(see(&[1], 33).is_err());

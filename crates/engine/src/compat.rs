@@ -1,0 +1,74 @@
+//! What only earlier releases need: their names, and the wording that their transcripts and run hashes contain.
+
+use std::fmt;
+
+use scenario::Problem;
+use scenario::action::Declaration;
+use world::Detail;
+
+use crate::observer::{Current, JournalEntry, JournalEvent};
+use crate::playback::Session;
+use crate::run::Run;
+
+pub use crate::playback::FinalNodeState as Left;
+pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
+
+#[doc(hidden)]
+impl Run {
+    #[deprecated = "use `record_trace`"]
+    pub fn keep_sights(&mut self, detail: Detail) {
+        self.record_trace(detail);
+    }
+
+    pub fn sights(&self) -> u64 {
+        self.trace_event_count()
+    }
+
+    pub fn take_said(&mut self) -> Vec<Said> {
+        self.take_output()
+    }
+
+    pub fn take_in(&mut self, declaration: &Declaration) {
+        self.record_declaration(declaration);
+    }
+
+    pub fn in_vain(&self) -> Vec<Problem> {
+        self.unfired_faults()
+    }
+}
+
+#[doc(hidden)]
+impl Session<'_, '_> {
+    #[deprecated = "use `execute`"]
+    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
+        self.execute(commands)
+    }
+}
+
+/// The wording of scenario version 1.
+impl fmt::Display for JournalEntry {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Some(node) = self.node else {
+            return Current(self).fmt(f);
+        };
+        match &self.what {
+            JournalEvent::Refused(reason) => write!(f, "node {node} does not start: {reason}"),
+            JournalEvent::Ended(reason) => write!(f, "node {node} ends: {reason}"),
+            JournalEvent::Renounced(epoch) => write!(
+                f,
+                "node {node} is no longer active, which it was in epoch {epoch}"
+            ),
+            JournalEvent::Truncated { from, to } => {
+                write!(f, "node {node} cuts its log from offset {from} to {to}")
+            }
+            JournalEvent::Appended(batch) => {
+                let (from, to) = (batch.base_offset(), batch.last_offset());
+                write!(f, "node {node}'s log gains offsets {from} to {to}")
+            }
+            JournalEvent::Answered { command, outcome } => {
+                write!(f, "node {node} answers `{command}`: {outcome}")
+            }
+            _ => Current(self).fmt(f),
+        }
+    }
+}
