@@ -32,51 +32,22 @@ impl Invariants {
 }
 
 /// Phrases of the frozen texts, each with its replacement. No replacement contains a phrase of this table.
+#[rustfmt::skip]
 const PHRASES: &[(&str, &str)] = &[
     // The texts of `Breach`.
-    (
-        "all that it wrote is committed",
-        "all its records are committed",
-    ),
-    (
-        "and on this disk the release takes",
-        "but on this disk the release uses",
-    ),
+    ("all that it wrote is committed", "all its records are committed"),
+    ("and on this disk the release takes", "but on this disk the release uses"),
     ("when the process goes on", "when the process continues"),
-    (
-        "that knows no metadata tells a client",
-        "without metadata reports the feature level",
-    ),
-    (
-        "refused, or only checked, and committed all the same",
-        "refused or only validated, but committed",
-    ),
-    (
-        ", and only what is before ",
-        ", but only the log before offset ",
-    ),
-    (
-        ", and what is before it is of epoch",
-        ", but its last record is of epoch",
-    ),
+    ("that knows no metadata tells a client", "without metadata reports the feature level"),
+    ("refused, or only checked, and committed all the same", "refused or only validated, but committed"),
+    (", and only what is before ", ", but only the log before offset "),
+    (", and what is before it is of epoch", ", but its last record is of epoch"),
     ("what is known at offset", "the metadata image at offset"),
-    (
-        "is not what a replay of the committed log gives",
-        "differs from a replay of the committed log",
-    ),
-    (
-        "are not what a replay of the committed log gives",
-        "differ from a replay of the committed log",
-    ),
+    ("is not what a replay of the committed log gives", "differs from a replay of the committed log"),
+    ("are not what a replay of the committed log gives", "differ from a replay of the committed log"),
     ("is not as the model says", "differs from the model"),
-    (
-        "a broker that is no replica",
-        "a broker that is not a replica",
-    ),
-    (
-        "the leaders do not take turns",
-        "the leaders are not assigned round-robin",
-    ),
+    ("a broker that is no replica", "a broker that is not a replica"),
+    ("the leaders do not take turns", "the leaders are not assigned round-robin"),
     // The exit reasons that a `Breach` quotes.
     ("and is no voter", "and is not a voter"),
     ("which is no voter", "which is not a voter"),
@@ -93,10 +64,9 @@ const PHRASES: &[(&str, &str)] = &[
     ("everything is answered", "every request has a response"),
 ];
 
-/// Returns the same statement as the text of a [`Breach`](crate::Breach), in standard terms.
+/// Converts a stored text of a [`Breach`](crate::Breach) to standard terms. Converting it twice has no further effect.
 ///
-/// Run hashes and scenario transcripts contain the original texts, so those cannot change. Use this function for all other output.
-/// It takes a string because stored results keep only the text. Converting a text twice has no further effect.
+/// Use [`Violation::message`](crate::Violation::message) where the typed value is available.
 pub fn standard_wording(what: &str) -> String {
     let replace = |text: String, (frozen, standard): &(&str, &str)| text.replace(frozen, standard);
     PHRASES.iter().fold(what.to_owned(), replace)
@@ -111,7 +81,7 @@ mod tests {
     use crate::{Breach, Violation};
 
     #[test]
-    fn frozen_texts_are_converted() {
+    fn stored_and_typed_breaches_read_the_same() {
         let broken = BrokenContract::LoadWithoutJump {
             position: 9,
             end_offset: 4,
@@ -138,6 +108,7 @@ mod tests {
             ),
         ] {
             assert_eq!(standard_wording(&breach.to_string()), expected);
+            assert_eq!(format!("{breach:#}"), expected);
         }
     }
 

@@ -108,3 +108,9 @@ impl Visitor for OneLine {
         self.value(&value);
     }
 }
+
+/// Joins items with commas.
+pub fn joined(items: impl IntoIterator<Item: ToString>) -> String {
+    let items: Vec<String> = items.into_iter().map(|item| item.to_string()).collect();
+    items.join(", ")
+}

@@ -4,7 +4,6 @@ use determinism::Time;
 use records::NodeId;
 
 use super::breach::Breach;
-use super::compat::standard_wording;
 
 /// The violation of an invariant.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -15,12 +14,19 @@ pub struct Violation {
     pub node: Option<NodeId>,
     /// What was observed.
     pub breach: Breach,
-    /// The text of `breach`. Run hashes cover it, so it is frozen; `Display` uses the standard wording.
+    /// The text of `breach`. Run hashes cover it, so it is frozen; see [`Self::message`].
     pub what: String,
     /// The rule in one sentence.
     pub sentence: &'static str,
     /// Where Kafka or its documents state the rule.
     pub source: &'static str,
+}
+
+impl Violation {
+    /// What was observed, in standard terms.
+    pub fn message(&self) -> String {
+        format!("{:#}", self.breach)
+    }
 }
 
 impl fmt::Display for Violation {
@@ -29,12 +35,10 @@ impl fmt::Display for Violation {
         if let Some(node) = self.node {
             write!(f, " on node {node}")?;
         }
-        match &self.breach {
-            Breach::RecordDiffers { difference, .. } => {
-                write!(f, ": {}: {difference}", standard_wording(&self.what))
-            }
-            Breach::Own { .. } => write!(f, ": {}", self.what),
-            _ => write!(f, ": {}", standard_wording(&self.what)),
+        write!(f, ": {:#}", self.breach)?;
+        if let Breach::RecordDiffers { difference, .. } = &self.breach {
+            write!(f, ": {difference}")?;
         }
+        Ok(())
     }
 }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use invariants::{Violation, standard_wording};
+use invariants::Violation;
 use scenario::document::{Scenario, Statement};
 use scenario::secrets::output_without_secrets;
 use scenario::{Problem, Span};
@@ -65,10 +65,10 @@ impl ScenarioAgent {
     /// A warning for each exit that would fail the scenario in version 3.
     pub(super) fn exit_warnings(&self, judgement: &Judgement) -> Vec<Problem> {
         let warnings = judgement.with_status(Status::Warning).filter_map(|judged| {
-            let Violation { id, node, at, what, .. } = &judged.violation;
+            let Violation { id, node, at, .. } = &judged.violation;
             let mut lines = judgement.exits().iter().zip(&self.exit_lines);
             let line = lines.find(|(exit, _)| (exit.violation.node, exit.violation.at) == (*node, *at));
-            let (node, what) = ((*node)?, standard_wording(what));
+            let (node, what) = ((*node)?, judged.violation.message());
             let expectation = line.map_or(format!("violation {id}"), |_| format!("exited {node}"));
             let message = format!("node {node}, after {at}: {what}; in version 3 this fails without `expect {expectation}`");
             Some(Problem::new(line.map_or(0..0, |(_, span)| span.clone()), message))

@@ -8,6 +8,8 @@ use records::metadata::{
 };
 use records::{Float64, Uuid};
 
+use crate::one_line::joined;
+
 /// The metadata that requests read and change, as plain values.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Metadata {
@@ -103,6 +105,29 @@ impl Broker {
 }
 
 impl Partition {
+    /// Run hashes cover this text, so it must not change when a field is renamed.
+    pub(super) fn describe(&self) -> String {
+        format!(
+            "Partition {{ leader: {}, replicas: [{}], isr: [{}], elr: {{{}}}, last_known_leader: [{}], adding: {{{}}}, \
+             removing: {{{}}}, directories: {{{}}}, is_recovering: {}, leader_epoch: {}, epoch: {} }}",
+            self.leader,
+            joined(&self.replicas),
+            joined(&self.isr),
+            joined(&self.elr),
+            joined(&self.last_known_leader),
+            joined(&self.adding),
+            joined(&self.removing),
+            joined(
+                self.directories
+                    .iter()
+                    .map(|(id, dir)| format!("{id}: {dir}"))
+            ),
+            self.is_recovering,
+            self.leader_epoch,
+            self.epoch
+        )
+    }
+
     pub(super) fn of(record: &PartitionRecord) -> Self {
         Partition {
             leader: record.leader,
@@ -259,7 +284,7 @@ impl Metadata {
                 metadata
                     .partitions
                     .get(at)
-                    .map_or("missing".to_owned(), |partition| format!("{partition:?}"))
+                    .map_or("missing".to_owned(), Partition::describe)
             });
             return Some(format!(
                 "{}-{} is {found}, and in the model {expected}",

@@ -9,6 +9,7 @@ use raft::message::Errors;
 use records::Uuid;
 
 use super::metadata::Acl;
+use crate::one_line::joined;
 
 /// The content of a successful response.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,6 +80,7 @@ pub(super) fn acl_fields<Text: Clone>(acl: &AclFields<Text>) -> ([i8; 4], [Text;
     )
 }
 
+/// Run hashes cover these texts, so they must not change when a type or a field is renamed.
 pub(super) fn describe(outcome: &Outcome) -> String {
     match outcome {
         Ok(Response::Done) => Errors::NONE.to_string(),
@@ -93,7 +95,32 @@ pub(super) fn describe(outcome: &Outcome) -> String {
                 own_configs.len()
             )
         }
-        Ok(response) => format!("{response:?}"),
+        Ok(Response::Registered { epoch }) => format!("Registered {{ epoch: {epoch} }}"),
+        Ok(Response::Heartbeat(reply)) => format!(
+            "Heartbeat(HeartbeatReply {{ is_caught_up: {}, is_fenced: {}, in_controlled_shutdown: {}, should_shut_down: {} }})",
+            reply.is_caught_up,
+            reply.is_fenced,
+            reply.in_controlled_shutdown,
+            reply.should_shut_down
+        ),
+        Ok(Response::ProducerIds { first, count }) => {
+            format!("ProducerIds {{ first: {first}, count: {count} }}")
+        }
+        Ok(Response::Partition(state)) => format!(
+            "Partition(PartitionStanding {{ leader: {}, leader_epoch: {}, isr: [{}], recovery_state: {}, partition_epoch: {} }})",
+            state.leader,
+            state.leader_epoch,
+            joined(&state.isr),
+            state.recovery_state,
+            state.partition_epoch
+        ),
+        Ok(Response::DeletedAcls(acls)) => {
+            // Only the standard library's quoting of strings is taken from `Debug`.
+            let acls = acls
+                .iter()
+                .map(|(codes, names)| format!("([{}], {names:?})", joined(codes)));
+            format!("DeletedAcls({{{}}})", joined(acls))
+        }
         Err(Stop::Refused(code)) => code.to_string(),
         Err(_) => "without a result".to_owned(),
     }

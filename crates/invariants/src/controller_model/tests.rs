@@ -170,3 +170,18 @@ fn the_controller_may_choose_only_a_possible_placement() {
         );
     }
 }
+
+#[test]
+fn the_hashed_text_of_a_partition_is_frozen() {
+    let partition = super::metadata::Partition {
+        replicas: vec![2, 1],
+        elr: [1, 2].into(),
+        directories: [(1, records::Uuid::ZERO)].into(),
+        ..Default::default()
+    };
+    assert_eq!(
+        partition.describe(),
+        "Partition { leader: 0, replicas: [2, 1], isr: [], elr: {1, 2}, last_known_leader: [], adding: {}, removing: {}, \
+         directories: {1: AAAAAAAAAAAAAAAAAAAAAA}, is_recovering: false, leader_epoch: 0, epoch: 0 }"
+    );
+}

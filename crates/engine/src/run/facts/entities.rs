@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use image::MetadataImage;
+use invariants::one_line::joined;
 use node::NodeView;
 use records::NodeId;
 use records::metadata::PartitionRecord;
@@ -136,8 +137,11 @@ fn has_state(
     found: &mut Found<'_>,
 ) -> bool {
     found.describe(|| match partition.leader {
-        ..0 => format!("it has no leader, and the ISR {:?}", partition.isr),
-        id => format!("it has the leader {id}, and the ISR {:?}", partition.isr),
+        ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),
+        id => format!(
+            "it has the leader {id}, and the ISR [{}]",
+            joined(&partition.isr)
+        ),
     });
     let members: BTreeSet<NodeId> = partition.isr.iter().copied().map(NodeId).collect();
     leader.is_none_or(|id| id.0 == partition.leader)

@@ -6,6 +6,7 @@ use records::NodeId;
 use super::{Found, Truth};
 use crate::run::{Run, is_active};
 use invariants::is_no_op;
+use invariants::one_line::joined;
 use scenario::action::Nodes;
 use world::Machine;
 
@@ -165,7 +166,7 @@ impl Run {
             return is_voter;
         };
         let ports = || voter.listeners.iter().map(|(_, at)| at.port);
-        found.describe(|| format!("its ports are {:?}", ports().collect::<Vec<_>>()));
+        found.describe(|| format!("its ports are [{}]", joined(ports())));
         ports().any(|other| other == port).into()
     }
 
