@@ -8,7 +8,7 @@ use world::Detail;
 
 use crate::observer::{Current, JournalEntry, JournalEvent};
 use crate::playback::Session;
-use crate::run::Run;
+use crate::run::{Phrase, Run};
 
 pub use crate::playback::FinalNodeState as Left;
 pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
@@ -69,6 +69,33 @@ impl fmt::Display for JournalEntry {
                 write!(f, "node {node} answers `{command}`: {outcome}")
             }
             _ => Current(self).fmt(f),
+        }
+    }
+}
+
+impl Phrase<'_> {
+    pub(crate) fn frozen_text(self) -> String {
+        match self {
+            Self::Running => "it runs".to_owned(),
+            Self::StoppedExternally(down) => format!("it did not end by itself: {down}"),
+            Self::OpenRequests(0) => "everything is answered".to_owned(),
+            Self::OpenRequests(count) => format!("answers that have not come: {count}"),
+            Self::NoneInRole(role) => format!("nobody is {role}"),
+            Self::NoLeader => "nobody leads".to_owned(),
+            Self::NoLeaderForRequest => "nobody leads: there is nobody to ask".to_owned(),
+            Self::NoneActive => "all processes live, and no controller is active".to_owned(),
+            Self::LeaderUnknown(id) => format!("node {id} follows nobody"),
+            Self::NotConverged(id) => format!("node {id} does not stand where the first one does"),
+            Self::SameLogEnd(committed) => {
+                format!("all stand at the same offset; the high watermark is {committed}")
+            }
+            Self::Voter(id) => format!("node {id} is voter"),
+            Self::NonVoter(id) => format!("node {id} is no voter"),
+            Self::Quiescent => "it is quiet".to_owned(),
+            Self::StoppedHolding => "did not go on holding".to_owned(),
+            Self::AlreadyCut => "nothing passes there already".to_owned(),
+            Self::OnBothSides(id) => format!("node {id} stands on both sides of a split"),
+            Self::TrueFor(_) => "it is true for each node".to_owned(),
         }
     }
 }

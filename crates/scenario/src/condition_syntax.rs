@@ -26,7 +26,6 @@ pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
-    expect_condition(input);
     let sense = opt(keyword("no")).map(|no| {
         if no.is_some() {
             Sense::HoldsNot
@@ -40,6 +39,7 @@ fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
 }
 
 fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
+    expect_condition(input);
     let group = Group::default();
     let fact = alt((
         |input: &mut Input<'_>| roles(input, &group),

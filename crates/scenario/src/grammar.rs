@@ -4,7 +4,6 @@
 //! this even if another alternative or an optional part then continues. The error message lists the accepted words at
 //! the furthest position.
 
-use std::collections::BTreeSet;
 use std::num::NonZeroU32;
 use std::str::FromStr;
 
@@ -15,6 +14,7 @@ use winnow::error::{EmptyError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::{Stateful, Stream, TokenSlice};
 
+use super::furthest::{CONDITION, Expected, Furthest};
 use super::known;
 use super::limits::MAX_DEPTH;
 use super::token::{Token, TokenKind};
@@ -28,93 +28,6 @@ pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, Furthest>;
 
 /// The result of a parser.
 pub(crate) type Parsed<T> = Result<T, ErrMode<EmptyError>>;
-
-/// An accepted word, or a kind of accepted words.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Expected {
-    /// A word that the message lists, and may suggest.
-    Word(&'static str),
-    /// A kind of words that the message lists.
-    Kind(&'static str),
-    /// A word that the message may suggest, but does not list. The message lists its kind.
-    Candidate(&'static str),
-    /// A number up to this one. The word consists of digits, but its number is larger.
-    AtMost(u64),
-}
-
-/// More words than this are possible only at the beginning of a command or a condition.
-const MAX_LISTED: usize = 20;
-const CONDITION: Expected = Expected::Kind("a condition");
-
-/// The furthest position that any parser reached, and the accepted words there.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Furthest {
-    /// Number of consumed words.
-    at: usize,
-    expected: BTreeSet<Expected>,
-    refusal: Option<Problem>,
-    /// Number of commands that contain the current one.
-    depth: usize,
-}
-
-impl Furthest {
-    fn expect(&mut self, at: usize, expected: Expected) {
-        if at > self.at {
-            self.at = at;
-            self.expected.clear();
-        }
-        if at == self.at {
-            self.expected.insert(expected);
-        }
-    }
-
-    pub(crate) fn words(&self) -> impl Iterator<Item = &'static str> {
-        self.expected.iter().filter_map(|expect| match expect {
-            Expected::Word(word) | Expected::Candidate(word) => Some(*word),
-            Expected::Kind(_) | Expected::AtMost(_) => None,
-        })
-    }
-
-    /// Makes the error message: the word at the furthest position, and the accepted words there.
-    pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
-        if let Some(refusal) = self.refusal {
-            return refusal;
-        }
-        let expected: Vec<String> = self
-            .expected
-            .iter()
-            .filter_map(|expect| match expect {
-                Expected::Word(word) => Some(format!("`{word}`")),
-                Expected::Kind(kind) => Some((*kind).to_owned()),
-                Expected::Candidate(_) | Expected::AtMost(_) => None,
-            })
-            .collect();
-        let expected = match expected.as_slice() {
-            [only] => only.clone(),
-            many if many.len() > MAX_LISTED && self.expected.contains(&CONDITION) => {
-                "a condition".to_owned()
-            }
-            many if many.len() > MAX_LISTED => "a command".to_owned(),
-            many => format!("one of {}", many.join(", ")),
-        };
-        let Some(found) = tokens.get(self.at) else {
-            return Problem::new(
-                line_end..line_end,
-                format!("something is missing: {expected}"),
-            );
-        };
-        let word = found.kind.as_written();
-        if let Some(Expected::AtMost(most)) = self.expected.last() {
-            let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
-            return problem.suggesting(format!("the largest number here is {most}"));
-        }
-        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {expected}"));
-        match nearest(word, self.words()) {
-            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
-            None => problem,
-        }
-    }
-}
 
 impl TokenKind {
     /// The word as it was written, without quotes.

@@ -29,6 +29,7 @@ pub mod document;
 pub mod duration;
 mod entity;
 mod file_ref;
+mod furthest;
 mod grammar;
 pub mod group;
 mod invariant_ids;

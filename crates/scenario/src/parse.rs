@@ -9,7 +9,8 @@ use winnow::stream::{Stateful, Stream, TokenSlice};
 
 use super::command::{Command, command, demand};
 use super::document::{Demand, Scenario, ScenarioLine, Statement};
-use super::grammar::{Furthest, end_of_line, too_deep};
+use super::furthest::Furthest;
+use super::grammar::{end_of_line, too_deep};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};

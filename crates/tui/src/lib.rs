@@ -40,7 +40,7 @@ pub fn run(
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         let error = Diagnosis::new("`kraftsim step` needs a terminal for its input and its output");
         let advice =
-            "`kraftsim run FILE --trace` prints the events; `--report` writes them as a page";
+            "`kraftsim run FILE --trace` prints the events; `--report` writes an HTML report";
         return Err(error.advice(advice).into());
     }
     let mut stepper = match Stepper::new(source, secrets) {

@@ -139,7 +139,7 @@ impl Play {
     }
 
     pub(super) fn words(&self, entry: &JournalEntry) -> String {
-        let line = entry.worded(true).unwrap_or_default();
+        let line = entry.description();
         self.roles.replace(&visible(&line))
     }
 

@@ -331,6 +331,9 @@ impl Stepper {
 
     /// Writes the scenario to a new file, with its output.
     fn write(&mut self, name: &str) -> Result<Mode, String> {
+        if name.trim().is_empty() {
+            return Err("type a file name, or press Esc to cancel".to_owned());
+        }
         let printed = &self.play.history.outcome().printed;
         let text = self.play.scenario.bless(&self.play.text, printed);
         let path = Path::new(name.trim());

@@ -315,3 +315,12 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
         assert_eq!(screen(&stepper, 100, 24).contains("hunter2"), is_shown);
     }
 }
+
+#[test]
+fn a_failed_save_is_explained_in_full() {
+    let mut stepper = stepper(TEXT);
+    answer(&mut stepper, 'w', "");
+    assert!(screen(&stepper, 80, 24).contains("type a file name"));
+    stepper.message = "a long error ".repeat(12) + "END";
+    assert!(screen(&stepper, 80, 24).contains("END"));
+}

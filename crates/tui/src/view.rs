@@ -7,7 +7,7 @@ use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::style::Stylize as _;
 use ratatui::text::Line;
-use ratatui::widgets::{Paragraph, Wrap};
+use ratatui::widgets::{Clear, Paragraph, Wrap};
 use tui_input::Input;
 
 use super::changes;
@@ -27,8 +27,9 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
         return;
     }
     let is_asking = matches!(stepper.mode, Mode::Prompt(..));
-    let foot = 1 + u16::from(is_asking && !stepper.message.is_empty());
-    let [head, body, foot] = parts(area, [1, 0, foot]);
+    let error = Some(&stepper.message).filter(|message| is_asking && !message.is_empty());
+    let error = wrapped(error.into_iter(), area.width);
+    let [head, body, foot] = parts(area, [1, 0, 1 + u16::from(!error.is_empty())]);
     draw_header(frame, head, stepper);
     match &stepper.mode {
         Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
@@ -40,6 +41,11 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
         }
         Mode::Text { line } => draw_text(frame, body, stepper, *line),
     }
+    // A long error covers the end of the body, whose layout needs a minimum height.
+    let height = error.len().min(usize::from(body.height)) as u16;
+    let error_area = Rect::new(area.x, area.bottom() - 1 - height, area.width, height);
+    frame.render_widget(Clear, error_area);
+    frame.render_widget(Paragraph::new(error).bold(), error_area);
     draw_footer(frame, foot, stepper);
 }
 
@@ -144,9 +150,6 @@ fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
         frame.render_widget(Line::from(text).bold(), area);
         return;
     };
-    if !stepper.message.is_empty() {
-        frame.render_widget(Line::from(format!(" {}", stepper.message)).bold(), area);
-    }
     let last = Rect {
         y: area.bottom() - 1,
         height: 1,

@@ -25,6 +25,8 @@ pub enum EventData {
     Response(CommandKind, ResponseCode),
     /// The id of the invariant, and the way in which it is violated.
     Violation(&'static str, Symptom),
+    /// The disk was changed by the storage tool.
+    Format,
 }
 
 /// What a command of a scenario does.

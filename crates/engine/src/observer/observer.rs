@@ -271,7 +271,11 @@ impl Observer {
         } else if !is_same {
             notes.invariants.unhashed_nodes_mut().insert(node);
         }
-        notes.note(now, Some(node), JournalEvent::DiskChanged);
+        let data = match change {
+            DiskChange::Formatted => EventData::Format,
+            _ => EventData::None,
+        };
+        notes.note_data(now, Some(node), JournalEvent::DiskChanged, data);
         // A restore of all disks begins a new history, even if it leaves some of them as they were.
         notes.disks.untouched.insert(node);
         notes.disks.touched.extend((!is_same).then_some(node));

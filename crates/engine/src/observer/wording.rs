@@ -8,6 +8,14 @@ use world::TraceEvent;
 use super::{EventData, JournalEntry, JournalEvent, ResponseCode};
 
 impl JournalEntry {
+    /// Its line in a trace or in the debugger. This can be more precise than a transcript, whose lines are frozen.
+    pub fn description(&self) -> String {
+        match (self.node, &self.data) {
+            (Some(node), EventData::Format) => format!("node {node} is formatted"),
+            _ => Current(self).to_string(),
+        }
+    }
+
     /// Its line in a transcript of version 2, or else of version 1. `None` if that version has no such line.
     pub fn worded(&self, is_version_2: bool) -> Option<String> {
         if is_version_2 {

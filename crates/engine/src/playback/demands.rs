@@ -28,17 +28,20 @@ impl Ineffective {
         let Problem { span, message, .. } = self.problem.clone();
         match self.effect {
             // In a strict run, `try` does not excuse the exit.
-            Effect::Refused(Refusal::Start(_)) => Problem::new(span, message).suggesting("if it must be refused, write `refused` before it"),
-            Effect::Refused(_) => Problem::new(span, message).suggesting(
-                "if it must be refused, write `refused` before it; if it may be, `try`",
-            ),
-            Effect::Undecided(_) => Problem::new(span, message).suggesting(
-                "if it must have this code, add `expect response CODE`; if it may have, write `try` before it",
-            ),
-            Effect::Unanswered => Problem::new(span, format!("this request has no response, and its change may be committed: {message}"))
-                .suggesting("if it need not have a response, write `try` before it"),
+            Effect::Refused(Refusal::Start(_)) => {
+                Problem::new(span, message).suggesting("write `refused` before it to expect this")
+            }
+            Effect::Refused(_) => Problem::new(span, message)
+                .suggesting("write `refused` before it to expect this, or `try` to allow it"),
+            Effect::Undecided(_) => Problem::new(span, message)
+                .suggesting("add `expect response CODE`, or write `try` before it to allow this"),
+            Effect::Unanswered => Problem::new(
+                span,
+                format!("this request has no response, and its change may be committed: {message}"),
+            )
+            .suggesting("write `try` before it to allow this"),
             _ => Problem::new(span, format!("this command has no effect: {message}"))
-                .suggesting("if it need not have one, write `try` before it"),
+                .suggesting("write `try` before it to allow this"),
         }
     }
 }

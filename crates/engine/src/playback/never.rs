@@ -1,7 +1,8 @@
 //! [`Never`]: a condition that is watched until the end of the scenario.
 
 use determinism::Time;
-use scenario::condition::Sense;
+use node::BrokerState;
+use scenario::condition::{Fact, Sense};
 use scenario::{Condition, Problem, Span, duration};
 
 use super::pitfalls::misleading;
@@ -53,9 +54,10 @@ impl Never {
         self.was_known |= !matches!(truth, Truth::Unknown(_));
         (truth == Truth::True).then(|| {
             format!(
-                "`{}` must never hold, but it held: {}",
+                "`{}` must never hold, but it held: {}{}",
                 self.text,
-                run.found(condition)
+                run.found(condition),
+                fencing_hint(run, condition)
             )
         })
     }
@@ -80,4 +82,20 @@ impl Never {
         );
         (self.was_known && length > Time::ZERO).then(|| Problem::new(self.span.clone(), what))
     }
+}
+
+/// Explains a `fenced` that holds for a starting broker, because the transcript shows no fencing then. Otherwise it is empty.
+fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
+    let is_starting = |id| {
+        run.brokers()
+            .any(|broker| broker.id() == id && broker.state() < BrokerState::Running)
+    };
+    for clause in &condition.clauses {
+        if let (Sense::Holds, Fact::Fenced(nodes)) = (clause.sense, clause.fact.unquantified())
+            && run.select_all(nodes).into_iter().any(is_starting)
+        {
+            return "; a starting broker is fenced until it has caught up";
+        }
+    }
+    ""
 }

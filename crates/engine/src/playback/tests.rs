@@ -129,7 +129,7 @@ fn a_command_without_effect_is_a_warning() {
 fn a_disk_in_use_and_what_cannot_be_loaded_are_bad_input() {
     assert_eq!(
         refused(&format!("{ONE}wipe 1\n")).message,
-        "node 1 runs, and uses this disk"
+        "node 1 is running on this disk"
     );
     let problem = refused("controllers 1\nload 1 from ../x\n");
     assert_eq!(problem.message, "cannot load: there is nothing");

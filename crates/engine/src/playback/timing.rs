@@ -83,7 +83,7 @@ impl Executor<'_, '_> {
             Timing::MarkLeader => {
                 if !self.run.mark_leader() {
                     self.agent
-                        .warn(&mut self.run, span, "nobody leads".to_owned());
+                        .warn(&mut self.run, span, "there is no leader".to_owned());
                 }
                 Ok(())
             }

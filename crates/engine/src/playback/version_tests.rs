@@ -254,3 +254,40 @@ fn a_line_that_cannot_fail_is_reported() {
         NOTHING
     );
 }
+
+#[test]
+fn failures_explain_the_state_in_standard_terms() {
+    const BROKERS: &str = "controllers 1;brokers 11 12;format all;start all";
+    for (cluster, commands, expected) in [
+        (VOTERS, "expect down 1", "node 1: it is running"),
+        (VOTERS, "crash all;describe-quorum", "there is no leader"),
+        (
+            VOTERS,
+            "pause follower;set-credential u SCRAM-SHA-256 iterations 4096;run 1s;expect same-image all",
+            "image: SCRAM credentials",
+        ),
+        (BROKERS, "never fenced 11;run 5s", "11; a starting broker"),
+        (BROKERS, "cut 11 12;run 1s", "brokers is not simulated"),
+    ] {
+        let failures = outcome(&text(2, &format!("{cluster};{commands}"))).failures;
+        assert!(failures[0].message.contains(expected), "{failures:?}");
+    }
+}
+
+#[test]
+fn hashed_texts_and_old_transcripts_keep_their_wording() {
+    let after = |version, command| outcome(&text(version, &format!("{VOTERS};{command}")));
+    let printed = |version| {
+        after(version, "run while down 1 for 1s")
+            .printed
+            .concat()
+            .concat()
+    };
+    assert!(printed(2).ends_with("did not go on holding: node 1: it runs"));
+    assert!(printed(3).ends_with("stopped holding: node 1: it is running"));
+    let violated = after(3, "expect down 1 else LIVE-1");
+    assert!(violated.violations[0].what.ends_with("it runs"));
+    let format = &violated.journal[0];
+    assert_eq!(format.description(), "node 1 is formatted");
+    assert!(format.worded(true).unwrap().ends_with("from outside"));
+}

@@ -109,7 +109,7 @@ impl Run {
         let network = self.world.network();
         self.effects.settle(|awaited| {
             let (has_happened, is_in_force) = match awaited {
-                Awaited::Link(direction, how, before) => (
+                Awaited::Link(direction, how, before, _) => (
                     how.messages(network, *direction) > *before,
                     how.is_in_force(network, *direction),
                 ),
@@ -127,7 +127,7 @@ impl Run {
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } if !changes => {
                 self.effects.note(Effect::None, || {
-                    "the configuration is like this already".to_owned()
+                    "it does not change the configuration".to_owned()
                 });
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {

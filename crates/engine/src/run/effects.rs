@@ -47,8 +47,8 @@ pub(super) enum Awaited {
     Fault(NodeId, DiskFault),
     /// A disk state, with the number of operations that had been affected before it was set.
     DiskState(NodeId, u64),
-    /// A link impairment, with the number of matching messages before it was set.
-    Link(Direction, Impairment, u64),
+    /// A link impairment, with the number of matching messages before it was set, and whether it only affects brokers.
+    Link(Direction, Impairment, u64, bool),
     /// The index of a rule for messages.
     Rule(usize),
     /// The key of a property of one node.
@@ -249,7 +249,10 @@ impl Pending {
             Awaited::DiskState(id, _) => {
                 format!("node {id} did no disk operation that this state changes")
             }
-            Awaited::Link(..) => "no message was sent there while this was in force".to_owned(),
+            Awaited::Link(.., true) => {
+                "replication between brokers is not simulated, so these links are unused".to_owned()
+            }
+            Awaited::Link(..) => "no message used these links during the fault".to_owned(),
             Awaited::Rule(_) => "no message matched".to_owned(),
             Awaited::DefaultRelease => {
                 "no format or first start has taken this release; a node keeps its last one"

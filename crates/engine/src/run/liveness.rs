@@ -3,7 +3,7 @@
 use determinism::Time;
 use node::ExitReason;
 
-use super::{Agent, Run};
+use super::{Agent, Phrase, Run, Wording};
 use crate::observer::EventData;
 use invariants::Breach;
 use invariants::known_failures::Circumstance;
@@ -47,7 +47,8 @@ impl Run {
         if is_met {
             return Ok(());
         }
-        let (named, found) = (self.named(condition, broken), self.found(condition));
+        let named = self.named(condition, broken);
+        let found = self.found_in(condition, self.wording_of_wait(broken));
         let what = format!(
             "`{named}` did not hold within {}: {found}",
             duration::print(within)
@@ -73,15 +74,17 @@ impl Run {
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
+        let wording = self.wording_of_wait(broken);
         let unmet = format!(
-            "`{}` did not go on holding: {}",
+            "`{}` {}: {}",
             self.named(condition, broken),
-            self.found(condition)
+            Phrase::StoppedHolding.text(wording),
+            self.found_in(condition, wording)
         );
-        let is_leads =
+        let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
         match broken {
-            Some(id) if was_true && condition.clauses.iter().any(is_leads) => {
+            Some(id) if was_true && condition.clauses.iter().any(is_about_leader) => {
                 let (now, breach) = (
                     self.now(),
                     Breach::LeaderDeposed {
@@ -105,13 +108,25 @@ impl Run {
         if self.holds(condition) {
             return Ok(());
         }
-        let (named, found) = (self.named(condition, broken), self.found(condition));
+        let named = self.named(condition, broken);
+        let found = self.found_in(
+            condition,
+            broken.map_or(Wording::Standard, |_| Wording::Frozen),
+        );
         let hint = broken.map_or_else(|| self.hint(condition), |_| "");
         Err(self.broken(
             broken,
             condition,
             format!("expected {named}; {found}{hint}"),
         ))
+    }
+
+    /// A failed wait is either a violation, which is hashed, or a line of the transcript.
+    fn wording_of_wait(&self, broken: Option<&str>) -> Wording {
+        match (broken, self.setting().version) {
+            (None, 3..) => Wording::Standard,
+            _ => Wording::Frozen,
+        }
     }
 
     /// The hash of a run covers its violations, so their text is the same in every version of a scenario.

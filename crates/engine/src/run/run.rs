@@ -8,6 +8,7 @@ use releases::{Release, Rules};
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
 use super::pace::Pace;
+use super::phrase::{Phrase, Wording};
 use super::registered_brokers::RegisteredBrokers;
 use super::responses::{LastRequest, code, describe};
 use super::roles::Roles;
@@ -469,6 +470,14 @@ impl Run {
         self.effects.span = span.clone();
         self.effects.note(Effect::None, || why.clone());
         self.remark(span, why);
+    }
+
+    /// Like [`Self::warn`], for a reason whose wording in version 1 transcripts is frozen.
+    pub(super) fn warn_of(&mut self, span: &Span, why: Phrase<'_>) {
+        self.effects.span = span.clone();
+        self.effects
+            .note(Effect::None, || why.text(Wording::Standard));
+        self.remark(span, why.text(Wording::Frozen));
     }
 
     /// Adds a version 1 warning about an action that can still have an effect.

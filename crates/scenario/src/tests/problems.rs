@@ -185,3 +185,15 @@ fn no_text_makes_the_parser_panic() {
         let _ = parse(text).map_err(|problem| problem.render("s", text));
     }
 }
+
+#[test]
+fn an_unknown_word_suggests_its_synonym_or_the_list() {
+    for (line, hint) in [
+        ("sleep 1s", "`run`?"),
+        ("add-controller 4", "`add-voter`?"),
+        ("expect isr 1", "`in-isr`?"),
+        ("expect no xyzzy", "explain conditions` lists them"),
+    ] {
+        assert!(problem(line).ends_with(hint), "{}", problem(line));
+    }
+}

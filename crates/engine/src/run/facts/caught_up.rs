@@ -8,16 +8,21 @@ use records::metadata::MetadataRecord;
 use world::Machine;
 
 use super::{Found, runs};
-use crate::run::Run;
+use crate::run::{Phrase, Run};
 
 impl Run {
     pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
-        let lag = machine.process().and_then(|node| self.lag_of(node));
         let is_up = runs(machine, found);
-        if let Some(lag) = lag {
-            found.describe(|| lag.to_owned());
-        }
-        is_up && lag.is_none()
+        let Some(node) = machine.process().filter(|_| is_up) else {
+            return false;
+        };
+        let Some(leader) = self.leading_process() else {
+            found.state(Phrase::NoLeader);
+            return false;
+        };
+        let lag = self.lag_of(node, leader);
+        lag.inspect(|lag| found.describe(|| (*lag).to_owned()))
+            .is_none()
     }
 
     fn was_unregistered(&self, id: NodeId) -> bool {
@@ -44,10 +49,9 @@ impl Run {
                 .any(|violation| violation.id == "SNAP-3")
     }
 
-    fn lag_of(&self, node: NodeView<'_>) -> Option<&'static str> {
-        let Some(current) = self.leading_process().map(NodeView::leader_and_epoch) else {
-            return Some("nobody leads");
-        };
+    /// Why a node has not caught up with the leader; `None` if it has.
+    fn lag_of(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
+        let current = leader.leader_and_epoch();
         let Some(committed) = node
             .high_watermark()
             .filter(|_| node.leader_and_epoch() == current)

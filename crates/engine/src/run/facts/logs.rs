@@ -60,7 +60,12 @@ impl Run {
             Some(machines) => all(machines, found, |machine, found| {
                 number(what, count, value_of(machine), found)
             }),
-            None if on.is_none() => number(what, count, Err(Truth::Unknown("nobody leads")), found),
+            None if on.is_none() => number(
+                what,
+                count,
+                Err(Truth::Unknown("there is no leader")),
+                found,
+            ),
             None => number(what, count, Err(NO_SUCH_NODE), found),
         }
     }

@@ -14,8 +14,8 @@ use records::NodeId;
 
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
-use super::Run;
 use super::select::is_active;
+use super::{Phrase, Run, Wording};
 use scenario::action::{NodeSelector, Nodes};
 use scenario::condition::{Clause, Condition, Count, Fact, Quantifier, Sense};
 use scenario::{Spanned, group};
@@ -25,19 +25,31 @@ use world::Machine;
 /// formatted.
 enum Found<'t> {
     Discard,
-    Collect(&'t mut String),
+    Collect(&'t mut String, Wording),
 }
 
 impl Found<'_> {
     fn describe(&mut self, found: impl FnOnce() -> String) {
-        if let Found::Collect(text) = self {
+        if let Found::Collect(text, _) = self {
             **text = found();
         }
     }
 
+    fn wording(&self) -> Wording {
+        match self {
+            Found::Collect(_, wording) => *wording,
+            Found::Discard => Wording::Standard,
+        }
+    }
+
+    fn state(&mut self, phrase: Phrase<'_>) {
+        let wording = self.wording();
+        self.describe(|| phrase.text(wording));
+    }
+
     /// Prefixes the collected description with this node.
     fn blame(&mut self, id: NodeId) {
-        if let Found::Collect(text) = self {
+        if let Found::Collect(text, _) = self {
             **text = format!("node {id}: {text}");
         }
     }
@@ -58,9 +70,17 @@ impl Run {
 
     /// The actual state: that of the first clause that is not true, or else of the last clause.
     pub fn found(&self, condition: &Condition) -> String {
+        self.found_in(condition, Wording::Standard)
+    }
+
+    pub(super) fn found_in(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
         let check = |clause, found: &mut Found<'_>| self.clause(clause, found);
-        all(&condition.clauses, &mut Found::Collect(&mut text), check);
+        all(
+            &condition.clauses,
+            &mut Found::Collect(&mut text, wording),
+            check,
+        );
         text
     }
 
@@ -108,7 +128,7 @@ impl Run {
                 self.each(nodes, found, |machine, found| runs(machine, found).into())
             }
             Fact::Down(nodes) => self.each(nodes, found, |machine, found| {
-                found.describe(|| "it runs".to_owned());
+                found.state(Phrase::Running);
                 machine.down().is_some().into()
             }),
             Fact::Exited(nodes, text) => self.each(nodes, found, |machine, found| {
@@ -139,12 +159,17 @@ impl Run {
             Fact::OpenTransaction(on) => self.open_transaction(on, found),
             Fact::FetchedSnapshot(nodes) => self.fetched_snapshot(nodes.as_ref(), found),
             Fact::File(file) => self.file(file, found),
-            Fact::SameLog(nodes) => self.same(nodes, "log", found, |machine| {
-                Some(self.observer().log_content(machine))
-            }),
-            Fact::SameImage(nodes) => self.same(nodes, "image", found, |machine| {
-                Some(machine.process()?.image().hash())
-            }),
+            Fact::SameLog(nodes) => {
+                let content = |machine: &Machine| Some(self.observer().log_content(machine));
+                let detail = |a: &Machine, b: &Machine| {
+                    Some(format!("`diff {} {}` shows where", a.id(), b.id()))
+                };
+                self.same(nodes, "log", found, content, detail)
+            }
+            Fact::SameImage(nodes) => {
+                let hash = |machine: &Machine| Some(machine.process()?.image().hash());
+                self.same(nodes, "image", found, hash, entities::image_difference)
+            }
         }
     }
 
@@ -198,10 +223,7 @@ impl Run {
 
     fn answered(&self, found: &mut Found<'_>) -> bool {
         let unanswered = self.world().unanswered();
-        found.describe(|| match unanswered {
-            0 => "everything is answered".to_owned(),
-            n => format!("answers that have not come: {n}"),
-        });
+        found.state(Phrase::OpenRequests(unanswered));
         unanswered == 0
     }
 
@@ -217,10 +239,11 @@ impl Run {
             let nodes = self.world().machines().filter_map(Machine::process);
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
+        let wording = found.wording();
         found.describe(|| {
             let names: Vec<String> = holders().map(|id| format!("node {id}")).collect();
             match names.as_slice() {
-                [] => format!("nobody is {what}"),
+                [] => Phrase::NoneInRole(what).text(wording),
                 some => format!("{what}: {}", some.join(", ")),
             }
         });
@@ -269,13 +292,10 @@ impl Run {
             return truth;
         }
         let truth = self.all_selectors_match(nodes);
-        found.describe(|| {
-            if truth == Truth::True {
-                "it is true for each node"
-            } else {
-                "there is no such node"
-            }
-            .to_owned()
+        let wording = found.wording();
+        found.describe(|| match truth {
+            Truth::True => Phrase::TrueFor(&self.select_all(nodes)).text(wording),
+            _ => "there is no such node".to_owned(),
         });
         truth
     }
@@ -289,13 +309,15 @@ impl Run {
         meant.peek().is_some().then_some(meant)
     }
 
-    /// Checks that the nodes have equal values. `value_of` returns `None` for a node that has nothing to compare.
+    /// Checks that the nodes have equal values. `value_of` returns `None` for a node that has nothing to compare, and
+    /// `detail_of` describes how two nodes differ.
     fn same<T: PartialEq>(
         &self,
         nodes: &Nodes,
         what: &str,
         found: &mut Found<'_>,
         value_of: impl Fn(&Machine) -> Option<T>,
+        detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
         let ids = self.select_all(nodes);
         let values = ids
@@ -305,7 +327,14 @@ impl Run {
         if let Some(((first, expected), rest)) = values.split_first()
             && let Some((id, _)) = rest.iter().find(|(_, other)| other != expected)
         {
-            found.describe(|| format!("nodes {first} and {id} differ in their {what}"));
+            let wording = found.wording();
+            let detail = || detail_of(self.world().machine(*first)?, self.world().machine(*id)?);
+            found.describe(|| match (wording, detail()) {
+                (Wording::Standard, Some(detail)) => {
+                    format!("nodes {first} and {id} differ in their {what}: {detail}")
+                }
+                _ => format!("nodes {first} and {id} differ in their {what}"),
+            });
             return Truth::False;
         }
         let truth = self
@@ -376,11 +405,11 @@ fn runs(machine: &Machine, found: &mut Found<'_>) -> bool {
 
 fn exited(machine: &Machine, text: Option<&str>, found: &mut Found<'_>) -> bool {
     let Some(down) = machine.down() else {
-        found.describe(|| "it runs".to_owned());
+        found.state(Phrase::Running);
         return false;
     };
     if !down.by_itself() {
-        found.describe(|| format!("it did not end by itself: {down}"));
+        found.state(Phrase::StoppedExternally(down));
         return false;
     }
     found.describe(|| down.to_string());

@@ -4,7 +4,7 @@ use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
 
 use super::{Found, Truth};
-use crate::run::{Run, is_active};
+use crate::run::{Phrase, Run, Wording, is_active};
 use invariants::is_no_op;
 use invariants::one_line::joined;
 use scenario::action::Nodes;
@@ -13,9 +13,10 @@ use world::Machine;
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, found: &mut Found<'_>) -> bool {
         let node = self.leading_process();
+        let wording = found.wording();
         found.describe(|| match node {
             Some(node) => format!("node {} leads epoch {}", node.id(), node.epoch()),
-            None => "nobody leads".to_owned(),
+            None => Phrase::NoLeader.text(wording),
         });
         node.is_some_and(|node| (node.id(), node.epoch()) == (id, epoch))
     }
@@ -41,11 +42,15 @@ impl Run {
             .leading_process()
             .filter(|node| node.role() == raft::Role::Leader);
         let current = leader.map(|node| (node.id(), node.epoch()));
+        let wording = found.wording();
         found.describe(|| match current {
             Some((new, now)) => {
                 format!("node {id} led epoch {epoch}, and now node {new} leads epoch {now}")
             }
-            None => format!("node {id} led epoch {epoch}, and now nobody leads"),
+            None => format!(
+                "node {id} led epoch {epoch}, and now {}",
+                Phrase::NoLeader.text(wording)
+            ),
         });
         (current == Some((id, epoch))).into()
     }
@@ -69,18 +74,19 @@ impl Run {
             is_active(node)
                 && committed().is_some_and(|image| image.features().metadata_version().is_some())
         });
+        let wording = found.wording();
         found.describe(|| {
             if works {
                 "a controller is active, and a metadata.version is committed".to_owned()
             } else {
-                self.why_not_ready()
+                self.why_not_ready(wording)
             }
         });
         works
     }
 
     /// Describes why no controller is working.
-    fn why_not_ready(&self) -> String {
+    fn why_not_ready(&self, wording: Wording) -> String {
         let machines = || self.world().machines();
         if let Some(machine) = machines().find(|machine| machine.process().is_some_and(is_active)) {
             let id = machine.id();
@@ -92,7 +98,7 @@ impl Run {
         });
         let down: Vec<String> = down.collect();
         if down.is_empty() {
-            "all processes live, and no controller is active".to_owned()
+            Phrase::NoneActive.text(wording)
         } else {
             format!("no controller is active; {}", down.join("; "))
         }
@@ -124,36 +130,37 @@ impl Run {
                 Some((node.leader()?, node.epoch(), end))
             });
             let Some(state) = state else {
-                found.describe(|| format!("node {id} follows nobody"));
+                found.state(Phrase::LeaderUnknown(id));
                 return false;
             };
             if *first.get_or_insert(state) != state {
-                found.describe(|| format!("node {id} does not stand where the first one does"));
+                found.state(Phrase::NotConverged(id));
                 return false;
             }
         }
         // A follower learns the high watermark late. In older releases, it learns it only when there are more
         // records.
         let committed = self.high_watermark();
-        found.describe(|| {
-            format!("all stand at the same offset; the high watermark is {committed}")
-        });
+        found.state(Phrase::SameLogEnd(committed));
         first.is_some_and(|(.., end)| end.offset == committed)
     }
 
     /// Whether the committed voter set of the leader contains a node.
     pub(super) fn voter(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
         let Some(node) = self.leading_process() else {
-            found.describe(|| "nobody leads".to_owned());
-            return Truth::Unknown("nobody leads");
+            found.state(Phrase::NoLeader);
+            return Truth::Unknown("there is no leader");
         };
         if node.voters_offset() >= node.high_watermark() {
             found.describe(|| "the voter set of the leader is not committed".to_owned());
             return Truth::Unknown("the voter set of the leader is not committed");
         }
         let is_voter = node.voters().voter(id).is_some();
-        let not = if is_voter { "" } else { "no " };
-        found.describe(|| format!("node {id} is {not}voter"));
+        found.state(if is_voter {
+            Phrase::Voter(id)
+        } else {
+            Phrase::NonVoter(id)
+        });
         is_voter.into()
     }
 
@@ -173,7 +180,7 @@ impl Run {
     pub(super) fn quiet(&self, found: &mut Found<'_>) -> bool {
         let running = || self.world().machines().filter_map(Machine::process);
         let Some(active) = self.active() else {
-            found.describe(|| "nobody is active".to_owned());
+            found.state(Phrase::NoneInRole("active"));
             return false;
         };
         let waits = |node: &NodeView<'_>| {
@@ -205,9 +212,10 @@ impl Run {
                 || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
         let behind = running().find(is_behind);
+        let wording = found.wording();
         found.describe(|| match behind {
             Some(node) => format!("node {} is behind", node.id()),
-            None => "it is quiet".to_owned(),
+            None => Phrase::Quiescent.text(wording),
         });
         behind.is_none()
     }

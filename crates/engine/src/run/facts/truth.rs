@@ -15,7 +15,7 @@ pub enum Truth {
 pub(super) const NO_SUCH_NODE: Truth = Truth::Unknown("no node has that role");
 pub(super) const IS_DOWN: Truth = Truth::Unknown("the node is down");
 pub(super) const NO_ACTIVE: Truth = Truth::Unknown("no controller is active");
-pub(super) const NONE_RUNNING: Truth = Truth::Unknown("no node runs");
+pub(super) const NONE_RUNNING: Truth = Truth::Unknown("no node is running");
 pub(super) const NO_HIGH_WATERMARK: Truth = Truth::Unknown("the node knows no high watermark");
 
 impl Truth {

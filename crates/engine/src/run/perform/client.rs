@@ -23,6 +23,7 @@ use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
 use crate::run::Run;
 use crate::run::effects::{Awaited, Effect, Refusal};
+use crate::run::phrase::Phrase;
 use crate::run::responses::LastRequest;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::feature_level;
@@ -95,7 +96,7 @@ impl Run {
             return Ok(());
         }
         let Some(leader) = self.leader() else {
-            self.warn(span, "nobody leads: there is nobody to ask".to_owned());
+            self.warn_of(span, Phrase::NoLeaderForRequest);
             return Ok(());
         };
         let admin_request = match action {
@@ -278,7 +279,7 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: known.broker_epoch,
                 metadata_offset: node.high_watermark().unwrap_or(0),
-                change_: BrokerWish::Serve,
+                wish: BrokerWish::Serve,
                 offline_log_dirs: Vec::new(),
                 cordoned_log_dirs: None,
             })

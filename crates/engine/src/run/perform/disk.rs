@@ -166,8 +166,8 @@ impl Run {
     pub(super) fn must_be_down(&self, id: NodeId, span: &Span) -> Result<(), Problem> {
         if self.is_up(id) {
             return Err(
-                Problem::new(span.clone(), format!("node {id} runs, and uses this disk"))
-                    .suggesting(format!("`stop {id}` or `crash {id}` comes first")),
+                Problem::new(span.clone(), format!("node {id} is running on this disk"))
+                    .suggesting(format!("add `stop {id}` or `crash {id}` before this line")),
             );
         }
         Ok(())

@@ -52,7 +52,7 @@ impl Run {
                     nodes,
                     span,
                     has_state,
-                    ("has its disk in this state already", Printed::No),
+                    ("already has this disk state", Printed::No),
                 ) {
                     self.settle_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);
@@ -70,12 +70,7 @@ impl Run {
             let clock = run.world().machine(id).map(world::Machine::wall_clock);
             clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
         };
-        self.note_idle(
-            nodes,
-            chosen,
-            has_gain,
-            "has a clock with this pace already",
-        );
+        self.note_idle(nodes, chosen, has_gain, "already has this clock drift");
         for &id in chosen {
             if !has_gain(self, id) {
                 self.effects.settle(|awaited| {

@@ -67,7 +67,7 @@ impl Run {
             } => self.registration(node, image, (broker, directories, incarnation)),
             MetadataRequest::Heartbeat {
                 broker,
-                change_,
+                wish,
                 is_behind,
                 is_stale,
                 offline,
@@ -76,7 +76,7 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: epoch_of(image, broker) - i64::from(is_stale),
                 metadata_offset: node.high_watermark().filter(|_| !is_behind).unwrap_or(0) - 1,
-                change_,
+                wish,
                 offline_log_dirs: offline
                     .iter()
                     .map(|number| directory(broker, *number))

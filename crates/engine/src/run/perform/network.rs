@@ -3,11 +3,13 @@
 
 use std::collections::BTreeSet;
 
+use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
 
 use crate::run::Run;
 use crate::run::effects::{Awaited, Effect, Impairment};
+use crate::run::phrase::Phrase;
 use scenario::action::{
     LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
 };
@@ -49,14 +51,17 @@ impl Run {
         let is_new = |direction: &&Direction| !how.is_in_force(network, **direction);
         if !directions.is_empty() && !directions.iter().any(|direction| is_new(&direction)) {
             self.effects.note(Effect::None, || {
-                "the network is like this already".to_owned()
+                "these links already have this fault".to_owned()
             });
         }
+        let mut ends = directions.iter().flat_map(|link| [link.from, link.to]);
+        let is_between_brokers = ends.all(|id| !self.has_role(id, ProcessRole::Controller));
         for direction in directions.iter().filter(is_new) {
             self.effects.expect(Awaited::Link(
                 *direction,
                 how,
                 how.messages(network, *direction),
+                is_between_brokers,
             ));
         }
     }
@@ -153,7 +158,7 @@ impl Run {
             .any(|(from, other)| self.world().has_requests_between(*from, *other))
         {
             self.effects.note(Effect::None, || {
-                "no request waits for its response there".to_owned()
+                "no request is in flight between these nodes".to_owned()
             });
         }
         for (from, other) in pairs {
@@ -165,7 +170,7 @@ impl Run {
         let sides: Vec<Vec<NodeId>> = sides.iter().map(|side| self.chosen(side, span)).collect();
         let mut seen = BTreeSet::new();
         for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
-            self.warn(span, format!("node {id} stands on both sides of a split"));
+            self.warn_of(span, Phrase::OnBothSides(*id));
         }
         for (i, side) in sides.iter().enumerate() {
             for other in &sides[i + 1..] {
@@ -197,7 +202,7 @@ impl Run {
         };
         match resolved {
             _ if directions.iter().all(is_unchanged) => self.effects.note(Effect::None, || {
-                "the name resolves like this already".to_owned()
+                "the name already resolves this way".to_owned()
             }),
             _ if directions
                 .iter()
@@ -292,7 +297,7 @@ impl Run {
         let network = self.world().network();
         let cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
         if !directions.is_empty() && directions.iter().all(cut) {
-            self.warn(span, "nothing passes there already".to_owned());
+            self.warn_of(span, Phrase::AlreadyCut);
         }
         self.impair(&directions, Impairment::Cut);
         for direction in directions {

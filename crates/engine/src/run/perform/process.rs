@@ -108,12 +108,7 @@ impl Run {
                 .machine(id)
                 .is_some_and(|machine| machine.disk().armed().is_empty())
         };
-        for id in self.except(
-            nodes,
-            span,
-            has_none,
-            ("has no fault that waits", Printed::No),
-        ) {
+        for id in self.except(nodes, span, has_none, ("has no armed fault", Printed::No)) {
             self.settle_faults(id);
             if let Some(disk) = self.world_mut().disk_mut(id) {
                 disk.disarm();
@@ -126,7 +121,7 @@ impl Run {
             self.warn(span, "a pause of 0s ends at once".to_owned());
         }
         let running = self.running(nodes, span);
-        self.note_idle(nodes, &running, Run::is_paused, "is paused already");
+        self.note_idle(nodes, &running, Run::is_paused, "is already paused");
         for id in running {
             if self.is_paused(id) {
                 self.remark(span, format!("node {id} is paused already"));

@@ -1,0 +1,112 @@
+//! Builds the error message of a line from what the parsers expected at the furthest position.
+
+use std::collections::BTreeSet;
+
+use crate::token::Token;
+use crate::{Problem, nearest};
+
+/// Keywords, each with words that users try in its place. Edit distance would suggest an unrelated keyword for these.
+const SYNONYMS: &[(&str, &[&str])] = &[
+    ("run", &["sleep", "wait"]),
+    ("add-voter", &["add-controller"]),
+    ("remove-voter", &["remove-controller"]),
+    ("crash", &["kill"]),
+    ("stop", &["shutdown"]),
+    ("split", &["partition"]),
+    ("expect", &["assert", "check"]),
+    ("in-isr", &["isr", "in-sync"]),
+    ("scram-user", &["scram", "user"]),
+    ("leader-unchanged", &["leader-change", "leader-changed"]),
+];
+
+/// An accepted word, or a kind of accepted words.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Expected {
+    /// A word that the message lists, and may suggest.
+    Word(&'static str),
+    /// A kind of words that the message lists.
+    Kind(&'static str),
+    /// A word that the message may suggest, but does not list. The message lists its kind.
+    Candidate(&'static str),
+    /// A number up to this one. The word consists of digits, but its number is larger.
+    AtMost(u64),
+}
+
+/// More words than this are possible only at the beginning of a command or a condition.
+const MAX_LISTED: usize = 20;
+pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
+
+/// The furthest position that any parser reached, and the accepted words there.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Furthest {
+    /// Number of consumed words.
+    at: usize,
+    expected: BTreeSet<Expected>,
+    pub(crate) refusal: Option<Problem>,
+    /// Number of commands that contain the current one.
+    pub(crate) depth: usize,
+}
+
+impl Furthest {
+    pub(crate) fn expect(&mut self, at: usize, expected: Expected) {
+        if at > self.at {
+            self.at = at;
+            self.expected.clear();
+        }
+        if at == self.at {
+            self.expected.insert(expected);
+        }
+    }
+
+    pub(crate) fn words(&self) -> impl Iterator<Item = &'static str> {
+        self.expected.iter().filter_map(|expect| match expect {
+            Expected::Word(word) | Expected::Candidate(word) => Some(*word),
+            Expected::Kind(_) | Expected::AtMost(_) => None,
+        })
+    }
+
+    /// Makes the error message: the word at the furthest position, and the accepted words there.
+    pub(crate) fn into_problem(self, tokens: &[Token], line_end: usize) -> Problem {
+        if let Some(refusal) = self.refusal {
+            return refusal;
+        }
+        let expected: Vec<String> = self
+            .expected
+            .iter()
+            .filter_map(|expect| match expect {
+                Expected::Word(word) => Some(format!("`{word}`")),
+                Expected::Kind(kind) => Some((*kind).to_owned()),
+                Expected::Candidate(_) | Expected::AtMost(_) => None,
+            })
+            .collect();
+        let expected = match expected.as_slice() {
+            [only] => only.clone(),
+            many if many.len() > MAX_LISTED && self.expected.contains(&CONDITION) => {
+                "a condition".to_owned()
+            }
+            many if many.len() > MAX_LISTED => "a command".to_owned(),
+            many => format!("one of {}", many.join(", ")),
+        };
+        let Some(found) = tokens.get(self.at) else {
+            return Problem::new(
+                line_end..line_end,
+                format!("something is missing: {expected}"),
+            );
+        };
+        let word = found.kind.as_written();
+        if let Some(Expected::AtMost(most)) = self.expected.last() {
+            let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
+            return problem.suggesting(format!("the largest number here is {most}"));
+        }
+        let problem = Problem::new(found.span.clone(), format!("`{word}` is not {expected}"));
+        let synonym = SYNONYMS.iter().find(|(_, others)| others.contains(&word));
+        let synonym = synonym.and_then(|(keyword, _)| self.words().find(|known| known == keyword));
+        match synonym.or_else(|| nearest(word, self.words())) {
+            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
+            None if self.expected.contains(&CONDITION) => {
+                problem.suggesting("`kraftsim explain conditions` lists them")
+            }
+            None => problem,
+        }
+    }
+}
