@@ -15,22 +15,12 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct AcknowledgedIsDurable;
 
 impl Checker for AcknowledgedIsDurable {
-    fn id(&self) -> &'static str {
-        "DUR-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A process acknowledges a vote or appended records only when they are durable, except for records \
-                that it found in its log at start."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java (log.flush); TLA+: CommittedIsDurable"
-    }
-
-    fn input(&self) -> &'static str {
-        "a process that writes to its disk"
-    }
+    const ID: &str = "DUR-1";
+    const SENTENCE: &str = "A process acknowledges a vote or appended records only when they are durable, except for records that it \
+        found in its log at start.";
+    const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/FileQuorumStateStore.java, KafkaRaftClient.java \
+        (log.flush); TLA+: CommittedIsDurable";
+    const INPUT: &str = "a process that writes to its disk";
 
     #[inline]
     fn check(

@@ -32,22 +32,11 @@ pub struct BootstrapAsFormatted {
 const TRANSACTION: &str = "Bootstrap records";
 
 impl Checker for BootstrapAsFormatted {
-    fn id(&self) -> &'static str {
-        "BOOT-3"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
-                those that the release adds; they are committed only once, and all of them or none."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "an activation that writes bootstrap records"
-    }
+    const ID: &str = "BOOT-3";
+    const SENTENCE: &str = "The committed bootstrap records are those of the source that the leader's release takes from its disk, plus \
+        those that the release adds; they are committed only once, and all of them or none.";
+    const SOURCE: &str = "KIP-1170; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java";
+    const INPUT: &str = "an activation that writes bootstrap records";
 
     #[inline]
     fn check(

@@ -17,21 +17,11 @@ pub(super) struct BrokerImage {
 }
 
 impl Checker for BrokerImage {
-    fn id(&self) -> &'static str {
-        "BRK-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The metadata on which a broker acts are a replay of a committed prefix of the log."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-500; KIP-631"
-    }
-
-    fn input(&self) -> &'static str {
-        "a broker that has loaded metadata"
-    }
+    const ID: &str = "BRK-1";
+    const SENTENCE: &str =
+        "The metadata on which a broker acts are a replay of a committed prefix of the log.";
+    const SOURCE: &str = "KIP-500; KIP-631";
+    const INPUT: &str = "a broker that has loaded metadata";
 
     #[inline]
     fn check(
@@ -72,21 +62,11 @@ pub(super) struct BrokerFeatures {
 }
 
 impl Checker for BrokerFeatures {
-    fn id(&self) -> &'static str {
-        "BRK-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The release of every unfenced broker supports all finalized feature levels."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-584; KIP-778"
-    }
-
-    fn input(&self) -> &'static str {
-        "an unfenced broker of a known release"
-    }
+    const ID: &str = "BRK-2";
+    const SENTENCE: &str =
+        "The release of every unfenced broker supports all finalized feature levels.";
+    const SOURCE: &str = "KIP-584; KIP-778";
+    const INPUT: &str = "an unfenced broker of a known release";
 
     #[inline]
     fn check(

@@ -8,45 +8,34 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct CallbackContract<const K: u8>;
 
 impl<const K: u8> Checker for CallbackContract<K> {
-    fn id(&self) -> &'static str {
-        match K {
-            1 => "CB-1",
-            2 => "CB-2",
-            _ => "CB-3",
-        }
-    }
-
-    fn sentence(&self) -> &'static str {
-        match K {
-            1 => {
-                "Each listener receives at most one snapshot or bootstrap load per jump, and then commits without \
+    const ID: &str = match K {
+        1 => "CB-1",
+        2 => "CB-2",
+        _ => "CB-3",
+    };
+    const SENTENCE: &str = match K {
+        1 => {
+            "Each listener receives at most one snapshot or bootstrap load per jump, and then commits without \
                 gaps; it learns that it leads an epoch only after it has passed the start offset of this epoch."
-            }
-            2 => {
-                "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \
+        }
+        2 => {
+            "An active controller never loads a snapshot or bootstrap file; when it stops being active, its \
                 memory returns to the last stable committed state."
-            }
-            _ => {
-                "If raft leads an epoch on a node, then within a limited time the controller of this node becomes \
+        }
+        _ => {
+            "If raft leads an epoch on a node, then within a limited time the controller of this node becomes \
                 active in this epoch, or raft resigns."
-            }
         }
-    }
-
-    fn source(&self) -> &'static str {
-        match K {
-            1 | 2 => "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
-            _ => "KIP-631; KAFKA-14155",
-        }
-    }
-
-    fn input(&self) -> &'static str {
-        match K {
-            1 => "a callback of a listener",
-            2 => "a callback of an active, modelled controller",
-            _ => "a modelled leader",
-        }
-    }
+    };
+    const SOURCE: &str = match K {
+        1 | 2 => "4.4:raft/src/main/java/org/apache/kafka/raft/RaftClient.java (Listener)",
+        _ => "KIP-631; KAFKA-14155",
+    };
+    const INPUT: &str = match K {
+        1 => "a callback of a listener",
+        2 => "a callback of an active, modelled controller",
+        _ => "a modelled leader",
+    };
 
     #[inline]
     fn check(
@@ -56,7 +45,7 @@ impl<const K: u8> Checker for CallbackContract<K> {
         compared: &mut Compared,
     ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Contract(broken) if broken.id() == self.id() => {
+            Observed::Contract(broken) if broken.id() == Self::ID => {
                 compared.mark();
                 Err(Breach::Contract { broken })
             }

@@ -30,22 +30,11 @@ const MAX_OVERDUE_OBSERVATIONS: u32 = 4;
 pub const CHECK_INTERVAL_MS: u64 = 500;
 
 impl Checker for CheckQuorum {
-    fn id(&self) -> &'static str {
-        "LDR-4"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
-                removed from the voters."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a leader"
-    }
+    const ID: &str = "LDR-4";
+    const SENTENCE: &str = "A leader resigns if no majority of the voters has fetched from it for three fetch timeouts, and if it was \
+        removed from the voters.";
+    const SOURCE: &str = "KIP-595 (check quorum); KAFKA-15489; 4.4:raft/src/main/java/org/apache/kafka/raft/LeaderState.java";
+    const INPUT: &str = "a leader";
 
     #[inline]
     fn check(

@@ -30,8 +30,9 @@ macro_rules! checkers {
         }
 
         impl $group {
-            pub(crate) fn all(&self) -> Vec<(&dyn Checker, Compared)> {
-                vec![$((&self.$name.checker, self.$name.compared),)*]
+            /// Each checker, the input that it needs, and whether it has compared anything.
+            pub(crate) fn all(&self) -> Vec<(&dyn Invariant, &'static str, Compared)> {
+                vec![$((&self.$name.checker, <$kind>::INPUT, self.$name.compared),)*]
             }
 
             /// Each invariant ignores most observations. With direct calls, the compiler removes that work.

@@ -197,7 +197,7 @@ impl Invariants {
         let strict = self.strict.iter().flat_map(|strict| strict.all());
         let built_in = strict
             .chain(self.checkers.all())
-            .map(|(checker, compared)| (checker.id(), compared));
+            .map(|(checker, _, compared)| (checker.id(), compared));
         let custom = self.own.iter().map(|own| (own.now.id(), own.compared));
         let stricter = self
             .checkers
@@ -244,7 +244,7 @@ impl Invariants {
         let observing = checkers
             .all()
             .into_iter()
-            .map(|(checker, _)| (checker.id(), checker.input()));
+            .map(|(checker, input, _)| (checker.id(), input));
         let strict =
             StrictProperty::all().map(|property| (property.definition().0, property.input()));
         let liveness = LIVENESS_PROPERTIES
@@ -462,7 +462,7 @@ impl Invariants {
         let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
         let stricter = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
         let mut all: Vec<_> = observing
-            .map(|(checker, _)| (checker.id(), checker.sentence(), checker.source()))
+            .map(|(checker, ..)| definition(checker))
             .chain(liveness)
             .chain(stricter.map(StrictProperty::definition))
             .collect();

@@ -19,21 +19,12 @@ pub struct CheckpointVoters {
 type Members = Vec<(i32, Uuid)>;
 
 impl Checker for CheckpointVoters {
-    fn id(&self) -> &'static str {
-        "SNAP-4"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The voter set in a snapshot is the one that applies at the end of the snapshot."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a new snapshot of a dynamic quorum"
-    }
+    const ID: &str = "SNAP-4";
+    const SENTENCE: &str =
+        "The voter set in a snapshot is the one that applies at the end of the snapshot.";
+    const SOURCE: &str =
+        "KIP-853; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/PartitionListener.java";
+    const INPUT: &str = "a new snapshot of a dynamic quorum";
 
     #[inline]
     fn check(

@@ -12,22 +12,11 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct CheckpointOfCommitted;
 
 impl Checker for CheckpointOfCommitted {
-    fn id(&self) -> &'static str {
-        "SNAP-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a \
-                batch boundary if the release requires this."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)"
-    }
-
-    fn input(&self) -> &'static str {
-        "a new snapshot"
-    }
+    const ID: &str = "SNAP-1";
+    const SENTENCE: &str = "A snapshot ends at or below the high watermark, its epoch matches the log, and it ends at a batch boundary \
+        if the release requires this.";
+    const SOURCE: &str = "KIP-630; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/KafkaRaftLog.java (createNewSnapshot)";
+    const INPUT: &str = "a new snapshot";
 
     #[inline]
     fn check(
@@ -76,21 +65,10 @@ impl Checker for CheckpointOfCommitted {
 pub struct CheckpointAtLogStart;
 
 impl Checker for CheckpointAtLogStart {
-    fn id(&self) -> &'static str {
-        "SNAP-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-630; Kafka's raft simulation: SnapshotAtLogStart"
-    }
-
-    fn input(&self) -> &'static str {
-        "a log that starts above offset 0"
-    }
+    const ID: &str = "SNAP-2";
+    const SENTENCE: &str = "If a log starts above offset 0, there is a durable snapshot that ends at the log start offset or later.";
+    const SOURCE: &str = "KIP-630; Kafka's raft simulation: SnapshotAtLogStart";
+    const INPUT: &str = "a log that starts above offset 0";
 
     #[inline]
     fn check(

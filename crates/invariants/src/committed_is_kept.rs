@@ -25,22 +25,12 @@ struct ProcessState {
 }
 
 impl Checker for CommittedIsKept {
-    fn id(&self) -> &'static str {
-        "LOG-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "Committed records are never lost or changed, the high watermark never decreases, and no log is \
-                truncated below it."
-    }
-
-    fn source(&self) -> &'static str {
-        "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark"
-    }
-
-    fn input(&self) -> &'static str {
-        "a high watermark"
-    }
+    const ID: &str = "LOG-1";
+    const SENTENCE: &str = "Committed records are never lost or changed, the high watermark never decreases, and no log is truncated \
+        below it.";
+    const SOURCE: &str =
+        "Raft §5.4 (leader completeness); KIP-595; Kafka's raft simulation: MonotonicHighWatermark";
+    const INPUT: &str = "a high watermark";
 
     #[inline]
     fn check(

@@ -126,7 +126,10 @@ impl FormatOptions<'_> {
             });
         }
         let has = |user: &String| {
-            records.iter().any(|record| matches!(&record.record, MetadataRecord::UserScramCredential(credential) if credential.name == *user))
+            records.iter().any(|record| {
+                matches!(&record.record, MetadataRecord::UserScramCredential(credential)
+                if credential.name == *user)
+            })
         };
         self.users
             .iter()

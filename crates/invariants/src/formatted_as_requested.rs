@@ -15,21 +15,12 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct FormattedAsRequested;
 
 impl Checker for FormattedAsRequested {
-    fn id(&self) -> &'static str {
-        "TOOL-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A formatted disk contains the given voters and the levels of all features."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a formatted controller"
-    }
+    const ID: &str = "TOOL-1";
+    const SENTENCE: &str =
+        "A formatted disk contains the given voters and the levels of all features.";
+    const SOURCE: &str =
+        "KIP-853; 4.4:metadata/src/main/java/org/apache/kafka/metadata/storage/Formatter.java";
+    const INPUT: &str = "a formatted controller";
 
     #[inline]
     fn check(

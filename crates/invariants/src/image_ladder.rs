@@ -24,49 +24,38 @@ pub(crate) type ImagesMatchLog = ImageLadder<SNAP_3>;
 pub struct ImageLadder<const K: u8>;
 
 impl<const K: u8> Checker for ImageLadder<K> {
-    fn id(&self) -> &'static str {
-        match K {
-            TXN_1 => "TXN-1",
-            BOOT_2 => "BOOT-2",
-            _ => "SNAP-3",
-        }
-    }
-
-    fn sentence(&self) -> &'static str {
-        match K {
-            TXN_1 => {
-                "Only the active controller sees the metadata of an open transaction; all others see it after the \
+    const ID: &str = match K {
+        TXN_1 => "TXN-1",
+        BOOT_2 => "BOOT-2",
+        _ => "SNAP-3",
+    };
+    const SENTENCE: &str = match K {
+        TXN_1 => {
+            "Only the active controller sees the metadata of an open transaction; all others see it after the \
                 end of the transaction."
-            }
-            BOOT_2 => {
-                "The stable state of a controller is a replay of the committed records; it contains no \
+        }
+        BOOT_2 => {
+            "The stable state of a controller is a replay of the committed records; it contains no \
                 uncommitted records and no records from local files."
-            }
-            _ => {
-                "A snapshot and the records after it give the same image as the whole log, on every node and at \
+        }
+        _ => {
+            "A snapshot and the records after it give the same image as the whole log, on every node and at \
                 every committed offset."
-            }
         }
-    }
-
-    fn source(&self) -> &'static str {
-        match K {
-            TXN_1 => {
-                "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java"
-            }
-            BOOT_2 => {
-                "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java"
-            }
-            _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
+    };
+    const SOURCE: &str = match K {
+        TXN_1 => {
+            "KIP-866; 4.4:metadata/src/main/java/org/apache/kafka/image/loader/MetadataBatchLoader.java"
         }
-    }
-
-    fn input(&self) -> &'static str {
-        match K {
-            BOOT_2 => "a controller's stable state, and the committed log from offset 0",
-            _ => "loaded metadata, and the committed log from offset 0",
+        BOOT_2 => {
+            "4.4:metadata/src/main/java/org/apache/kafka/controller/OffsetControlManager.java"
         }
-    }
+        _ => "KIP-630; Kafka's raft simulation: ConsistentCommittedData",
+    };
+    const INPUT: &str = match K {
+        BOOT_2 => "a controller's stable state, and the committed log from offset 0",
+        _ => "loaded metadata, and the committed log from offset 0",
+    };
 
     #[inline]
     fn check(

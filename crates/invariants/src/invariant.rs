@@ -22,11 +22,11 @@ pub trait Invariant {
 
 /// A built-in invariant. It reports a typed [`Breach`], which [`Invariant::observe`] renders.
 pub trait Checker {
-    fn id(&self) -> &'static str;
-    fn sentence(&self) -> &'static str;
-    fn source(&self) -> &'static str;
+    const ID: &str;
+    const SENTENCE: &str;
+    const SOURCE: &str;
     /// What a run must have for this check to compare anything, as a noun phrase.
-    fn input(&self) -> &'static str;
+    const INPUT: &str;
 
     fn check(
         &mut self,
@@ -51,15 +51,15 @@ pub trait Checker {
 
 impl<T: Checker> Invariant for T {
     fn id(&self) -> &'static str {
-        Checker::id(self)
+        T::ID
     }
 
     fn sentence(&self) -> &'static str {
-        Checker::sentence(self)
+        T::SENTENCE
     }
 
     fn source(&self) -> &'static str {
-        Checker::source(self)
+        T::SOURCE
     }
 
     fn observe(&mut self, logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {

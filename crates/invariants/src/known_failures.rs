@@ -319,7 +319,8 @@ pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[Commit
 
 pub(crate) fn disables_elr(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(|record| {
-        matches!(&record.record, MetadataRecord::FeatureLevel(level) if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
+        matches!(&record.record, MetadataRecord::FeatureLevel(level)
+            if level.feature_level == 0 && level.name == ELIGIBLE_LEADER_REPLICAS_VERSION)
     })
 }
 

@@ -183,21 +183,10 @@ fn offsets_to_compare(first: &SharedBatches, other: &SharedBatches, mut offset: 
 }
 
 impl Checker for LogMatching {
-    fn id(&self) -> &'static str {
-        "LOG-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "If two logs have a record with the same offset and epoch, all earlier records are the same too."
-    }
-
-    fn source(&self) -> &'static str {
-        "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence"
-    }
-
-    fn input(&self) -> &'static str {
-        "a batch that is seen in a log twice"
-    }
+    const ID: &str = "LOG-2";
+    const SENTENCE: &str = "If two logs have a record with the same offset and epoch, all earlier records are the same too.";
+    const SOURCE: &str = "Raft §5.3 (log matching); KIP-595; TLA+: NoLogDivergence";
+    const INPUT: &str = "a batch that is seen in a log twice";
 
     #[inline]
     fn check(

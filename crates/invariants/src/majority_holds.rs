@@ -12,21 +12,12 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct MajorityHolds;
 
 impl Checker for MajorityHolds {
-    fn id(&self) -> &'static str {
-        "LOG-3"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A majority of the current voters has all records below the high watermark."
-    }
-
-    fn source(&self) -> &'static str {
-        "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark"
-    }
-
-    fn input(&self) -> &'static str {
-        "a leader with a high watermark"
-    }
+    const ID: &str = "LOG-3";
+    const SENTENCE: &str =
+        "A majority of the current voters has all records below the high watermark.";
+    const SOURCE: &str =
+        "Raft §5.3; KIP-595; Kafka's raft simulation: MajorityReachedHighWatermark";
+    const INPUT: &str = "a leader with a high watermark";
 
     #[inline]
     fn check(

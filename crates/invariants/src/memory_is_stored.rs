@@ -10,22 +10,11 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct MemoryIsStored;
 
 impl Checker for MemoryIsStored {
-    fn id(&self) -> &'static str {
-        "DUR-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in \
-                its files."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)"
-    }
-
-    fn input(&self) -> &'static str {
-        "a process with a quorum-state file"
-    }
+    const ID: &str = "DUR-2";
+    const SENTENCE: &str = "The epoch, the leader, the vote and the log end offset of a process are the same in its memory and in its \
+        files.";
+    const SOURCE: &str = "KIP-595; 4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java (durableTransitionTo)";
+    const INPUT: &str = "a process with a quorum-state file";
 
     #[inline]
     fn check(

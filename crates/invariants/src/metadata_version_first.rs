@@ -37,22 +37,11 @@ struct Open {
 }
 
 impl Checker for MetadataVersionFirst {
-    fn id(&self) -> &'static str {
-        "BOOT-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "Once a controller is active and its first write is committed, the committed log or snapshot \
-                contains a metadata.version record, and no other data record comes before it."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839"
-    }
-
-    fn input(&self) -> &'static str {
-        "a committed metadata record"
-    }
+    const ID: &str = "BOOT-1";
+    const SENTENCE: &str = "Once a controller is active and its first write is committed, the committed log or snapshot contains a \
+        metadata.version record, and no other data record comes before it.";
+    const SOURCE: &str = "KIP-778; 4.4:metadata/src/main/java/org/apache/kafka/controller/ActivationRecordsGenerator.java; KAFKA-20839";
+    const INPUT: &str = "a committed metadata record";
 
     #[inline]
     fn check(

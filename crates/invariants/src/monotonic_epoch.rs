@@ -15,21 +15,10 @@ pub struct MonotonicEpoch {
 }
 
 impl Checker for MonotonicEpoch {
-    fn id(&self) -> &'static str {
-        "LDR-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The epoch of a replica never decreases, in memory or on disk."
-    }
-
-    fn source(&self) -> &'static str {
-        "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch"
-    }
-
-    fn input(&self) -> &'static str {
-        "a second epoch or a restart"
-    }
+    const ID: &str = "LDR-2";
+    const SENTENCE: &str = "The epoch of a replica never decreases, in memory or on disk.";
+    const SOURCE: &str = "Raft §5.1; KIP-595; Kafka's raft simulation: MonotonicEpoch";
+    const INPUT: &str = "a second epoch or a restart";
 
     #[inline]
     fn check(

@@ -23,22 +23,10 @@ pub struct OneVoterChange {
 type Members = Vec<(i32, Uuid)>;
 
 impl Checker for OneVoterChange {
-    fn id(&self) -> &'static str {
-        "Q-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A change adds or removes one voter, and a leader starts it only after the previous voter set is \
-                committed."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a change of the voter set"
-    }
+    const ID: &str = "Q-1";
+    const SENTENCE: &str = "A change adds or removes one voter, and a leader starts it only after the previous voter set is committed.";
+    const SOURCE: &str = "KIP-853; Raft dissertation §4.1; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
+    const INPUT: &str = "a change of the voter set";
 
     #[inline]
     fn check(

@@ -27,22 +27,11 @@ pub struct ReportedFeatures {
 }
 
 impl Checker for ReportedFeatures {
-    fn id(&self) -> &'static str {
-        "FEAT-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "The finalized features that a client sees are those of the committed log up to some offset; a node that does not \
-                know them says so."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-584; KAFKA-19964"
-    }
-
-    fn input(&self) -> &'static str {
-        "a node that reports its finalized features"
-    }
+    const ID: &str = "FEAT-1";
+    const SENTENCE: &str = "The finalized features that a client sees are those of the committed log up to some offset; a node that does \
+        not know them says so.";
+    const SOURCE: &str = "KIP-584; KAFKA-19964";
+    const INPUT: &str = "a node that reports its finalized features";
 
     #[inline]
     fn check(

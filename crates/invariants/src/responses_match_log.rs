@@ -13,22 +13,11 @@ use super::{Breach, Checker, Compared, Observation};
 pub struct ResponsesMatchLog(pub(crate) History);
 
 impl Checker for ResponsesMatchLog {
-    fn id(&self) -> &'static str {
-        "LIN-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "A change that was confirmed to an administrator is committed, and a change that was refused is never \
-                committed."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a confirmed or refused change of voters, features or topics"
-    }
+    const ID: &str = "LIN-1";
+    const SENTENCE: &str = "A change that was confirmed to an administrator is committed, and a change that was refused is never \
+        committed.";
+    const SOURCE: &str = "KIP-853; KIP-584; 4.4:raft/src/main/java/org/apache/kafka/raft/internals/AddVoterHandler.java";
+    const INPUT: &str = "a confirmed or refused change of voters, features or topics";
 
     #[inline]
     fn check(

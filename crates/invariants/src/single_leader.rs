@@ -17,21 +17,11 @@ pub struct SingleLeader {
 }
 
 impl Checker for SingleLeader {
-    fn id(&self) -> &'static str {
-        "LDR-1"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "Each epoch has at most one leader, and each replica has at most one durable vote per epoch."
-    }
-
-    fn source(&self) -> &'static str {
-        "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader"
-    }
-
-    fn input(&self) -> &'static str {
-        "a leader or a vote"
-    }
+    const ID: &str = "LDR-1";
+    const SENTENCE: &str = "Each epoch has at most one leader, and each replica has at most one durable vote per epoch.";
+    const SOURCE: &str =
+        "Raft §5.2 (election safety); KIP-595; Kafka's raft simulation: SingleLeader";
+    const INPUT: &str = "a leader or a vote";
 
     #[inline]
     fn check(

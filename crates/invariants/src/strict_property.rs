@@ -35,7 +35,7 @@ impl StrictProperty {
     }
 
     /// What a strict run must have for this check to compare anything.
-    pub(crate) fn input(self) -> &'static str {
+    pub(crate) const fn input(self) -> &'static str {
         match self {
             Self::MemoryMatchesLog => "a running process without a disk fault",
             Self::NoExit => "a started process",
@@ -53,7 +53,7 @@ impl StrictProperty {
     }
 
     /// The id, the description and the source of the property.
-    pub fn definition(self) -> (&'static str, &'static str, &'static str) {
+    pub const fn definition(self) -> (&'static str, &'static str, &'static str) {
         match self {
             Self::MemoryMatchesLog => (
                 "DUR-3",

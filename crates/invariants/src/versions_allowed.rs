@@ -27,22 +27,11 @@ pub struct VersionsAllowed {
 }
 
 impl Checker for VersionsAllowed {
-    fn id(&self) -> &'static str {
-        "FEAT-2"
-    }
-
-    fn sentence(&self) -> &'static str {
-        "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
-                raft request has a version that its receiver supports."
-    }
-
-    fn source(&self) -> &'static str {
-        "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java"
-    }
-
-    fn input(&self) -> &'static str {
-        "a committed record or a raft request"
-    }
+    const ID: &str = "FEAT-2";
+    const SENTENCE: &str = "Every written record has a version that the finalized metadata.version and kraft.version allow, and every \
+        raft request has a version that its receiver supports.";
+    const SOURCE: &str = "KIP-584; KIP-853; 4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java";
+    const INPUT: &str = "a committed record or a raft request";
 
     #[inline]
     fn check(

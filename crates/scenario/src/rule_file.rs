@@ -96,7 +96,10 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
         let tokens = tokenize(line.trim_end_matches(['\n', '\r']), start)
             .map_or(Vec::new(), |line| line.tokens);
         start += line.len();
-        let is_word = |kind: &TokenKind, among: &[&str]| matches!(kind, TokenKind::Word(word) if among.contains(&word.as_str()));
+        let is_word = |kind: &TokenKind, among: &[&str]| {
+            matches!(kind, TokenKind::Word(word)
+            if among.contains(&word.as_str()))
+        };
         let is_text =
             |kind: &TokenKind| *kind == TokenKind::Bar || is_word(kind, &["title", "shows", "set"]);
         if tokens.first().is_none_or(|first| is_text(&first.kind)) {

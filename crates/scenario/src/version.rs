@@ -62,7 +62,8 @@ impl Scenario {
     /// Its text with this declaration in place of one of the same kind, or else above the first command.
     pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
         let same = self.statements().find(|statement| {
-            matches!(&statement.command.value, Command::Declaration(old) if std::mem::discriminant(old) == std::mem::discriminant(new))
+            matches!(&statement.command.value, Command::Declaration(old)
+                if std::mem::discriminant(old) == std::mem::discriminant(new))
         });
         let mut text = text.to_owned();
         if let Some(old) = same {

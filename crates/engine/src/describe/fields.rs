@@ -61,7 +61,8 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
             secrecy: Secrecy::Public,
         });
     } else if let Ok(read) = VersionedRecord::decode_traced(value, &trace) {
-        hides = !matches!(&read.record, MetadataRecord::Config(config) if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
+        hides = !matches!(&read.record, MetadataRecord::Config(config)
+            if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
     }
     fields.extend(
         trace

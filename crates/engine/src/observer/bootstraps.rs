@@ -64,7 +64,10 @@ fn differences(
     written: &BTreeSet<BootstrapItem>,
 ) -> Vec<Difference> {
     let same_feature = |all: &BTreeSet<BootstrapItem>, item: &BootstrapItem| {
-        let is_same = |other: &&BootstrapItem| matches!((item, other), (BootstrapItem::Feature(a, _), BootstrapItem::Feature(b, _)) if a == b);
+        let is_same = |other: &&BootstrapItem| {
+            matches!((item, other), (BootstrapItem::Feature(a, _), BootstrapItem::Feature(b, _))
+            if a == b)
+        };
         all.iter().find(is_same).cloned()
     };
     let missing = formatted

@@ -328,14 +328,17 @@ pub(super) fn unreached_format(scenario: &Scenario, options: &Options) -> Option
     let release = options
         .release
         .filter(|release| *release != default && !scenario.demands_effects())?;
-    let statements = scenario
-        .all_statements()
-        .into_iter()
-        .map(|command| &command.command);
-    let first = statements.take_while(|command| !matches!(command.value, Command::Declaration(Declaration::Release(_)))).find(|spanned| {
-        let command = spanned.value.deferred().unwrap_or(&spanned.value);
-        matches!(command, Command::Action(Action::Disk(DiskAction::Format(format))) if format.release.is_none())
-    })?;
+    let names_release =
+        |command: &Command| matches!(command, Command::Declaration(Declaration::Release(_)));
+    let uses_default_tool = |command: &Command| match command.deferred().unwrap_or(command) {
+        Command::Action(Action::Disk(DiskAction::Format(format))) => format.release.is_none(),
+        _ => false,
+    };
+    let statements = scenario.all_statements().into_iter();
+    let first = statements
+        .map(|statement| &statement.command)
+        .take_while(|command| !names_release(&command.value))
+        .find(|command| uses_default_tool(&command.value))?;
     let what = format!(
         "{default} formats here, although the processes run {release}; add `with {release}`, or use version 2 or later"
     );

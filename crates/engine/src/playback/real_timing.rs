@@ -66,7 +66,8 @@ impl ScenarioOutcome {
 }
 
 fn is_random_delays(line: &ScenarioLine) -> bool {
-    matches!(line, ScenarioLine::Statement(statement) if statement.command.value == Command::Declaration(Declaration::RandomDelays))
+    matches!(line, ScenarioLine::Statement(statement)
+        if statement.command.value == Command::Declaration(Declaration::RandomDelays))
 }
 
 fn on_model(scenario: &Scenario) -> Scenario {

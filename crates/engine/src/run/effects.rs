@@ -200,7 +200,10 @@ impl Effects {
     }
 
     pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
-        let is_request = |pending: &Pending| matches!(pending.awaited, Awaited::Response(own) | Awaited::Error(own) if own == number);
+        let is_request = |pending: &Pending| {
+            matches!(pending.awaited, Awaited::Response(own) | Awaited::Error(own)
+            if own == number)
+        };
         let Some(at) = self.pending.iter().position(is_request) else {
             return;
         };

@@ -328,7 +328,8 @@ impl Responses {
         self.needs_no_request =
             model.state.level(METADATA_VERSION) == 0 || Some(self.epoch) < self.first_epoch;
         let enables_elr = batch.metadata().iter().any(|entry| {
-            matches!(&entry.record, MetadataRecord::FeatureLevel(feature) if feature.name == ELR && feature.feature_level > 0)
+            matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
+                if feature.name == ELR && feature.feature_level > 0)
         });
         let is_upgrade = enables_elr && !self.needs_no_request && !model.is_in_transaction();
         self.before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));

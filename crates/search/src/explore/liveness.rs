@@ -124,7 +124,10 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
         .iter()
         .flat_map(invariants::CommittedBatch::metadata);
     cluster.run.world().machines().any(is_older)
-        && records.any(|entry| matches!(&entry.record, MetadataRecord::FeatureLevel(feature) if !supports(release, &feature.name, feature.feature_level)))
+        && records.any(|entry| {
+            matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
+            if !supports(release, &feature.name, feature.feature_level))
+        })
 }
 
 /// Waits until every node has all records that are committed now.

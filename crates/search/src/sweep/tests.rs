@@ -64,7 +64,10 @@ fn a_remove_of_the_scenario_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
     let (scenario, given) = (parse(text).unwrap(), Given::new());
     let sweep = Sweep::of(&scenario, &given).unwrap();
-    let is_of = |file: &str, point: &SweepPoint| matches!(point, SweepPoint::Crash { operation, .. } if operation.ends_with(file));
+    let is_of = |file: &str, point: &SweepPoint| {
+        matches!(point, SweepPoint::Crash { operation, .. }
+        if operation.ends_with(file))
+    };
     assert!(
         sweep
             .points

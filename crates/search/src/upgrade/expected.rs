@@ -65,7 +65,8 @@ fn check_level(release: Release, feature: &'static str, level: i16) -> Result<()
 
 impl Expected {
     pub(super) fn new(setup: Setup) -> Result<Self, Unsupported> {
-        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count) if !(1..=MAX_BROKERS).contains(&count));
+        let has_valid_brokers = !matches!(setup.brokers, Brokers::Separate(count)
+            if !(1..=MAX_BROKERS).contains(&count));
         require(
             (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
             Unsupported::Size,

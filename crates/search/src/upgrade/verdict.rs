@@ -98,14 +98,24 @@ impl Verdict {
             ..
         } = &execution;
         let steps = taken.iter().enumerate().map(|(number, (_, fault))| {
-            let (step, before, after) = (path.steps[number].step, &states[number.saturating_sub(1)], &states[number]);
+            let step = path.steps[number].step;
+            let upgrade = match step {
+                Step::Upgrade(update) => Some(update),
+                _ => None,
+            };
+            let (before, after) = (&states[number.saturating_sub(1)], &states[number]);
             StepReport {
                 step,
-                outcome: worst(&judgement, |at| taken.iter().position(|(end, _)| at <= *end) == Some(number)),
+                outcome: worst(&judgement, |at| {
+                    taken.iter().position(|(end, _)| at <= *end) == Some(number)
+                }),
                 fault: *fault,
                 rolls_back: before.stage.filter(|_| after.stage.is_none()),
-prevents_rollback: match step { Step::Upgrade(update) if after.has_newer_levels() => Some(before.stage_of(update)), _ => None },
-                makes_quorum_dynamic: matches!(step, Step::Upgrade(update) if update.feature == RELEASE_VERSION)
+                prevents_rollback: upgrade
+                    .filter(|_| after.has_newer_levels())
+                    .map(|update| before.stage_of(update)),
+                makes_quorum_dynamic: upgrade
+                    .is_some_and(|update| update.feature == RELEASE_VERSION)
                     && before.level(KRAFT_VERSION) < after.level(KRAFT_VERSION),
             }
         });

@@ -150,8 +150,9 @@ fn exemption(
     use NetworkAction::{Cut, CutOneWay, Isolate, Single, Split};
     let is_lost = |kind: MessageKind| {
         without.journal[without.began[at]..].iter().any(|entry| {
-matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. }) if kind == MessageKind::Any || lost == kind.name())
-})
+            matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. })
+    if kind == MessageKind::Any || lost == kind.name())
+        })
     };
     let shadowed = Some("another fault loses the messages that meet it");
     match command.deferred().unwrap_or(command) {

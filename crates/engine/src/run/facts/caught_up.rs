@@ -30,7 +30,10 @@ impl Run {
         let mut records = committed
             .iter()
             .flat_map(invariants::CommittedBatch::metadata);
-        records.any(|entry| matches!(&entry.record, MetadataRecord::UnregisterController(removal) if removal.controller_id == id.0))
+        records.any(|entry| {
+            matches!(&entry.record, MetadataRecord::UnregisterController(removal)
+            if removal.controller_id == id.0)
+        })
     }
 
     /// Whether a known bug in metadata deltas made the loader's image differ from the controller's. SNAP-3 reports that, and the images

@@ -17,7 +17,8 @@ fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
     let timeout_ms = machine.started_config().server().quorum.fetch_timeout_ms;
     let timeout = Time::from_millis(timeout_ms.unsigned_abs().into());
     // A write takes an append and a sync.
-    let is_slow = matches!(machine.disk().disk_state(), DiskState::Slow(delay) if delay >= timeout || delay + delay >= timeout);
+    let is_slow = matches!(machine.disk().disk_state(), DiskState::Slow(delay)
+        if delay >= timeout || delay + delay >= timeout);
     if machine.is_paused() {
         Some("it is paused")
     } else if machine.is_halting()
