@@ -16,7 +16,7 @@ pub(crate) enum Wording {
 pub(crate) enum Phrase<'a> {
     Running,
     StoppedExternally(&'a Down),
-    OpenRequests(usize),
+    OpenRequests(u32),
     NoneInRole(&'a str),
     NoLeader,
     NoLeaderForRequest,

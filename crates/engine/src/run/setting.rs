@@ -9,7 +9,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
 
-use super::quirks::BugOverrides;
+use super::bug_overrides::BugOverrides;
 use scenario::action::{Declaration, QuorumKind};
 use scenario::{Problem, VersionDefault};
 use scenario::{Span, Spanned};

@@ -171,7 +171,7 @@ impl State {
                     .remove(&(record.name.clone(), record.mechanism));
             }
             MetadataRecord::ProducerIds(record) => {
-                all.next_producer_id = record.next_producer_id.max(0)
+                all.next_producer_id = record.next_producer_id.max(0);
             }
             _ => {}
         }

@@ -53,8 +53,8 @@ impl Run {
     }
 
     /// Why a node has not caught up with the leader; `None` if it has.
-    fn lag_of(&self, node: NodeView<'_>, leader: NodeView<'_>) -> Option<&'static str> {
-        let current = leader.leader_and_epoch();
+    fn lag_of(&self, node: NodeView<'_>, leading: NodeView<'_>) -> Option<&'static str> {
+        let current = leading.leader_and_epoch();
         let Some(committed) = node
             .high_watermark()
             .filter(|_| node.leader_and_epoch() == current)
