@@ -161,9 +161,7 @@ impl Run {
             Fact::File(file) => self.file(file, found),
             Fact::SameLog(nodes) => {
                 let content = |machine: &Machine| Some(self.observer().log_content(machine));
-                let detail = |a: &Machine, b: &Machine| {
-                    Some(format!("`diff {} {}` shows where", a.id(), b.id()))
-                };
+                let detail = |_: &Machine, _: &Machine| Some("`diff` shows where".to_owned());
                 self.same(nodes, "log", found, content, detail)
             }
             Fact::SameImage(nodes) => {
