@@ -7,6 +7,15 @@ pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
 #[deprecated = "use `MAX_PROVIDED_BYTES`"]
 pub const MOST_PROVIDED_BYTES: usize = crate::providers::MAX_PROVIDED_BYTES;
 
+/// The subjects whose verb is "holds" in transcripts.
+const LISTS: [&str; 5] = [
+    "advertised.listeners",
+    "controller.listener.names",
+    "controller.quorum.voters",
+    "process.roles=controller, but listeners",
+    "process.roles=broker, but listeners",
+];
+
 impl ConfigError {
     /// The message as part of an exit reason. Run hashes and scenario transcripts contain it, so its wording cannot change.
     pub fn frozen_text(&self) -> String {
@@ -19,12 +28,13 @@ impl ConfigError {
                 found,
                 expected,
             } => format!("{key} holds `{found}`: {expected}"),
-            Self::Entry {
-                list,
-                entry,
-                remedy,
-            } => format!("{list} holds {entry}: {remedy}"),
-            // Callers match on this released variant, whose only description is text.
+            // Callers match on these two released variants, whose only description is text.
+            Self::Inconsistent { problem, remedy } => match problem.split_once(" contains ") {
+                Some((list, entry)) if LISTS.contains(&list) => {
+                    format!("{list} holds {entry}: {remedy}")
+                }
+                _ => self.to_string(),
+            },
             Self::TooMuch { what, most } => match what.split_once(" contains ") {
                 Some((key, items)) => format!("{key} holds {items}, and at most {most} are read"),
                 None => self.to_string(),
@@ -36,11 +46,9 @@ impl ConfigError {
 
 #[test]
 fn the_frozen_text_keeps_the_wording_of_transcripts() {
-    let error = ConfigError::Entry {
-        list: "listeners",
-        entry: "A".to_owned(),
-        remedy: "x",
+    let error = ConfigError::Inconsistent {
+        problem: "advertised.listeners contains A".to_owned(),
+        remedy: "x".to_owned(),
     };
-    assert_eq!(error.to_string(), "listeners contains A: x");
-    assert_eq!(error.frozen_text(), "listeners holds A: x");
+    assert_eq!(error.frozen_text(), "advertised.listeners holds A: x");
 }

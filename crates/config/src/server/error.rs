@@ -60,14 +60,6 @@ pub enum ConfigError {
         /// A possible solution.
         remedy: String,
     },
-    /// A list of listeners or voters has an entry that other settings rule out.
-    #[error("{list} contains {entry}: {remedy}")]
-    #[non_exhaustive]
-    Entry {
-        list: &'static str,
-        entry: String,
-        remedy: &'static str,
-    },
 }
 
 /// Maximum number of characters of a value in an error message.
@@ -111,15 +103,7 @@ pub(super) fn inconsistency(problem: String, remedy: &str) -> ConfigError {
     }
 }
 
-pub(super) fn bad_entry(
-    list: &'static str,
-    entry: &str,
-    remedy: &'static str,
-) -> Result<(), ConfigError> {
-    let entry = entry.to_owned();
-    Err(ConfigError::Entry {
-        list,
-        entry,
-        remedy,
-    })
+/// Refuses an entry of a list of listeners or voters.
+pub(super) fn bad_entry(list: &str, entry: &str, remedy: &str) -> Result<(), ConfigError> {
+    inconsistent(format!("{list} contains {entry}"), remedy)
 }
