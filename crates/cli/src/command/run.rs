@@ -232,7 +232,10 @@ fn run_each(
                 explain(&mut report, load);
                 report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
                 report.inserted.clone_from(&args.insert);
-                if args.insert.is_some() {
+                // The shrunk scenario of a failure has no transcript, which version 1 would hold against the fixed build.
+                if args.insert.is_some()
+                    || args.baseline.is_some() && !report.scenario.has_transcript()
+                {
                     report.outcome.ignore_transcript();
                 }
                 schedules::excuse_timing(&mut report);

@@ -77,7 +77,7 @@ pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Ch
         found
     };
     let first = rerun(report, &theirs, &their_options).map(|mut outcome| {
-        if report.inserted.is_some() {
+        if report.inserted.is_some() || !report.scenario.has_transcript() {
             outcome.ignore_transcript();
         }
         outcome.excuse_timing(&theirs, &mut |path| {
