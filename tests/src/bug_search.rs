@@ -8,11 +8,11 @@ use std::time::{Duration, Instant};
 use kraftsim::command::explore::shipped;
 use rayon::prelude::*;
 use releases::mutant::Damage;
-use releases::{Mutant, QUIRKS, Quirk, Release};
+use releases::{KNOWN_BUGS, KnownBug, Mutant, Release};
 use serde::{Deserialize, Serialize};
 use simulator::explore::{Exploration, Profile, SeedOutcome};
 use simulator::invariants::StrictProperty;
-use simulator::run::Quirks;
+use simulator::run::BugOverrides;
 use simulator::scenario::run::{Options, run};
 use simulator::scenario::{Scenario, parse};
 use simulator::search::Failure;
@@ -107,7 +107,7 @@ impl Bug {
     /// The runs of a profile without any known bug, except `injected`.
     pub fn exploration(self, profile: &str, injected: Option<&str>) -> Exploration {
         let releases = self.releases(profile);
-        let others = QUIRKS
+        let others = KNOWN_BUGS
             .iter()
             .filter(|bug| {
                 !bug.is_outside_the_contract() && (profile == "limits" || !bug.is_pedantic())
@@ -116,7 +116,7 @@ impl Bug {
                 releases.iter().any(|release| bug.affects.contains(release))
                     && Some(bug.id) != injected
             });
-        let quirks = Quirks {
+        let quirks = BugOverrides {
             with: injected.into_iter().map(str::to_owned).collect(),
             without: others.map(|bug| bug.id.to_owned()).collect(),
         };
@@ -149,7 +149,7 @@ impl Bug {
     pub fn triage(self, hit: &Hit) -> Vec<(Failure, Vec<&'static str>)> {
         let runs = self.exploration(&hit.profile, Some(self.id));
         let outcome = runs.seed(hit.seed);
-        let ids = |bugs: Vec<&Quirk>| bugs.iter().map(|bug| bug.id).collect();
+        let ids = |bugs: Vec<&KnownBug>| bugs.iter().map(|bug| bug.id).collect();
         let causes = runs.known_causes(&outcome).into_iter().map(ids);
         outcome
             .violations

@@ -3,8 +3,8 @@
 use std::fs;
 use std::path::Path;
 
-use releases::{QUIRKS, Quirk, Release};
-use simulator::run::Quirks;
+use releases::{KNOWN_BUGS, KnownBug, Release};
+use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::scenario::run::{Options, run};
 use simulator::search::{Failure, Given, known_causes};
@@ -20,7 +20,7 @@ const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `
                           |---|---|---|---|---|\n";
 
 /// The bug in the newest release from 3.9.1 on that has it, or else added to 4.4.0. Older ones lack what most profiles do.
-pub fn in_a_release(bug: &Quirk) -> Bug {
+pub fn in_a_release(bug: &KnownBug) -> Bug {
     let newest = bug
         .affects
         .iter()
@@ -33,14 +33,14 @@ pub fn in_a_release(bug: &Quirk) -> Bug {
     }
 }
 
-fn with(bug: &Quirk) -> Quirks {
+fn with(bug: &KnownBug) -> BugOverrides {
     let (with, without) = (vec![bug.id.to_owned()], Vec::new());
-    Quirks { with, without }
+    BugOverrides { with, without }
 }
 
-fn without(bug: &Quirk) -> Quirks {
+fn without(bug: &KnownBug) -> BugOverrides {
     let (with, without) = (Vec::new(), vec![bug.id.to_owned()]);
-    Quirks { with, without }
+    BugOverrides { with, without }
 }
 
 /// Plays the scenario of a bug with the bug and without it.
@@ -49,11 +49,11 @@ fn without(bug: &Quirk) -> Quirks {
 ///
 /// Describes the problem if the bug has no scenario or makes no difference, if an invariant is violated unexpectedly without it,
 /// or if a violation that only the bug causes is not attributed to it.
-pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
+pub fn shows(bug: &KnownBug, root: &Path) -> Result<(), String> {
     let scenario = bug.scenario.ok_or("it has no scenario")?;
     let text = fs::read_to_string(root.join(scenario)).map_err(|error| error.to_string())?;
     let scenario = parse(&text).map_err(|problem| format!("{problem:?}"))?;
-    let play = |quirks: Quirks| {
+    let play = |quirks: BugOverrides| {
         let options = Options {
             quirks,
             ..Options::default()
@@ -93,18 +93,18 @@ pub fn shows(bug: &Quirk, root: &Path) -> Result<(), String> {
 pub fn page(old: &str, searches: &Searches) -> String {
     let (before, rest) = old.split_once(HEADING).unwrap_or((old, ""));
     let after = rest.find("\n## ").map_or("", |at| &rest[at..]);
-    let rows: String = QUIRKS.iter().map(|bug| row(bug, searches)).collect();
-    let is_found = |bug: &&Quirk| {
+    let rows: String = KNOWN_BUGS.iter().map(|bug| row(bug, searches)).collect();
+    let is_found = |bug: &&KnownBug| {
         searches
             .get(bug.id)
             .is_some_and(|search| search.median.is_some())
     };
-    let (found, all) = (QUIRKS.iter().filter(is_found).count(), QUIRKS.len());
+    let (found, all) = (KNOWN_BUGS.iter().filter(is_found).count(), KNOWN_BUGS.len());
     let total = format!("\nRandom runs find {found} of these {all} bugs. Each has a scenario.\n");
     format!("{before}{HEADING}{total}{TABLE_HEAD}{rows}{after}")
 }
 
-fn row(bug: &Quirk, searches: &Searches) -> String {
+fn row(bug: &KnownBug, searches: &Searches) -> String {
     let shown = bug.scenario.map_or_else(String::new, |path| {
         let path = path.strip_prefix("simulations/").unwrap_or(path);
         format!("`{path}`")
@@ -119,7 +119,7 @@ fn row(bug: &Quirk, searches: &Searches) -> String {
 }
 
 /// The published releases with the bug, as ranges. A fix can reach an older line before a newer one.
-fn releases_of(bug: &Quirk) -> String {
+fn releases_of(bug: &KnownBug) -> String {
     if bug.affects.is_empty() {
         return bug.source.split(':').next().unwrap_or_default().to_owned();
     }

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use engine::judge::{Accepted, Judgement, Policy, Status};
 use engine::playback::{Options, attempt};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use rehearse::upgrade::Scope;
 use releases::{Release, RuleInForce};
 use search::Failure;
@@ -129,7 +129,7 @@ impl Campaign {
     }
 
     /// Upgrade paths through these releases.
-    pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: Quirks) -> Self {
+    pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: BugOverrides) -> Self {
         Campaign::new(
             Kind::Paths(ProfilePaths {
                 releases,
@@ -144,7 +144,7 @@ impl Campaign {
     /// The upgrade paths of a generator.
     pub fn of_upgrades(
         generator: Generator,
-        quirks: Quirks,
+        quirks: BugOverrides,
     ) -> Result<Self, search::upgrade::Error> {
         let releases: BTreeSet<Release> = generator
             .pairs()?

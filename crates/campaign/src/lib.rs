@@ -8,9 +8,9 @@
 //! ```
 //! use campaign::{Campaign, Summary};
 //! use releases::Release;
-//! use search::explore::{Exploration, Profile, Quirks};
+//! use search::explore::{Exploration, Profile, BugOverrides};
 //!
-//! let campaign = Campaign::of_faults(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], Quirks::default())?, false);
+//! let campaign = Campaign::of_faults(Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?, false);
 //! let mut summary = Summary::of(&campaign.seed(2, &[]));
 //! summary.merge(Summary::of(&campaign.seed(1, &[])))?;
 //! assert_eq!((summary.ran(), summary.failed), (2, 0));

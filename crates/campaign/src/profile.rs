@@ -177,7 +177,7 @@ pub fn shipped(name: &str) -> Recipe {
 #[cfg(test)]
 mod tests {
     use releases::Release;
-    use search::explore::{Exploration, Quirks};
+    use search::explore::{BugOverrides, Exploration};
 
     use super::{FILES, SeedKind, shipped};
 
@@ -185,7 +185,7 @@ mod tests {
     fn every_shipped_profile_runs_and_passes() {
         for (name, _) in FILES {
             let releases = [Release::V4_4_0];
-            let quirks = Quirks {
+            let quirks = BugOverrides {
                 with: Vec::new(),
                 without: vec![
                     "VOTERS-AFTER-TRUNCATION".to_owned(),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{Accepted, Status};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use invariants::Skip;
 use rehearse::upgrade::{BrokerPath, JudgedOutcome, Outcome, Path, Scope, Topology, run_with};
 use releases::Release;
@@ -22,18 +22,18 @@ const SEEDS_PER_CANDIDATE: u64 = 4;
 pub(crate) struct ProfilePaths {
     pub(crate) releases: Vec<Release>,
     pub(crate) scope: Scope,
-    pub(crate) quirks: Quirks,
+    pub(crate) quirks: BugOverrides,
     pub(crate) with_brokers: bool,
 }
 
 impl ProfilePaths {
     fn path(&self, seed: u64) -> Path {
-        Path::drawn_among(seed, self.scope, &self.releases)
+        Path::generate_with(seed, self.scope, &self.releases)
     }
 
     fn run(&self, path: &Path, seed: u64) -> Outcome {
         if self.with_brokers {
-            BrokerPath::new(path.clone(), Topology::drawn(seed)).run(seed, &self.quirks)
+            BrokerPath::new(path.clone(), Topology::generate(seed)).run(seed, &self.quirks)
         } else {
             run_with(path, seed, &self.quirks)
         }
@@ -90,15 +90,15 @@ impl ProfilePaths {
             judgement,
             ..
         } = &judged;
-        let is_stated = judgement.violations().next().is_none();
-        let end = match is_stated {
-            true if outcome.is_as_asked() => PathEnd::AsAsked,
+        let is_expected = judgement.violations().next().is_none();
+        let end = match is_expected {
+            true if outcome.is_as_requested() => PathEnd::AsAsked,
             true => PathEnd::Stated,
             false if causes.is_empty() => PathEnd::Unknown,
             false => PathEnd::KnownCause,
         };
         let is_excused = judgement.with_status(Status::Accepted).next().is_some();
-        let transitions = outcome.passages().into_iter().map(|passage| Transition {
+        let transitions = outcome.transitions().into_iter().map(|passage| Transition {
             from: passage.from.to_string(),
             to: passage.to.to_string(),
             step: passage.step.to_owned(),
@@ -114,7 +114,7 @@ impl ProfilePaths {
             .iter()
             .filter(|phase| phase.troubled)
             .map(|_| PathEvent::FaultFired);
-        let unsupported = outcome.beyond.map(|step| step.words().to_owned());
+        let unsupported = outcome.beyond.map(|step| step.name().to_owned());
         SeedResult {
             seed,
             hash: outcome.rehearsal.hash,
@@ -125,7 +125,7 @@ impl ProfilePaths {
                 is_rejected: end == PathEnd::KnownCause && !is_excused,
                 new_failure: (end == PathEnd::Unknown).then(|| PathFailure::of(judged.decisive())),
                 causes: owned(causes.iter().copied()),
-                ending: (unsupported.is_none() || is_stated)
+                ending: (unsupported.is_none() || is_expected)
                     .then(|| (unsupported, outcome.ending.name().to_owned())),
                 transitions,
                 outcome: judged.decisive().to_string(),

@@ -5,7 +5,7 @@ use std::fmt;
 
 use invariants::{Breach, Violation};
 use node::ExitReason;
-use rehearse::upgrade::{Ending, Outcome};
+use rehearse::upgrade::{Outcome, OutcomeKind};
 use scenario::Scenario;
 use search::Failure;
 use search::explore::Reached;
@@ -309,7 +309,7 @@ impl PathFailure {
     }
 
     pub(crate) fn of_violation(violation: &Violation) -> Self {
-        Self::new(Some(violation), Ending::Violated)
+        Self::new(Some(violation), OutcomeKind::Violated)
     }
 
     fn of_record(record: &ViolationRecord) -> Self {
@@ -317,13 +317,13 @@ impl PathFailure {
             invariant: Some(record.id.clone()),
             symptom: Some(record.symptom.clone()),
             exit: record.exit.clone(),
-            ending: Ending::Violated.name().to_owned(),
+            ending: OutcomeKind::Violated.name().to_owned(),
             signature: Some(record.signature.clone()),
             probably: record.probably.clone(),
         }
     }
 
-    fn new(violation: Option<&Violation>, ending: Ending) -> Self {
+    fn new(violation: Option<&Violation>, ending: OutcomeKind) -> Self {
         let first = violation.map(Failure::of);
         PathFailure {
             invariant: first.as_ref().map(|failure| failure.id.to_owned()),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use engine::judge::{CheckResult, Checks, Status};
 use invariants::known_failures::findings;
 use invariants::{Invariants, Remarks, Skip};
-use releases::QUIRKS;
+use releases::KNOWN_BUGS;
 use serde::{Deserialize, Serialize};
 
 /// The checks of one or more seeds. A shard of an earlier version has none, and so adds no evidence.
@@ -64,7 +64,7 @@ impl StoredChecks {
         is_skipped: impl Fn(Skip) -> bool,
     ) -> Checks {
         let invariants = Invariants::catalogue().into_iter().map(|(id, ..)| id);
-        let causes = QUIRKS
+        let causes = KNOWN_BUGS
             .iter()
             .map(|bug| bug.id)
             .chain(findings().map(|(name, _)| name));

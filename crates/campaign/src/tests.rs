@@ -1,6 +1,6 @@
 use rehearse::upgrade::Scope;
 use releases::Release;
-use search::explore::{Exploration, Profile, Quirks};
+use search::explore::{BugOverrides, Exploration, Profile};
 
 use crate::{Campaign, Overlap, Point, SeedResult, Summary};
 
@@ -14,7 +14,7 @@ fn merged(parts: impl IntoIterator<Item = Summary>) -> Summary {
 
 #[test]
 fn any_order_and_grouping_of_stored_summaries_gives_the_same() {
-    let quirks = Quirks {
+    let quirks = BugOverrides {
         with: vec!["MUTANT-BOOTSTRAP-LACKS-A-RECORD".to_owned()],
         without: Vec::new(),
     };

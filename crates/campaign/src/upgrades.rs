@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use engine::judge::{Accepted, Status};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use releases::Release;
 use search::upgrade::{Checker, Generator, Outcome, Verdict};
 
@@ -15,7 +15,7 @@ use crate::stored_checks::StoredChecks;
 #[derive(Clone, Debug)]
 pub(crate) struct Upgrades {
     pub(crate) generator: Generator,
-    pub(crate) quirks: Quirks,
+    pub(crate) quirks: BugOverrides,
     pub(crate) releases: BTreeSet<Release>,
 }
 

@@ -114,7 +114,7 @@ pub(crate) fn all_flag() -> Arg {
 /// Groups long lists of options, and hides the commands that this build cannot run. Those are still parsed,
 /// so that they can report what is missing.
 pub(crate) fn for_this_build(root: Command) -> Command {
-    root.mut_subcommand(PLAYGROUND, |command| command.hide(!viewer::is_alive()))
+    root.mut_subcommand(PLAYGROUND, |command| command.hide(!viewer::has_simulator()))
         .mut_subcommand("explore", sections::explore)
         .mut_subcommand("rehearse", sections::rehearse)
 }
@@ -216,7 +216,7 @@ mod tests {
             .get_subcommands()
             .map(|command| command.get_name().to_owned());
         names
-            .filter(|name| name != PLAYGROUND || viewer::is_alive())
+            .filter(|name| name != PLAYGROUND || viewer::has_simulator())
             .collect()
     }
 
@@ -310,7 +310,7 @@ mod tests {
         ] {
             assert_eq!(
                 output(args).contains(PLAYGROUND),
-                viewer::is_alive(),
+                viewer::has_simulator(),
                 "{args:?}"
             );
         }

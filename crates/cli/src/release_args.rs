@@ -6,8 +6,8 @@ use clap::Args;
 use clap::builder::{PossibleValue, StringValueParser, TypedValueParser};
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use engine::playback::Options;
-use engine::run::Quirks;
-use releases::{QUIRKS, Release, RuleChange, RuleError, Rules};
+use engine::run::BugOverrides;
+use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
 
 use terminal::{CommandError, Diagnosis};
 
@@ -46,7 +46,7 @@ pub struct QuirkArgs {
 
 impl QuirkArgs {
     /// The requested known bugs. No bug can be both added and removed.
-    pub fn quirks(&self) -> Result<Quirks, Diagnosis> {
+    pub fn quirks(&self) -> Result<BugOverrides, Diagnosis> {
         let mut injected = self.planted.iter();
         if let Some(both) = injected.find(|bug| self.mended.contains(bug)) {
             let what = format!("--with {both} and --without {both} contradict each other");
@@ -56,7 +56,7 @@ impl QuirkArgs {
         if let Err(twice @ RuleError::Twice(..)) = Release::V4_4_0.with_rules(&self.rules) {
             return Err(Diagnosis::new(twice.to_string()));
         }
-        Ok(Quirks {
+        Ok(BugOverrides {
             with: named(&self.added()),
             without: named(&self.mended),
         })
@@ -213,7 +213,7 @@ impl TypedValueParser for KnownBugParser {
             error.insert(ContextKind::InvalidArg, text(&arg.to_string()));
         }
         error.insert(ContextKind::InvalidValue, text(&given));
-        let known = QUIRKS.iter().map(|bug| bug.id.to_owned());
+        let known = KNOWN_BUGS.iter().map(|bug| bug.id.to_owned());
         error.insert(
             ContextKind::ValidValue,
             ContextValue::Strings(known.collect()),
@@ -224,7 +224,7 @@ impl TypedValueParser for KnownBugParser {
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
         Some(Box::new(
-            QUIRKS.iter().map(|bug| PossibleValue::new(bug.id)),
+            KNOWN_BUGS.iter().map(|bug| PossibleValue::new(bug.id)),
         ))
     }
 }

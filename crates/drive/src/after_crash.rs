@@ -19,9 +19,9 @@ pub(super) fn faults_of(controller: &mut Controller, now: Time) -> Vec<Call> {
     while controller.next_event_at().is_some_and(|at| at <= now) {
         let replica = &mut CrashedReplica::default();
         let counted_before = controller.faults().len();
-        let outlived_before = controller.outlived_faults().len();
+        let outlived_before = controller.survived_faults().len();
         let kind = controller.poll_event(now, replica);
-        if controller.outlived_faults().len() > outlived_before {
+        if controller.survived_faults().len() > outlived_before {
             faults.push(Call::Fault {
                 fatal: true,
                 message: "the controller".to_owned(),

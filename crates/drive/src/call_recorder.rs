@@ -1,5 +1,5 @@
 use listener::Event;
-use node::{Listener, RaftCall, SeamWatcher};
+use node::{Listener, RaftCall, RaftObserver};
 use quorum_controller::EventKind;
 use releases::Rules;
 use releases::bootstrap::ZeroCheckpointUse;
@@ -43,7 +43,7 @@ impl CallRecorder {
     }
 }
 
-impl SeamWatcher for CallRecorder {
+impl RaftObserver for CallRecorder {
     fn told(&mut self, listener: Listener, event: &Event) {
         let (call, mut read) = Call::of(event);
         if matches!(event, Event::LoadSnapshot(_))

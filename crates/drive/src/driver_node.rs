@@ -175,7 +175,7 @@ impl DriverNode {
         let mut calls = recorded.calls;
         let faults = &controller.faults()[self.faults_seen..];
         self.faults_seen += faults.len();
-        let outlived = &controller.outlived_faults()[self.fatal_faults_seen..];
+        let outlived = &controller.survived_faults()[self.fatal_faults_seen..];
         self.fatal_faults_seen += outlived.len();
         // A fault is counted before the controller renounces because of it.
         let resigns = calls

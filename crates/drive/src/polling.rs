@@ -143,7 +143,7 @@ impl Drive {
     ) -> Option<T> {
         let driver_node = self.nodes.get_mut(&node)?;
         let result = self.world.with_node(node, |process, _, _| {
-            let rng = process.controller_chance_mut()?;
+            let rng = process.controller_rng_mut()?;
             Some(act(rng, driver_node))
         });
         result.flatten()

@@ -10,7 +10,7 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
-use disk::path::{Misplaced, below};
+use disk::path::{PathError, below};
 use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
 
@@ -81,7 +81,7 @@ pub enum WriteError {
     Name {
         /// The given name.
         name: String,
-        why: Misplaced,
+        why: PathError,
     },
     /// A file or folder with this path already exists.
     #[error("{}: a file or folder with this name exists", path.display())]

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use listener::BrokenContract;
+use listener::ContractViolation;
 use node::ExitReason;
 use raft::message::{ApiKey, Errors};
 use records::NodeId;
@@ -92,7 +92,7 @@ breaches! {
          offset {offset} in epoch {epoch}");
     BootstrapTwice "bootstrap-twice" { first: i64, second: i64 } => (
         "bootstrap records are committed twice, at offset {first} and at offset {second}");
-    Contract "listener-contract" { broken: BrokenContract } => ("{}", broken.description())
+    Contract "listener-contract" { broken: ContractViolation } => ("{}", broken.description())
         standard ("{}", describe_contract(*broken));
     NotDurable "not-durable" { what: &'static str } => ("{what} was written, and is not durable when the process goes on")
         standard ("{what} was written, and is not durable when the process continues");
@@ -269,8 +269,8 @@ fn owner_name(broker: &str) -> String {
     }
 }
 
-fn describe_contract(broken: BrokenContract) -> String {
-    use BrokenContract::{Gap, LoadWhileActive, LoadWithoutJump};
+fn describe_contract(broken: ContractViolation) -> String {
+    use ContractViolation::{Gap, LoadWhileActive, LoadWithoutJump};
     match broken {
         Gap {
             expected,

@@ -339,7 +339,7 @@ pub(crate) fn clears_elr_after_deletion(log: &[CommittedBatch], first: usize) ->
 
 #[cfg(test)]
 mod tests {
-    use releases::Quirk;
+    use releases::KnownBug;
 
     use super::*;
 
@@ -352,7 +352,7 @@ mod tests {
                 "{row:?}"
             );
             for id in row.bugs {
-                assert_eq!(Quirk::named(id).map(|bug| bug.id), Ok(*id));
+                assert_eq!(KnownBug::named(id).map(|bug| bug.id), Ok(*id));
                 assert_eq!(KnownFailure::named(id), Some(row));
             }
         }

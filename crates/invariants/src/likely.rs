@@ -2,7 +2,7 @@
 
 use node::ExitReason;
 use raft::Assertion;
-use releases::{Quirk, Release};
+use releases::{KnownBug, Release};
 
 use crate::breach::Symptom;
 use crate::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
@@ -108,7 +108,7 @@ pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
     OF_ONE_ENTITY
         .into_iter()
         .map(|(name, ..)| name)
-        .filter(|name| Quirk::named(name).is_err())
+        .filter(|name| KnownBug::named(name).is_err())
 }
 
 /// Whether a known bug or finding that has shown in a run is known to lead to such a violation.
@@ -135,7 +135,7 @@ pub fn likely_causes(
     releases: &[Release],
 ) -> Vec<&'static str> {
     let is_present = |name: &&str| {
-        Quirk::named(name)
+        KnownBug::named(name)
             .ok()
             .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
     };

@@ -1,6 +1,6 @@
 //! The events and state changes that an observer can see.
 
-use listener::BrokenContract;
+use listener::ContractViolation;
 use raft::message::{ApiKey, Errors};
 use raft_log::batch::Batch;
 use records::control::VotersRecord;
@@ -145,7 +145,7 @@ pub enum Observed<'a> {
     /// The metadata on which a broker acts have changed.
     BrokerImage(KnownUpTo<'a>),
     /// The contract of a listener was violated.
-    Contract(BrokenContract),
+    Contract(ContractViolation),
 }
 
 /// The election state of a replica, and the end of its log.

@@ -6,7 +6,7 @@ use determinism::Time;
 use records::NodeId;
 use releases::{Release, Rules};
 use simulator::Down;
-use simulator::invariants::{OwnInvariant, Violation};
+use simulator::invariants::{CustomInvariant, Violation};
 use simulator::observer::{EventData, JournalEntry, JournalEvent, ResponseCode};
 use simulator::run::RollingRestart;
 use simulator::run::action::{Nodes, QuorumKind};
@@ -326,7 +326,7 @@ impl Cluster {
     // ── Custom invariants and rules ─────────────────────────────────────────────────────────────────────────────────
 
     /// Adds an invariant, which is checked from now on.
-    pub fn must_hold(&mut self, invariant: impl OwnInvariant + 'static) {
+    pub fn must_hold(&mut self, invariant: impl CustomInvariant + 'static) {
         let id = invariant.id();
         self.session.remark(&format!(
             "From here on, a program checks its own invariant {id}. This file does not."

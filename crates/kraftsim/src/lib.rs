@@ -50,8 +50,10 @@ pub use {
 
 pub use records::NodeId;
 pub use releases::{Release, RuleChange, RuleError, Rules};
+#[doc(hidden)]
+pub use simulator::invariants::OwnInvariant;
 pub use simulator::invariants::{
-    Breach, Invariant, Invariants, Observation, Observed, OwnInvariant, Symptom, Violation,
+    Breach, CustomInvariant, Invariant, Invariants, Observation, Observed, Symptom, Violation,
     logs::Logs,
 };
 pub use simulator::observer::{

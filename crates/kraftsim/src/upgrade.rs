@@ -22,11 +22,16 @@ mod strategy;
 pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
 pub use simulator::rehearse::{PhaseFault, Step};
+pub use simulator::run::BugOverrides;
+#[doc(hidden)]
 pub use simulator::run::Quirks;
 use simulator::scenario::run::{Options, Refusals, converted};
+#[doc(hidden)]
+pub use simulator::upgrade::{Beyond, Ending, Leg, Standing};
 pub use simulator::upgrade::{
-    Beyond, BrokerPath, CRASH_POINTS, Checkpoints, Ending, Leg, Outcome, Path, PathBuilder,
-    PathError, Scope, Standing, Start, Topology, run, run_with, run_with_invariants,
+    BrokerPath, CRASH_POINTS, Checkpoints, ExpectedState, Outcome, OutcomeKind, Path, PathBuilder,
+    PathError, PathStep, Scope, Start, Topology, UnsupportedOperation, run, run_with,
+    run_with_invariants,
 };
 
 /// Writes the run as a scenario with its output into `file`, and returns a description of the failure. During shrinking, each shorter path

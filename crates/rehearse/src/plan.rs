@@ -6,7 +6,7 @@ use node::NodeConfig;
 use records::NodeId;
 use releases::Release;
 
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use quorum_controller::request::Execution;
 use scenario::Spanned;
 use scenario::action::{Change, ClientAction, DiskPoint, Format};
@@ -24,7 +24,7 @@ pub struct Plan {
     /// What happens after the first start.
     pub steps: Vec<Step>,
     /// Known bugs that are injected into, or fixed in, every release.
-    pub quirks: Quirks,
+    pub quirks: BugOverrides,
     /// The seed of all random choices: delays, elections and pauses between starts.
     pub seed: u64,
     /// Simulated time that a phase may take.
@@ -243,7 +243,7 @@ impl Plan {
             edits: Vec::new(),
             order: StartOrder::ByChance,
             steps: Vec::new(),
-            quirks: Quirks::default(),
+            quirks: BugOverrides::default(),
             seed: 1,
             phase_limit: Time::from_secs(12),
             clock_ms: EPOCH_MS,

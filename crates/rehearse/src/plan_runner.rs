@@ -264,7 +264,7 @@ impl<'a> PlanRunner<'a> {
         }
         for id in down {
             let pause = given.get(&id).copied().unwrap_or(after);
-            self.cluster.director.let_go(now + pause, id);
+            self.cluster.director.allow_restart(now + pause, id);
         }
         // This is needed even if all nodes start at once: before its start, a cluster looks as if every process had exited.
         let last = given.into_values().max().unwrap_or(after);
@@ -396,7 +396,9 @@ impl<'a> PlanRunner<'a> {
             }
             PhaseFault::LeadersCutOff => {
                 let rng = self.run().world().stream("leaders cut off");
-                self.cluster.director.begin_strikes(Faults::of_leaders(rng));
+                self.cluster
+                    .director
+                    .begin_stage_faults(Faults::of_leaders(rng));
             }
         }
     }
@@ -405,7 +407,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn end(&mut self, fault: &PhaseFault, faults_before: u64) -> bool {
         match fault {
             PhaseFault::Crash(node, _) => {
-                let has_fired = self.run().in_vain().is_empty();
+                let has_fired = self.run().unfired_faults().is_empty();
                 self.cluster.act(ProcessAction::Disarm(Nodes::one(*node)));
                 has_fired
             }

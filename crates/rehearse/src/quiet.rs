@@ -53,7 +53,7 @@ impl ClusterState {
         for node in nodes() {
             live += 1;
             settled |= node.is_active();
-            node.standing(&mut digest);
+            node.digest_stable_state(&mut digest);
         }
         // A process that was killed is about to be started again, and so is one that never ran.
         let has_exited = |machine: &Machine| {

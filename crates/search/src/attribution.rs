@@ -18,7 +18,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use determinism::Time;
 use invariants::StrictProperty;
 use invariants::known_failures::{Circumstance, KNOWN_FAILURES, KnownFailure};
-use releases::{QUIRKS, Quirk};
+use releases::{KNOWN_BUGS, KnownBug};
 
 use super::failure::Failure;
 
@@ -51,7 +51,7 @@ pub trait Subject {
     }
 
     /// Whether the run may take the branch of this bug.
-    fn may_reach(&self, bug: &Quirk) -> bool;
+    fn may_reach(&self, bug: &KnownBug) -> bool;
     /// Whether a power loss discarded records that a process had found unsynced in its log.
     fn loses_unsynced_tail(&self) -> bool;
     /// The names of the injected mutants.
@@ -88,7 +88,7 @@ pub trait Subject {
 
     /// Whether `run`, the result of this subject, is different without the bug.
     #[doc(hidden)]
-    fn is_changed_by(&self, bug: &Quirk, run: &Evidence) -> bool {
+    fn is_changed_by(&self, bug: &KnownBug, run: &Evidence) -> bool {
         self.rerun(&[bug.id], None).is_some_and(|fixed| {
             let events = fixed.events.zip(run.events);
             events.is_some_and(|(fixed, own)| fixed != own)
@@ -101,7 +101,7 @@ pub trait Subject {
 }
 
 /// For each failure of a run, the known bugs that cause it. [`causes`] also names findings.
-pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Quirk>> {
+pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static KnownBug>> {
     if subject.has_jars() {
         return vec![Vec::new(); run.failures.len()];
     }
@@ -150,21 +150,22 @@ pub fn bugs_that_exit_first(
         .filter(|row| failure.exit.is_some() && failure.is_of(row));
     let mut ids: Vec<_> = rows.flat_map(|row| row.bugs).copied().collect();
     ids.retain(|id| {
-        Quirk::named(id).is_ok_and(|bug| subject.may_reach(bug) && subject.is_changed_by(bug, run))
+        KnownBug::named(id)
+            .is_ok_and(|bug| subject.may_reach(bug) && subject.is_changed_by(bug, run))
     });
     ids
 }
 
 /// Whether the fix changes the schedule of most runs, so that a failure can disappear with it by coincidence. The other fixes
 /// change a run only from the moment at which it reaches the bug.
-pub(crate) fn changes_most_runs(bug: &Quirk) -> bool {
+pub(crate) fn changes_most_runs(bug: &KnownBug) -> bool {
     bug.only_delays()
         || bug.is_outside_the_contract()
         || bug.affects.is_empty()
         || bug.id == "KAFKA-18345"
 }
 
-type Bugs = Vec<&'static Quirk>;
+type Bugs = Vec<&'static KnownBug>;
 
 struct Attribution<'a> {
     subject: &'a dyn Subject,
@@ -180,7 +181,10 @@ impl<'a> Attribution<'a> {
         Attribution {
             subject,
             run,
-            present: QUIRKS.iter().filter(|bug| subject.may_reach(bug)).collect(),
+            present: KNOWN_BUGS
+                .iter()
+                .filter(|bug| subject.may_reach(bug))
+                .collect(),
             reruns: BTreeMap::new(),
             controls: None,
         }
@@ -191,7 +195,7 @@ impl<'a> Attribution<'a> {
         failure.is_of(row) && row.needs.iter().all(holds)
     }
 
-    fn preconditions(bug: &Quirk) -> &'static [Circumstance] {
+    fn preconditions(bug: &KnownBug) -> &'static [Circumstance] {
         KnownFailure::named(bug.id).map_or(&[], |row| row.needs)
     }
 
@@ -250,7 +254,7 @@ impl<'a> Attribution<'a> {
         {
             return Vec::new();
         }
-        QUIRKS
+        KNOWN_BUGS
             .iter()
             .filter(|bug| found.iter().any(|cause| cause.id == bug.id))
             .collect()
@@ -259,7 +263,7 @@ impl<'a> Attribution<'a> {
     /// Whether the fix leaves the schedule as it is, or the failure recurs in other schedules, and only with the bugs.
     fn rules_out_coincidence(
         &mut self,
-        bugs: &[&'static Quirk],
+        bugs: &[&'static KnownBug],
         failure: &Failure,
         events: Option<u64>,
     ) -> bool {
@@ -309,7 +313,7 @@ impl<'a> Attribution<'a> {
         if found.is_empty() && !wide.is_empty() && all.len() > 1 {
             found = self.minimal_set(all, failure, at);
         }
-        found.sort_by_key(|bug| QUIRKS.iter().position(|other| other.id == bug.id));
+        found.sort_by_key(|bug| KNOWN_BUGS.iter().position(|other| other.id == bug.id));
         found.dedup_by_key(|bug| bug.id);
         if found.is_empty() || self.is_coincidence(&found, failure) {
             return Vec::new();
@@ -318,7 +322,7 @@ impl<'a> Attribution<'a> {
     }
 
     /// The bugs that the failure depends on, and any bugs that they mask.
-    fn each_needed(&mut self, bugs: &[&'static Quirk], failure: &Failure, at: Time) -> Bugs {
+    fn each_needed(&mut self, bugs: &[&'static KnownBug], failure: &Failure, at: Time) -> Bugs {
         let fixes = bugs
             .iter()
             .filter_map(|bug| self.sufficient_fixes(vec![bug], failure, at));
@@ -357,7 +361,7 @@ impl<'a> Attribution<'a> {
                 self.candidates(&hidden, at)
             };
             more.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
-            let with = |more: &[&'static Quirk]| [&bugs[..], more].concat();
+            let with = |more: &[&'static KnownBug]| [&bugs[..], more].concat();
             let is_gone = |left: Vec<Failure>| !left.contains(&hidden);
             let sufficient = more.iter().find(|bug| {
                 self.remains(&with(&[bug]), failure, at)
@@ -375,7 +379,7 @@ impl<'a> Attribution<'a> {
     /// The failures of the same invariant without these bugs; `None` if that run is inconclusive.
     fn remains(
         &mut self,
-        bugs: &[&'static Quirk],
+        bugs: &[&'static KnownBug],
         failure: &Failure,
         at: Time,
     ) -> Option<Vec<Failure>> {
@@ -398,7 +402,7 @@ impl<'a> Attribution<'a> {
         Some(left.cloned().collect())
     }
 
-    fn rerun(&mut self, bugs: &[&'static Quirk]) -> Option<&Evidence> {
+    fn rerun(&mut self, bugs: &[&'static KnownBug]) -> Option<&Evidence> {
         self.rerun_without(bugs.iter().map(|bug| bug.id).collect())
     }
 
@@ -410,7 +414,7 @@ impl<'a> Attribution<'a> {
             .as_ref()
     }
 
-    fn is_coincidence(&mut self, bugs: &[&'static Quirk], failure: &Failure) -> bool {
+    fn is_coincidence(&mut self, bugs: &[&'static KnownBug], failure: &Failure) -> bool {
         let may_be_coincidence = bugs.iter().any(|bug| changes_most_runs(bug));
         if !may_be_coincidence && self.subject.mutants().is_empty() {
             return false;
@@ -435,7 +439,7 @@ pub fn is_independent_of_mutants(subject: &dyn Subject, failure: &Failure) -> bo
 }
 
 /// The failures of other schedules without any known bug.
-fn unexplained(subject: &dyn Subject, present: &[&'static Quirk]) -> Vec<Failure> {
+fn unexplained(subject: &dyn Subject, present: &[&'static KnownBug]) -> Vec<Failure> {
     let ids: Vec<&str> = present.iter().map(|bug| bug.id).collect();
     let runs = (1..=CONTROL_SCHEDULES).filter_map(|schedule| subject.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.failures)

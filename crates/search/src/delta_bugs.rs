@@ -19,7 +19,7 @@ pub(crate) fn to_remove(rules: &[Rules], quirks: &BugOverrides) -> Vec<String> {
         rules.iter().all(|rules| !rules.release.is_jars())
             && rules
                 .iter()
-                .flat_map(Rules::quirks)
+                .flat_map(Rules::active_bugs)
                 .any(|bug| bug.id == *id)
             && quirks
                 .with

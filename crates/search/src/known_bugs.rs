@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use invariants::known_failures::Circumstance;
-use releases::{Mutant, Quirk, Release, Rules};
+use releases::{KnownBug, Mutant, Release, Rules};
 
 use super::attribution::{Evidence, Subject, attribute, causes};
 use super::failure::Failure;
@@ -38,7 +38,7 @@ pub fn known_causes(
     options: &Options,
     given: &Given,
     (violations, events): (&[Violation], u64),
-) -> Vec<Vec<&'static Quirk>> {
+) -> Vec<Vec<&'static KnownBug>> {
     if violations.is_empty() {
         return Vec::new();
     }
@@ -75,7 +75,7 @@ pub fn named_causes(
 }
 
 /// Runs a scenario, and returns each failure with the known bugs that cause it.
-pub fn triage(scenario: &Scenario, given: &Given) -> Vec<(Failure, Vec<&'static Quirk>)> {
+pub fn triage(scenario: &Scenario, given: &Given) -> Vec<(Failure, Vec<&'static KnownBug>)> {
     let options = &Options::default();
     let subject = Rerun::new(scenario, options, given);
     let Some((run, _)) = subject.attempt(&[], None) else {
@@ -107,7 +107,7 @@ pub fn causes_of_violation(
 }
 
 /// The known bugs that cause one failure of a scenario: see [`known_causes`].
-pub fn known_bugs(scenario: &Scenario, failure: &Failure, given: &Given) -> Vec<&'static Quirk> {
+pub fn known_bugs(scenario: &Scenario, failure: &Failure, given: &Given) -> Vec<&'static KnownBug> {
     let found = triage(scenario, given)
         .into_iter()
         .find(|(known, _)| known == failure);
@@ -133,7 +133,7 @@ impl Subject for Rerun<'_> {
         self.options.release.is_some_and(Release::is_jars) || self.scenario.has_jars()
     }
 
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         (!bug.affects.is_empty() || self.added().any(|id| id == bug.id))
             && !self.options.quirks.without.iter().any(is_removed)

@@ -1,7 +1,7 @@
 //! The failures that each known bug can cause. A failure outside its signature is never attributed to the bug.
 
 use invariants::known_failures::KnownFailure;
-use releases::Quirk;
+use releases::KnownBug;
 
 use super::failure::Failure;
 
@@ -12,7 +12,7 @@ pub struct Signature(Option<&'static KnownFailure>);
 
 impl Signature {
     /// The signature of a bug. It is empty if the bug violates no invariant, for example because it only costs time.
-    pub fn of(bug: &Quirk) -> Self {
+    pub fn of(bug: &KnownBug) -> Self {
         Signature(KnownFailure::named(bug.id))
     }
 

@@ -63,14 +63,18 @@ pub mod invariants {
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
     pub use ::invariants::{
-        Breach, CommittedBatch, ExpectedBootstrap, Invariant, Invariants, LIVENESS_PROPERTIES,
-        LivenessProperty, Observation, Observed, ObservedActivation, OwnInvariant, SharedBatches,
-        SourceKind, StrictProperty, Symptom, Violation, acknowledged_is_durable, admin_model,
-        answers_are_true, bootstrap_as_formatted, callback_contract, checkpoint_voters,
-        checkpoints, committed_is_kept, controller_model, format_model, formatted_as_asked,
-        image_ladder, is_no_op, leader_is_heard, log_matching, logs, majority_holds,
-        memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change, records,
-        sets_metadata_version, single_leader, told_features, versions_allowed,
+        Breach, CommittedBatch, CustomInvariant, ExpectedBootstrap, Invariant, Invariants,
+        LIVENESS_PROPERTIES, LivenessProperty, Observation, Observed, ObservedActivation,
+        SharedBatches, SourceKind, StrictProperty, Symptom, Violation, acknowledged_is_durable,
+        admin_model, bootstrap_as_formatted, callback_contract, check_quorum, checkpoint_voters,
+        checkpoints, committed_is_kept, controller_model, format_model, formatted_as_requested,
+        image_ladder, is_no_op, log_matching, logs, majority_holds, memory_is_stored,
+        metadata_version_first, monotonic_epoch, one_voter_change, records, reported_features,
+        responses_match_log, sets_metadata_version, single_leader, versions_allowed,
+    };
+    #[doc(hidden)]
+    pub use ::invariants::{
+        OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, told_features,
     };
 
     #[deprecated = "use `LivenessProperty`"]
@@ -109,15 +113,17 @@ pub mod rehearse {
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
     pub use ::rehearse::{
-        ActivationOutcome, Audit, Availability, Beat, BrokerOutcome, CrashPoint, DamageKind, Edit,
-        Ending, Entity, Exchange, FileDamage, FoundDirectory, Inventory, LoadedNode, LookBack,
-        Loss, LossCause, MessageLoss, MessageState, Messages, NodeOutcome, OldBroker,
-        PartitionList, PhaseEnd, PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode,
-        QuorumFacts, Rehearsal, RollOrder, Rollback, RunKey, SegmentOffsets, Segments, Skew,
-        StartOrder, Step, Timings, ToolOutput, UnknownReason, UnknownReplica, UnreadFolder, WantIn,
-        catch_up, crash_points, differences, entity_list, first_leader, level_name, load, on,
-        rehearse, rehearse_against, sequence, upgrade,
+        ActivationOutcome, Audit, Availability, BrokerOutcome, CrashPoint, DamageKind, Edit,
+        Entity, FileDamage, FoundDirectory, Inventory, LoadedNode, Loss, LossCause, MessageLoss,
+        MessageState, Messages, NodeChanges, NodeOutcome, OldBroker, PartitionList, PhaseEnd,
+        PhaseFault, PhaseOutcome, PhaseVerdict, Plan, PlannedNode, QuorumFacts, Rehearsal,
+        RollOrder, Rollback, RollbackCheck, RunGroup, RunKey, SegmentOffsets, Segments, Skew,
+        StartEvent, StartOrder, Step, Timings, ToolOutput, UnknownReason, UnknownReplica,
+        UnreadFolder, WantIn, catch_up, crash_points, describe_releases, differences, entity_list,
+        first_leader, level_name, load, rehearse, rehearse_against, sequence, upgrade,
     };
+    #[doc(hidden)]
+    pub use ::rehearse::{Beat, Ending, Exchange, LookBack, on};
 
     #[deprecated = "use `Rollback`"]
     pub type WayBack = Rollback;
@@ -142,9 +148,11 @@ pub mod rehearse {
     pub mod diagnose {
         pub use ::rehearse::diagnose::{
             Assumption, Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
-            RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, apart, before_start, causes_of_loss,
-            findings, gathered, majority_end, new_directory_id, voter_directory,
+            RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, before_start, causes_of_loss,
+            deduplicate, differing_logs, findings, majority_end, new_directory_id, voter_directory,
         };
+        #[doc(hidden)]
+        pub use ::rehearse::diagnose::{apart, gathered};
 
         #[deprecated = "use `RecoveryProcedure`"]
         pub type WayOut = RecoveryProcedure;
@@ -170,9 +178,11 @@ pub mod run {
         feature_level, moment, nearest, nearest_key,
     };
     pub use engine::run::{
-        Agent, Delays, Files, PartitionStates, Quirks, RegisteredBroker, Roles, Run, Said, Setting,
-        setting, version_name,
+        ActionOutput, Agent, BugOverrides, Delays, Files, PartitionStates, RegisteredBroker, Roles,
+        Run, Setting, setting, version_name,
     };
+    #[doc(hidden)]
+    pub use engine::run::{Quirks, Said};
     #[allow(deprecated, reason = "it is released")]
     pub use engine::run::{RollingRestart, Truth, until_stopped};
 }

@@ -52,14 +52,4 @@ impl Interrupt {
     pub fn is_received(self) -> bool {
         self.0.load(Ordering::Relaxed)
     }
-
-    #[doc(hidden)]
-    pub fn awaited() -> Self {
-        Self::install()
-    }
-
-    #[doc(hidden)]
-    pub fn came(self) -> bool {
-        self.is_received()
-    }
 }

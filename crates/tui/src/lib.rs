@@ -70,7 +70,7 @@ fn terminal_error(error: &io::Error) -> Diagnosis {
 
 /// Exits after a signal if the event loop does not. When the terminal window is closed, crossterm loops on EOF.
 fn end_without_terminal(interrupt: Interrupt) {
-    while !interrupt.came() {
+    while !interrupt.is_received() {
         thread::sleep(POLL_INTERVAL);
     }
     thread::sleep(10 * POLL_INTERVAL);
@@ -81,12 +81,12 @@ fn end_without_terminal(interrupt: Interrupt) {
 
 /// Draws, and waits for the next key, until the user quits or a signal arrives.
 fn show(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exit> {
-    let interrupt = Interrupt::awaited();
+    let interrupt = Interrupt::install();
     thread::spawn(move || end_without_terminal(interrupt));
     loop {
         terminal.draw(|frame| view::draw(frame, stepper))?;
         while !event::poll(POLL_INTERVAL)? {
-            if interrupt.came() {
+            if interrupt.is_received() {
                 return Ok(Exit::Interrupted);
             }
         }

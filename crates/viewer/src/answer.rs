@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use bytes::Bytes;
 use engine::playback::{Files, Options, run};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use releases::Release;
 use scenario::{Problem, parse};
 use serde::{Deserialize, Serialize};
@@ -63,7 +63,7 @@ fn recorded(request: &Request) -> Result<String, Problem> {
     };
     let options = Options {
         release,
-        quirks: Quirks {
+        quirks: BugOverrides {
             with: request.with.clone(),
             without: request.without.clone(),
         },

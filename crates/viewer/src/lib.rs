@@ -35,7 +35,7 @@ use base64::write::EncoderWriter;
 use engine::playback::{Options, States};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use releases::{QUIRKS, Release};
+use releases::{KNOWN_BUGS, Release};
 use serde::Serialize;
 use world::Detail;
 
@@ -194,7 +194,7 @@ fn about<'a, R>(runs: &'a [R], grids: &'a [Grid], made_by: Option<&'a str>) -> A
     About {
         runs,
         releases: Release::ALL.map(Release::name).into(),
-        quirks: QUIRKS.iter().map(|bug| (bug.id, bug.summary)).collect(),
+        quirks: KNOWN_BUGS.iter().map(|bug| (bug.id, bug.summary)).collect(),
         grids,
         made_by,
     }

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use engine::judge;
 use engine::playback::{
-    Changed, Files, Left, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange, Verdict,
+    Changed, Files, FinalNodeState, MAX_RECORDED_BYTES, Options, ScenarioOutcome, StateChange,
+    Verdict,
 };
 use releases::Release;
 use scenario::{Place, Scenario};
@@ -239,7 +240,7 @@ impl PageRun<'_> {
 
 /// All nodes, those with only the broker role, and those of which a live node has seen only messages.
 fn nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
-    let ids = |is_wanted: fn(&Left) -> bool| -> Vec<i32> {
+    let ids = |is_wanted: fn(&FinalNodeState) -> bool| -> Vec<i32> {
         outcome
             .left
             .iter()
@@ -289,7 +290,7 @@ fn violations(run: Recording<'_>) -> Vec<ViolationJson> {
             id: violation.id,
             at: violation.at.as_micros(),
             node: violation.node.map(|node| node.0),
-            what: invariants::standard_wording(&violation.what),
+            what: violation.message(),
             rule: violation.sentence,
             source: violation.source,
             expected: judgement.status(judged) == judge::Status::Expected,

@@ -1,4 +1,4 @@
-use node::ToldFeatures;
+use node::FinalizedFeatures;
 use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, UpdateFeatures};
 use raft::message::{Request, Response};
 use records::NodeId;
@@ -26,7 +26,7 @@ pub enum AdminResponse {
     /// The controller's reply to a feature change.
     Features(Result<ControllerResponse, RequestError>),
     /// The finalized features that a node knows.
-    Told(ToldFeatures),
+    Told(FinalizedFeatures),
     /// The controller's reply to any other request.
     Controller(Result<ControllerResponse, RequestError>),
     /// The process that received the request has ended.

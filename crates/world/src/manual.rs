@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Destination, Ended, Node, NodeRng, Parts, Payload, SeamWatcher, Thread};
+use node::{Destination, Ended, Node, NodeRng, Parts, Payload, RaftObserver, Thread};
 use raft::message::Errors;
 use records::NodeId;
 use releases::Rules;
@@ -46,7 +46,7 @@ impl World {
         &mut self,
         id: NodeId,
         thread: Thread,
-        watcher: &mut impl SeamWatcher,
+        watcher: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
         let Some(at) = self.by_id.get(&id).copied() else {
             return Ok(());

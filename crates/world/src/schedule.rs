@@ -2,7 +2,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use determinism::Time;
-use node::{Ended, Lifecycle, Payload, Process as _, SeamWatcher, Sender, Thread, Versions};
+use node::{Ended, Lifecycle, Payload, Process as _, RaftObserver, Sender, Thread, Versions};
 use raft::message::{Request, Response};
 use records::NodeId;
 
@@ -181,7 +181,7 @@ impl World {
         &mut self,
         at: u16,
         thread: Thread,
-        watcher: &mut impl SeamWatcher,
+        watcher: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);

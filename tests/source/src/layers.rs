@@ -87,7 +87,7 @@ const EDGE: &[(&str, &[&str])] = &[
     (
         "serde",
         &[
-            "raft-log", "rehearse", "viewer", "files", "campaign", "cli", "live",
+            "raft-log", "rehearse", "viewer", "files", "drive", "campaign", "cli", "live",
         ],
     ),
     (

@@ -9,7 +9,7 @@ use super::kraftsim::Kraftsim;
 use super::rehearsed::{copies, newest_record};
 use crate::cli::saved_work;
 use crate::recorded::golden::Phase;
-use crate::recorded::lived::{self, Deed, StartNodes};
+use crate::recorded::lived::{self, Operation, StartNodes};
 use crate::recorded::{self, ReadError};
 
 /// The number of seeds for the unchanged nodes, and for each recovery procedure.
@@ -127,7 +127,7 @@ fn final_outage(
         .map_err(|error: ReadError| error.to_string())?;
     let started = outcome.actions.iter().rev();
     let release = started.clone().find_map(|done| match &done.action.deed {
-        Deed::Start(StartNodes { version, .. }) => version.clone(),
+        Operation::Start(StartNodes { version, .. }) => version.clone(),
         _ => None,
     });
     let (work, configs) = saved_work(cell.folder(), "final");

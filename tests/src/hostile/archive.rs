@@ -7,7 +7,7 @@ use flate2::Compression;
 use flate2::read::MultiGzDecoder;
 use flate2::write::GzEncoder;
 
-use super::Dice;
+use super::Sampler;
 use crate::repository::golden;
 
 const BLOCK: usize = 512;
@@ -74,18 +74,18 @@ const FIELDS: [(usize, usize, &[&[u8]]); 5] = [
 ];
 
 /// A changed archive, possibly compressed.
-pub fn archive(dice: &mut Dice<'_>) -> Vec<u8> {
-    let mut tar = dice.one(&REAL).clone();
-    for _ in 0..dice.below(6) {
-        change(dice, &mut tar);
+pub fn archive(sampler: &mut Sampler<'_>) -> Vec<u8> {
+    let mut tar = sampler.pick(&REAL).clone();
+    for _ in 0..sampler.below(6) {
+        change(sampler, &mut tar);
     }
-    match dice.below(4) {
+    match sampler.below(4) {
         0 => tar,
         1 => {
             let mut packed = packed(&tar);
             if !packed.is_empty() {
-                let at = dice.below(packed.len());
-                packed[at] ^= 1 << dice.below(8);
+                let at = sampler.below(packed.len());
+                packed[at] ^= 1 << sampler.below(8);
             }
             packed
         }
@@ -93,47 +93,47 @@ pub fn archive(dice: &mut Dice<'_>) -> Vec<u8> {
     }
 }
 
-fn change(dice: &mut Dice<'_>, tar: &mut Vec<u8>) {
+fn change(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
     let blocks = tar.len() / BLOCK;
     if blocks == 0 {
         return;
     }
-    let at = dice.below(blocks) * BLOCK;
-    match dice.below(8) {
-        0 => tar.truncate(at + dice.below(BLOCK)),
+    let at = sampler.below(blocks) * BLOCK;
+    match sampler.below(8) {
+        0 => tar.truncate(at + sampler.below(BLOCK)),
         1 => {
             let block = tar[at..at + BLOCK].to_vec();
-            let to = dice.below(blocks) * BLOCK;
+            let to = sampler.below(blocks) * BLOCK;
             tar.splice(to..to, block);
         }
         2 => {
-            let byte = dice.below(tar.len());
-            tar[byte] = dice.below(256) as u8;
+            let byte = sampler.below(tar.len());
+            tar[byte] = sampler.below(256) as u8;
         }
         3 => {
-            let raw = dice.raw(BLOCK);
+            let raw = sampler.raw(BLOCK);
             tar[at..at + raw.len()].copy_from_slice(raw);
         }
-        _ => header(dice, tar),
+        _ => header(sampler, tar),
     }
 }
 
 /// Changes one field in the header of some member. Usually the checksum is correct.
-fn header(dice: &mut Dice<'_>, tar: &mut [u8]) {
+fn header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     let is_header = |at: &usize| tar.get(at + 257..at + 262) == Some(b"ustar");
     let headers: Vec<usize> = (0..tar.len()).step_by(BLOCK).filter(is_header).collect();
     if headers.is_empty() {
         return;
     }
-    let at = *dice.one(&headers);
+    let at = *sampler.pick(&headers);
     let Some(header) = tar.get_mut(at..at + BLOCK) else {
         return;
     };
-    let (start, length, values) = dice.one(&FIELDS);
-    let value = dice.one(values);
+    let (start, length, values) = sampler.pick(&FIELDS);
+    let value = sampler.pick(values);
     header[*start..start + length].fill(0);
     header[*start..start + value.len()].copy_from_slice(value);
-    if !dice.once_in(8) {
+    if !sampler.once_in(8) {
         header[148..156].fill(b' ');
         let sum: u32 = header.iter().map(|byte| u32::from(*byte)).sum();
         header[148..156].copy_from_slice(format!("{sum:06o}\0 ").as_bytes());

@@ -1,6 +1,6 @@
 //! Makes a `server.properties` from a real one with changed keys, values and bytes.
 
-use super::Dice;
+use super::Sampler;
 
 const KEYS: [&str; 34] = [
     "process.roles",
@@ -83,37 +83,38 @@ const VALUES: [&str; 40] = [
 ];
 
 /// The bytes of a configuration. Its directory is `directory`, unless a change sets another one.
-pub fn properties(dice: &mut Dice<'_>, directory: &str) -> Vec<u8> {
+pub fn properties(sampler: &mut Sampler<'_>, directory: &str) -> Vec<u8> {
     let mut lines = vec![
         "process.roles=controller".to_owned(),
         "node.id=1".to_owned(),
         "controller.listener.names=CONTROLLER".to_owned(),
         "listeners=CONTROLLER://localhost:9093".to_owned(),
         format!("log.dirs={directory}"),
-        dice.one(&[
-            "controller.quorum.voters=1@localhost:9093",
-            "controller.quorum.bootstrap.servers=localhost:9093",
-        ])
-        .to_string(),
+        sampler
+            .pick(&[
+                "controller.quorum.voters=1@localhost:9093",
+                "controller.quorum.bootstrap.servers=localhost:9093",
+            ])
+            .to_string(),
     ];
-    for _ in 0..dice.below(6) {
-        let key = dice.one(&KEYS);
-        let separator = dice.one(&["=", ":", " ", " = ", "\\\n  ="]);
-        let value = dice.one(&VALUES);
-        let at = dice.below(lines.len() + 1);
+    for _ in 0..sampler.below(6) {
+        let key = sampler.pick(&KEYS);
+        let separator = sampler.pick(&["=", ":", " ", " = ", "\\\n  ="]);
+        let value = sampler.pick(&VALUES);
+        let at = sampler.below(lines.len() + 1);
         lines.insert(at, format!("{key}{separator}{value}"));
     }
-    if dice.once_in(4) {
-        let at = dice.below(lines.len());
+    if sampler.once_in(4) {
+        let at = sampler.below(lines.len());
         lines.remove(at);
     }
     let mut bytes = lines.join("\n").into_bytes();
-    for _ in 0..dice.below(3) {
-        let at = dice.below(bytes.len());
-        match dice.below(3) {
+    for _ in 0..sampler.below(3) {
+        let at = sampler.below(bytes.len());
+        match sampler.below(3) {
             0 => bytes.truncate(at),
-            1 => drop(bytes.splice(at..at, dice.raw(8).iter().copied())),
-            _ => bytes[at] = dice.below(256) as u8,
+            1 => drop(bytes.splice(at..at, sampler.raw(8).iter().copied())),
+            _ => bytes[at] = sampler.below(256) as u8,
         }
         if bytes.is_empty() {
             break;

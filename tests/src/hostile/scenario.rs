@@ -3,7 +3,7 @@
 use std::fmt::Write as _;
 use std::sync::LazyLock;
 
-use super::Dice;
+use super::Sampler;
 use crate::repository::{files, root};
 
 /// The lines of all scenarios in the repository without their output, and all words in them.
@@ -54,23 +54,23 @@ const ODD_WORDS: [&str; 22] = [
 ];
 
 /// A scenario, which usually begins with a description of the world.
-pub fn scenario(dice: &mut Dice<'_>) -> String {
+pub fn scenario(sampler: &mut Sampler<'_>) -> String {
     let (lines, words) = &*REAL;
     let mut text = String::new();
-    if !dice.once_in(16) {
+    if !sampler.once_in(16) {
         text.push_str("controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n");
-        let begun: &&str = dice.one(&["", "format all\n", "format all\nstart all\nrun 1s\n"]);
+        let begun: &&str = sampler.pick(&["", "format all\n", "format all\nstart all\nrun 1s\n"]);
         text.push_str(begun);
     }
-    for _ in 0..dice.below(16) {
-        let mut line: Vec<&str> = dice.one(lines).split(' ').collect();
-        for _ in 0..dice.below(3) {
-            let at = dice.below(line.len());
-            let word = match dice.below(3) {
-                0 => *dice.one(&ODD_WORDS),
-                _ => dice.one(words).as_str(),
+    for _ in 0..sampler.below(16) {
+        let mut line: Vec<&str> = sampler.pick(lines).split(' ').collect();
+        for _ in 0..sampler.below(3) {
+            let at = sampler.below(line.len());
+            let word = match sampler.below(3) {
+                0 => *sampler.pick(&ODD_WORDS),
+                _ => sampler.pick(words).as_str(),
             };
-            match dice.below(4) {
+            match sampler.below(4) {
                 0 => line.insert(at, word),
                 1 if line.len() > 1 => drop(line.remove(at)),
                 _ => line[at] = word,

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use serde_json::{Value, json};
 
-use super::Dice;
+use super::Sampler;
 use crate::repository::{files, root};
 
 static REAL: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
@@ -23,7 +23,7 @@ static REAL: LazyLock<(Vec<Value>, Vec<Value>)> = LazyLock::new(|| {
     lines.into_iter().partition(|line| line["cmd"] == "init")
 });
 
-fn odd_value(dice: &mut Dice<'_>) -> Value {
+fn odd_value(sampler: &mut Sampler<'_>) -> Value {
     let unusual = [
         json!(null),
         json!(true),
@@ -47,30 +47,30 @@ fn odd_value(dice: &mut Dice<'_>) -> Value {
         json!("AAAA"),
         json!("FETCH"),
     ];
-    dice.one(&unusual).clone()
+    sampler.pick(&unusual).clone()
 }
 
 /// Replaces, adds or removes one value at a random position.
-fn change(dice: &mut Dice<'_>, value: &mut Value) {
-    if dice.once_in(3) {
-        *value = odd_value(dice);
+fn change(sampler: &mut Sampler<'_>, value: &mut Value) {
+    if sampler.once_in(3) {
+        *value = odd_value(sampler);
         return;
     }
     match value {
         Value::Object(fields) if !fields.is_empty() => {
             let names: Vec<String> = fields.keys().cloned().collect();
-            let name = dice.one(&names).clone();
-            if dice.once_in(6) {
+            let name = sampler.pick(&names).clone();
+            if sampler.once_in(6) {
                 fields.remove(&name);
             } else if let Some(field) = fields.get_mut(&name) {
-                change(dice, field);
+                change(sampler, field);
             }
         }
         Value::Array(items) if !items.is_empty() => {
-            let at = dice.below(items.len());
-            change(dice, &mut items[at]);
+            let at = sampler.below(items.len());
+            change(sampler, &mut items[at]);
         }
-        other => *other = odd_value(dice),
+        other => *other = odd_value(sampler),
     }
 }
 
@@ -87,25 +87,25 @@ fn shorten(line: &mut Value) {
 }
 
 /// The lines of a schedule.
-pub fn schedule(dice: &mut Dice<'_>) -> Vec<String> {
+pub fn schedule(sampler: &mut Sampler<'_>) -> Vec<String> {
     let (inits, others) = &*REAL;
-    let mut lines = vec![dice.one(inits).clone()];
-    if dice.once_in(4) {
-        change(dice, &mut lines[0]);
+    let mut lines = vec![sampler.pick(inits).clone()];
+    if sampler.once_in(4) {
+        change(sampler, &mut lines[0]);
     }
     lines.push(json!({"cmd": "run", "ms": 2000, "step": 50}));
-    for _ in 0..dice.below(12) {
-        let mut line = dice.one(others).clone();
-        for _ in 0..dice.below(3) {
-            change(dice, &mut line);
+    for _ in 0..sampler.below(12) {
+        let mut line = sampler.pick(others).clone();
+        for _ in 0..sampler.below(3) {
+            change(sampler, &mut line);
         }
         shorten(&mut line);
         lines.push(line);
     }
     let mut lines: Vec<String> = lines.iter().map(Value::to_string).collect();
-    if dice.once_in(4) {
-        let raw = String::from_utf8_lossy(dice.raw(64)).into_owned();
-        let at = dice.below(lines.len());
+    if sampler.once_in(4) {
+        let raw = String::from_utf8_lossy(sampler.raw(64)).into_owned();
+        let at = sampler.below(lines.len());
         lines.insert(at, raw.replace(['\n', '\r'], " "));
     }
     lines

@@ -6,7 +6,8 @@ use super::player::{Player, StepResult, leader};
 use super::recording::{Item, items};
 use crate::recorded::Batch;
 use crate::recorded::lived::{
-    Action, ConfigureNodes, Deed, Done, FormatNodes, Nodes, StartNodes, StopNodes, Wait, WipeNodes,
+    Action, ConfigureNodes, Done, FormatNodes, Nodes, Operation, StartNodes, StopNodes, Wait,
+    WipeNodes,
 };
 use records::NodeId;
 
@@ -15,10 +16,10 @@ impl Player<'_, '_, '_> {
     pub(super) fn act(&mut self, entry: &Done) -> StepResult<()> {
         let mut left = items(entry);
         match &entry.action.deed {
-            Deed::Format(action) => self.format(action)?,
-            Deed::Start(action) => self.start(action, entry.n, &mut left)?,
-            Deed::Stop(action) => self.stop(action, &mut left)?,
-            Deed::Signal(action) => {
+            Operation::Format(action) => self.format(action)?,
+            Operation::Start(action) => self.start(action, entry.n, &mut left)?,
+            Operation::Stop(action) => self.stop(action, &mut left)?,
+            Operation::Signal(action) => {
                 let verb = if action.name == "STOP" {
                     "pause"
                 } else {
@@ -29,16 +30,16 @@ impl Player<'_, '_, '_> {
                     self.execute(&format!("{verb} {}", ids(&nodes)))?;
                 }
             }
-            Deed::Wipe(action) => self.wipe(action)?,
-            Deed::Configure(action) => self.configure(action)?,
-            Deed::Wait(action) => self.wait(&action.wait)?,
-            Deed::KillDuring(action) => return self.kill_during(entry, action),
-            Deed::InterruptActivation(_) => return self.interrupt_activation(entry),
-            Deed::Tool(tool) => {
+            Operation::Wipe(action) => self.wipe(action)?,
+            Operation::Configure(action) => self.configure(action)?,
+            Operation::Wait(action) => self.wait(&action.wait)?,
+            Operation::KillDuring(action) => return self.kill_during(entry, action),
+            Operation::InterruptActivation(_) => return self.interrupt_activation(entry),
+            Operation::Tool(tool) => {
                 self.hold_unregistered(&left)?;
                 self.tool(entry, tool, &mut left)?;
             }
-            Deed::Save(action) => self.save(&action.save)?,
+            Operation::Save(action) => self.save(&action.save)?,
         }
         self.await_effect(&left)?;
         self.quiet(&entry.action)
@@ -60,7 +61,10 @@ impl Player<'_, '_, '_> {
 
     /// Waits, because the recorder waited until nothing was appended to the log for some time.
     fn quiet(&mut self, action: &Action) -> StepResult<()> {
-        if !matches!(action.deed, Deed::Tool(_) | Deed::Start(_) | Deed::Stop(_)) {
+        if !matches!(
+            action.deed,
+            Operation::Tool(_) | Operation::Start(_) | Operation::Stop(_)
+        ) {
             return Ok(());
         }
         let millis = (action.quiet.unwrap_or(0.7) * 1000.0) as u64;
@@ -155,11 +159,11 @@ impl Player<'_, '_, '_> {
         for (place, entry) in later.enumerate() {
             if let Some(at) = items(entry).iter().position(|item| registers(item, id)) {
                 // The first record of a wait that follows at once came as early as it could. A delay would let an auto-join overtake it.
-                return (place, at) != (0, 0) || !matches!(entry.action.deed, Deed::Wait(_));
+                return (place, at) != (0, 0) || !matches!(entry.action.deed, Operation::Wait(_));
             }
             let is_gone = match &entry.action.deed {
-                Deed::Stop(stop) => stop.stopped.contains(&id.0),
-                Deed::KillDuring(kill) => kill.killed == Some(id.0),
+                Operation::Stop(stop) => stop.stopped.contains(&id.0),
+                Operation::KillDuring(kill) => kill.killed == Some(id.0),
                 _ => false,
             };
             if is_gone {

@@ -20,7 +20,7 @@ use super::header::{Quorum, header, ids, quorum_settings, quoted};
 use super::player::StepResult;
 use super::recording::Recording;
 use super::{features, tools};
-use crate::recorded::lived::{Deed, Done, FormatNodes, Nodes, Tool, Wait};
+use crate::recorded::lived::{Done, FormatNodes, Nodes, Operation, Tool, Wait};
 use crate::recorded::{Batch, Record};
 
 /// Two sessions of the recorded clusters, and an election.
@@ -94,7 +94,7 @@ pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     let interrupts = |done: &Done| {
         matches!(
             done.action.deed,
-            Deed::KillDuring(_) | Deed::InterruptActivation(_)
+            Operation::KillDuring(_) | Operation::InterruptActivation(_)
         )
     };
     if recording.spec.brokers == 0 || recording.actions().iter().any(interrupts) {
@@ -177,7 +177,7 @@ impl Replay<'_, '_, '_> {
         let (mut theirs, mut ours) = (MetadataImage::empty(), MetadataImage::empty());
         let mut hangs = false;
         for done in self.recording.actions() {
-            if let Deed::Signal(signal) = &done.action.deed {
+            if let Operation::Signal(signal) = &done.action.deed {
                 hangs = signal.name == "STOP";
             }
             hangs &= !done
@@ -310,15 +310,15 @@ impl Replay<'_, '_, '_> {
                 .map_or(String::new(), |release| format!(" {word} {release}"))
         };
         match &done.action.deed {
-            Deed::Format(action) => {
+            Operation::Format(action) => {
                 self.format(action, &release_suffix("with", &action.version))?;
             }
-            Deed::Start(action) => self.execute(&format!(
+            Operation::Start(action) => self.execute(&format!(
                 "start {}{}",
                 ids(&self.nodes(&action.start)),
                 release_suffix("on", &action.version)
             ))?,
-            Deed::Stop(action) => {
+            Operation::Stop(action) => {
                 self.last_stopped = action.stopped.iter().copied().map(NodeId).collect();
                 let verb = if action.how.as_deref() == Some("term") {
                     "stop"
@@ -327,7 +327,7 @@ impl Replay<'_, '_, '_> {
                 };
                 self.execute(&format!("{verb} {}", ids(&self.last_stopped)))?;
             }
-            Deed::Signal(action) => {
+            Operation::Signal(action) => {
                 let verb = if action.name == "STOP" {
                     "pause"
                 } else {
@@ -335,11 +335,11 @@ impl Replay<'_, '_, '_> {
                 };
                 self.execute(&format!("{verb} {}", ids(&self.nodes(&action.signal))))?;
             }
-            Deed::Wipe(action) => self.execute(&format!(
+            Operation::Wipe(action) => self.execute(&format!(
                 "remove {}:__cluster_metadata-0",
                 ids(&self.nodes(&action.wipe))
             ))?,
-            Deed::Configure(action) => {
+            Operation::Configure(action) => {
                 for id in self.nodes(&action.configure) {
                     self.reconfigured
                         .extend(action.config.contains_key("log.dirs").then_some(id));
@@ -349,14 +349,19 @@ impl Replay<'_, '_, '_> {
                         .try_for_each(|(key, value)| self.execute(&setting(id, key, value)))?;
                 }
             }
-            Deed::Wait(action) => match action.wait {
+            Operation::Wait(action) => match action.wait {
                 Wait::Seconds(seconds) => {
                     self.execute(&format!("run {}ms", (seconds * 1000.0) as u64))?;
                 }
                 _ => self.execute("run 3s")?,
             },
-            Deed::Tool(tool) if tool.tool == "features" => return self.update_features(done, tool),
-            Deed::Tool(_) | Deed::Save(_) | Deed::KillDuring(_) | Deed::InterruptActivation(_) => {}
+            Operation::Tool(tool) if tool.tool == "features" => {
+                return self.update_features(done, tool);
+            }
+            Operation::Tool(_)
+            | Operation::Save(_)
+            | Operation::KillDuring(_)
+            | Operation::InterruptActivation(_) => {}
         }
         for batch in given {
             self.execute("run until active within 30s")?;
@@ -443,7 +448,7 @@ fn changes_partition(record: &Record) -> bool {
 
 /// The batches that a tool has caused itself. Of the partition changes in an election or a reassignment, that is only the first batch.
 fn given(done: &Done) -> Vec<&Batch> {
-    let Deed::Tool(Tool { tool, .. }) = &done.action.deed else {
+    let Operation::Tool(Tool { tool, .. }) = &done.action.deed else {
         return Vec::new();
     };
     let mut changes_partitions = tool == "leader-election" || tool.starts_with("reassign");

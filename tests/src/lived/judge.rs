@@ -15,7 +15,7 @@ use super::processes;
 use super::recording::{Recording, is_given, updates_features};
 use crate::agree::Exits;
 use crate::recorded::Record;
-use crate::recorded::lived::Deed;
+use crate::recorded::lived::Operation;
 
 /// The result for one action.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -123,7 +123,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         }
         player.follow(&recorded.records);
         player.compare_voters();
-        if let Deed::Save(save) = &entry.action.deed {
+        if let Operation::Save(save) = &entry.action.deed {
             saved.push(player.saved(&save.save));
         }
         ends.push(player.theirs.entries.len());
@@ -199,7 +199,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     let interrupted = player.recording.actions().iter();
     let shows_bug = interrupted
         .into_iter()
-        .any(|entry| matches!(entry.action.deed, Deed::InterruptActivation(_)));
+        .any(|entry| matches!(entry.action.deed, Operation::InterruptActivation(_)));
     let mut differences = Vec::new();
     player.session.remark("What this breaks, there as here.");
     for id in ids {

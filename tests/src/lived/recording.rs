@@ -5,7 +5,7 @@ use records::NodeId;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::recorded::lived::{Deed, Done, Outcome, SavedFile, Spec};
+use crate::recorded::lived::{Done, Operation, Outcome, SavedFile, Spec};
 use crate::recorded::{self, Batch, ReadError};
 
 /// A cluster history: the actions, and the results of real Kafka.
@@ -93,7 +93,7 @@ impl Recording {
 fn late_batches(outcome: &mut Outcome) {
     let actions = &mut outcome.actions;
     for at in 1..actions.len() {
-        let starts = matches!(actions[at].action.deed, Deed::Start(_));
+        let starts = matches!(actions[at].action.deed, Operation::Start(_));
         if !starts || actions[at - 1].leader.is_some() {
             continue;
         }
@@ -127,7 +127,7 @@ fn newest_epoch(
     actions: &[Done],
 ) -> i64 {
     let saves = actions.iter().filter_map(|done| match &done.action.deed {
-        Deed::Save(save) => directories.get(&save.save),
+        Operation::Save(save) => directories.get(&save.save),
         _ => None,
     });
     let files = saves.flat_map(|nodes| nodes.values().flatten());
@@ -169,7 +169,7 @@ pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
 
 /// Whether an action calls the tool that changes features.
 pub(super) fn updates_features(entry: &Done) -> bool {
-    matches!(&entry.action.deed, Deed::Tool(tool) if tool.tool == "features")
+    matches!(&entry.action.deed, Operation::Tool(tool) if tool.tool == "features")
 }
 
 /// Whether a batch contains records that the simulated cluster would not write by itself.

@@ -98,7 +98,7 @@ pub struct Done {
 #[derive(Clone, Debug)]
 pub struct Action {
     /// The kind of action with its parameters.
-    pub deed: Deed,
+    pub deed: Operation,
     /// How many seconds without any append the recorder waited for afterwards.
     pub quiet: Option<f64>,
     /// Description of the action on one line.
@@ -108,7 +108,7 @@ pub struct Action {
 /// The kind of an action.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
-pub enum Deed {
+pub enum Operation {
     /// Directories were formatted.
     Format(FormatNodes),
     /// Servers were started.
@@ -275,7 +275,7 @@ impl<'de> Deserialize<'de> for Action {
         let words = words(&fields);
         fields.remove("note");
         let quiet = fields.remove("quiet").and_then(|seconds| seconds.as_f64());
-        let kind = Deed::deserialize(Value::Object(fields))
+        let kind = Operation::deserialize(Value::Object(fields))
             .map_err(|error| D::Error::custom(format!("{words}: {error}")))?;
         Ok(Action {
             deed: kind,

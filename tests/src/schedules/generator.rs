@@ -99,7 +99,7 @@ impl Generator {
     }
 
     fn send(&mut self, command: Value) {
-        let answer = self.session.obey(&command);
+        let answer = self.session.execute(&command);
         let parsed = self.view.observe(&command, &answer);
         self.late.observe(&parsed);
         self.schedule.push(command);

@@ -40,7 +40,7 @@ pub fn ours(release: Release, schedule: &[Value]) -> Vec<Value> {
     let mut session = DrivenSchedule::new(release.rules());
     schedule
         .iter()
-        .map(|command| session.obey(command))
+        .map(|command| session.execute(command))
         .collect()
 }
 

@@ -6,8 +6,8 @@ use determinism::Rng;
 use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
-use simulator::rehearse::{Exchange, RollOrder, StartOrder, Step};
-use simulator::upgrade::{Checkpoints, Leg, Path, Scope, Start};
+use simulator::rehearse::{NodeChanges, RollOrder, StartOrder, Step};
+use simulator::upgrade::{Checkpoints, Path, PathStep, Scope, Start};
 
 /// The releases of real servers: the newest of each line.
 pub const RELEASES: [Release; 6] = [
@@ -31,7 +31,7 @@ pub fn drawn(number: u64) -> Path {
         Scope::Beyond
     };
     let mut path = loop {
-        let path = Path::drawn(rng.next_u64(), scope);
+        let path = Path::generate(rng.next_u64(), scope);
         let fits = path.voters == CONTROLLERS.len() && path.observers == 0;
         if fits && (1..=MAX_STEPS).contains(&path.legs.len()) && is_answered(&path) {
             break path;
@@ -76,10 +76,10 @@ fn is_answered(path: &Path) -> bool {
         || !path.legs.iter().any(|entry| is_request(&entry.step))
 }
 
-pub(super) fn legs(steps: Vec<Step>) -> Vec<Leg> {
+pub(super) fn legs(steps: Vec<Step>) -> Vec<PathStep> {
     let steps = steps.into_iter();
     steps
-        .map(|step| Leg {
+        .map(|step| PathStep {
             step,
             trouble: None,
         })
@@ -98,15 +98,15 @@ pub(super) fn rolled(id: NodeId, release: Release) -> Step {
     Step::Roll(node_changes(releases), RollOrder::Given(vec![id]))
 }
 
-fn node_changes(releases: BTreeMap<NodeId, Release>) -> Exchange {
-    Exchange {
+fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {
+    NodeChanges {
         releases,
-        ..Exchange::default()
+        ..NodeChanges::default()
     }
 }
 
 /// The release that all nodes are given.
-fn common(changes: &Exchange) -> Release {
+fn common(changes: &NodeChanges) -> Release {
     let first = changes.releases.values().next();
     fetched(*first.expect("a drawn path names every node's release"))
 }

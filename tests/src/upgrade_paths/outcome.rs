@@ -9,7 +9,7 @@ use crate::lived::Recording;
 use crate::lived::log::{Log, batches_on, shared, simulated_batch};
 use crate::lived::names::Names;
 use crate::lived::tools::field;
-use crate::recorded::lived::{Deed, Done};
+use crate::recorded::lived::{Done, Operation};
 
 /// The outcome of a path, without its random parts: the leader, epochs, no-ops, registrations of controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -151,7 +151,7 @@ impl PathOutcome {
 }
 
 fn recorded_phase(last: &Done) -> String {
-    let asked = matches!(&last.action.deed, Deed::Tool(_));
+    let asked = matches!(&last.action.deed, Operation::Tool(_));
     phase(last.leader.is_some(), asked.then_some(last.ok))
 }
 

@@ -14,7 +14,7 @@ use simulator::upgrade::{Checkpoints, Path, Start};
 use super::drawn::{CONTROLLERS, legs, restarted, rolled};
 use crate::lived::Recording;
 use crate::lived::tools::after;
-use crate::recorded::lived::{Deed, Done, Nodes, StartNodes, StopNodes, Tool};
+use crate::recorded::lived::{Done, Nodes, Operation, StartNodes, StopNodes, Tool};
 
 /// Makes Kafka's tools time out if there is no leader.
 const PATIENCE: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
@@ -161,7 +161,8 @@ fn tool(name: &str, args: &[&str]) -> Value {
 pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
     let actions = recording.actions();
     let (begun, mut rest) = actions.split_at_checked(2)?;
-    let [Deed::Format(format), Deed::Start(first)] = [&begun[0].action.deed, &begun[1].action.deed]
+    let [Operation::Format(format), Operation::Start(first)] =
+        [&begun[0].action.deed, &begun[1].action.deed]
     else {
         return None;
     };
@@ -201,8 +202,8 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
 fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
     let kind_at = |at: usize| actions.get(at).map(|done| &done.action.deed);
     Some(match (kind_at(0)?, kind_at(1)) {
-        (Deed::Stop(stopped), Some(Deed::Wipe(_))) => (Step::Reformat(only(stopped)?), 4),
-        (Deed::Stop(stopped), Some(Deed::Start(started))) => {
+        (Operation::Stop(stopped), Some(Operation::Wipe(_))) => (Step::Reformat(only(stopped)?), 4),
+        (Operation::Stop(stopped), Some(Operation::Start(started))) => {
             let again = match (only(stopped), started.version.is_some()) {
                 (None, _) => restarted(release_of(started)?),
                 (Some(id), true) => rolled(id, release_of(started)?),
@@ -210,7 +211,7 @@ fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
             };
             (again, 2)
         }
-        (Deed::Tool(tool), _) => (requested_step(tool)?, 1),
+        (Operation::Tool(tool), _) => (requested_step(tool)?, 1),
         _ => return None,
     })
 }

@@ -5,7 +5,7 @@ use std::fs;
 use crate::bug_search::{read_searches, search_all};
 use crate::museum::{RESULTS, in_a_release, page, shows};
 use crate::repository::root;
-use releases::QUIRKS;
+use releases::KNOWN_BUGS;
 
 use super::Outcome;
 
@@ -28,7 +28,7 @@ pub(super) fn run(
 ) -> Outcome {
     if let Some(seeds) = seeds {
         let asked = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
-        let bugs: Vec<_> = QUIRKS
+        let bugs: Vec<_> = KNOWN_BUGS
             .iter()
             .filter(|bug| asked(bug.id) && !bug.is_outside_the_contract())
             .map(in_a_release)
@@ -39,7 +39,7 @@ pub(super) fn run(
         .map_err(|error| error.to_string())?;
     print!("{}", page(&old, &read_searches(RESULTS)?));
     let mut all_show = true;
-    for bug in QUIRKS {
+    for bug in KNOWN_BUGS {
         if let Err(problem) = shows(bug, &root()) {
             eprintln!("{}: {problem}", bug.id);
             all_show = false;

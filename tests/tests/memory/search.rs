@@ -1,12 +1,12 @@
 //! Counts the allocations of random runs, which unlike their time are the same on every machine.
 
 use releases::Release;
-use simulator::explore::{Exploration, Profile, Quirks};
+use simulator::explore::{BugOverrides, Exploration, Profile};
 
 #[test]
 fn an_event_needs_few_allocations() {
     let releases = [Release::V4_4_0];
-    let quirks = || Quirks::default().without_known_bugs(&releases);
+    let quirks = || BugOverrides::default().without_known_bugs(&releases);
     let built_in = |profile| Exploration::new(profile, &releases, quirks()).unwrap();
     let with_clients = Exploration::of_recipe(
         kraftsim::command::explore::shipped("chaos3"),

@@ -3,7 +3,9 @@
 
 use std::fs;
 
-use kraftsim::upgrade::{Beyond, Ending, Path, Quirks, Scope, run, run_with};
+use kraftsim::upgrade::{
+    BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
+};
 use kraftsim_tests::bug_search::read_searches;
 use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::mutants::{RESULTS, planted, searched};
@@ -72,20 +74,20 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
 
 #[test]
 fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
-    let paths = (1..=4).map(|seed| (seed, Path::drawn(seed, Scope::Supported)));
+    let paths = (1..=4).map(|seed| (seed, Path::generate(seed, Scope::Supported)));
     let paths: Vec<_> = paths
-        .filter(|(seed, path)| run(path, *seed).is_as_asked())
+        .filter(|(seed, path)| run(path, *seed).is_as_requested())
         .collect();
     assert!(paths.len() >= 3);
     assert_of_every_mutant(|mutant| {
-        let quirks = Quirks {
+        let quirks = BugOverrides {
             with: vec![mutant.name().to_owned()],
             without: Vec::new(),
         };
         paths.iter().find_map(|(seed, path)| {
             let outcome = run_with(path, *seed, &quirks);
-            let is_excused =
-                !outcome.is_as_asked() && (outcome.is_stated() || !outcome.causes().is_empty());
+            let is_excused = !outcome.is_as_requested()
+                && (outcome.is_expected() || !outcome.causes().is_empty());
             is_excused.then(|| format!("seed {seed}: {:?}", outcome.causes()))
         })
     });
@@ -140,9 +142,9 @@ fn a_quote_in_the_name_of_a_profile_stays_text() {
 #[test]
 fn no_unsupported_step_allows_a_violation() {
     assert!(
-        Beyond::ALL
+        UnsupportedOperation::ALL
             .iter()
-            .all(|step| !step.may_end(Ending::Violated))
+            .all(|step| !step.allows(OutcomeKind::Violated))
     );
 }
 

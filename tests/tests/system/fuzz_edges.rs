@@ -14,7 +14,7 @@ use std::path::Path;
 use kraftsim::archive;
 use kraftsim::drive::{DrivenSchedule, ScheduleLine};
 use kraftsim_tests::cli::{Answer, ask};
-use kraftsim_tests::hostile::{self, Dice};
+use kraftsim_tests::hostile::{self, Sampler};
 use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
 
@@ -64,7 +64,7 @@ fn archives() {
         .for_each(|input: &[u8]| {
             fs::write(
                 at("x.tar"),
-                hostile::archive::archive(&mut Dice::new(input)),
+                hostile::archive::archive(&mut Sampler::new(input)),
             )
             .unwrap();
             let inspected = ask_and_judge(&["inspect", &path("x.tar")]);
@@ -130,7 +130,7 @@ fn scenarios() {
         .with_iterations(sample_or_whole(80, 400))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
-            fs::write(&path, hostile::scenario::scenario(&mut Dice::new(input))).unwrap();
+            fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
             let text = ask_and_judge(&["run", &given]);
             let json = ask_and_judge(&["run", &given, "--json", "--trace"]);
             assert_eq!(text.code, json.code);
@@ -143,10 +143,10 @@ fn schedules() {
         .with_iterations(sample_or_whole(60, 300))
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
-            let mut dice = Dice::new(input);
-            let release = *dice.one(&Release::ALL);
+            let mut sampler = Sampler::new(input);
+            let release = *sampler.pick(&Release::ALL);
             let mut session = DrivenSchedule::new(release.rules());
-            for line in hostile::schedule::schedule(&mut dice) {
+            for line in hostile::schedule::schedule(&mut sampler) {
                 let answered = session.line(&ScheduleLine::Whole(line.clone()));
                 let silent = line.trim().is_empty() || line.starts_with('#');
                 assert_eq!(answered.is_none(), silent, "{line}");
@@ -165,9 +165,9 @@ fn configurations() {
         .with_iterations(sample_or_whole(80, 400))
         .with_max_len(512)
         .for_each(|input: &[u8]| {
-            let mut dice = Dice::new(input);
-            let release = *dice.one(&releases);
-            let bytes = hostile::properties::properties(&mut dice, &data);
+            let mut sampler = Sampler::new(input);
+            let release = *sampler.pick(&releases);
+            let bytes = hostile::properties::properties(&mut sampler, &data);
             fs::write(&path, bytes).unwrap();
             ask_and_judge(&["info", "-c", &given, "--kafka", release]);
             ask_and_judge(&[

@@ -92,8 +92,10 @@ fn a_kept_run_passes_as_a_scenario() {
         .join("new folder/kept.scenario")
         .display()
         .to_string();
-    let message =
-        upgrade::write_scenario(&upgrade::run(&Path::drawn(2, Scope::Supported), 7), &file);
+    let message = upgrade::write_scenario(
+        &upgrade::run(&Path::generate(2, Scope::Supported), 7),
+        &file,
+    );
     assert!(message.ends_with(&format!("'{file}'")), "{message}");
     let answer = ask(&["run", &file]);
     assert_eq!(answer.code, 0, "{answer:?}");

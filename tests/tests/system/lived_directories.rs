@@ -15,7 +15,7 @@ use kraftsim_tests::kafka_files::in_archive;
 use kraftsim_tests::lived::{Recording, batches_on};
 use kraftsim_tests::recorded;
 use kraftsim_tests::recorded::golden::Outcome;
-use kraftsim_tests::recorded::lived::Deed;
+use kraftsim_tests::recorded::lived::Operation;
 use kraftsim_tests::repository::{files, root};
 use node::NodeConfig;
 use raft_log::batch::{Batch, read_batches};
@@ -227,7 +227,7 @@ fn opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
 fn last_release(recording: &Recording) -> Release {
     let actions = recording.actions().iter().rev();
     let mut named = actions.filter_map(|done| match &done.action.deed {
-        Deed::Start(start) => start.version.as_deref(),
+        Operation::Start(start) => start.version.as_deref(),
         _ => None,
     });
     let name = named.next().unwrap_or(recording.version());

@@ -5,7 +5,7 @@ use releases::replication::{CordonedAssignment, EligibleLeadersAtAssignment, Rea
 use releases::{Release, Rules};
 use simulator::explore::{Exploration, Profile};
 use simulator::invariants::Symptom;
-use simulator::run::{Quirks, Run, Setting};
+use simulator::run::{BugOverrides, Run, Setting};
 use simulator::scenario::run::{Options, attempt};
 use simulator::scenario::{Command, parse, parse_command};
 
@@ -93,7 +93,7 @@ fn the_profile_has_most_of_its_requests_judged() {
     let exploration = Exploration::new(
         Profile::Metadata,
         &releases,
-        Quirks::default().without_known_bugs(&releases),
+        BugOverrides::default().without_known_bugs(&releases),
     )
     .unwrap();
     let (mut sent, mut judged) = (0, 0);

@@ -64,7 +64,7 @@ fn the_page_lists_the_known_bugs() {
 #[test]
 fn every_scenario_shows_its_bug_and_holds_without_it() {
     let root = repository::root();
-    let wrong: Vec<String> = releases::QUIRKS
+    let wrong: Vec<String> = releases::KNOWN_BUGS
         .iter()
         .filter_map(|bug| Some(format!("{}: {}", bug.id, shows(bug, &root).err()?)))
         .collect();
@@ -87,7 +87,7 @@ fn is_stall(hit: &Hit) -> bool {
 fn the_recorded_seeds_still_find_their_bugs() {
     let searches = read_searches(RESULTS).unwrap();
     let (mut not_found, mut wrong) = (BTreeSet::new(), Vec::new());
-    for (index, bug) in releases::QUIRKS.iter().enumerate() {
+    for (index, bug) in releases::KNOWN_BUGS.iter().enumerate() {
         let Some(hit) = searches
             .get(bug.id)
             .and_then(|search| search.median.as_ref())

@@ -47,7 +47,7 @@ fn figure(path: &str, pattern: &str) -> String {
 fn the_counts_equal_their_sources() {
     let index = "docs/findings/README.md";
     for (pattern, source) in [
-        (r"(\d+) Kafka bugs", releases::QUIRKS.len().to_string()),
+        (r"(\d+) Kafka bugs", releases::KNOWN_BUGS.len().to_string()),
         (
             r"all (\d+) recorded",
             figure(

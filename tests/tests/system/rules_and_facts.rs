@@ -289,7 +289,7 @@ fn rules_match_the_golden_cases() {
 
 #[test]
 fn the_scenarios_that_quirks_name_are_there() {
-    for quirk in releases::QUIRKS {
+    for quirk in releases::KNOWN_BUGS {
         if let Some(scenario) = quirk.scenario {
             assert!(
                 repository::root().join(scenario).is_file(),

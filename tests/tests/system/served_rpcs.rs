@@ -10,7 +10,7 @@ use kafka_protocol::messages::{self as theirs, ApiKey, RequestHeader, ResponseHe
 use kafka_protocol::protocol::{
     Decodable as _, Encodable as _, HeaderVersion as _, Request, StrBytes,
 };
-use kraftsim_tests::hostile::Dice;
+use kraftsim_tests::hostile::Sampler;
 use kraftsim_tests::tier::sample_or_whole;
 use live::recording::Start;
 use node::Node;
@@ -360,15 +360,15 @@ fn fuzzed_streams() {
     bolero::check!()
         .with_iterations(sample_or_whole(600, 3_000))
         .for_each(|bytes: &[u8]| {
-            let mut dice = Dice::new(bytes);
-            let frame = dice.one(&valid);
+            let mut sampler = Sampler::new(bytes);
+            let frame = sampler.pick(&valid);
             let mut stream = BytesMut::from(&(frame.len() as u32).to_be_bytes()[..]);
             stream.extend_from_slice(frame);
-            for _ in 0..dice.below(4) {
-                let at = dice.below(stream.len());
-                stream[at] = dice.below(256) as u8;
+            for _ in 0..sampler.below(4) {
+                let at = sampler.below(stream.len());
+                stream[at] = sampler.below(256) as u8;
             }
-            stream.extend_from_slice(dice.raw(64));
+            stream.extend_from_slice(sampler.raw(64));
             let mut bench = bench.clone();
             while let Ok(Some(frame)) =
                 FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)

@@ -122,7 +122,7 @@ fn the_clock_is_bounded() {
 fn a_clock_may_show_a_time_before_its_beginning() {
     for release in Release::ALL {
         let mut session = DrivenSchedule::new(release.rules());
-        let mut send = |command: Value| session.obey(&command);
+        let mut send = |command: Value| session.execute(&command);
         send(
             json!({ "cmd": "init", "nodes": [1], "quorum": "static", "seed": 1, "clock": 1_600_000_000_000_i64 }),
         );

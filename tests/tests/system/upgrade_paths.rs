@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim::upgrade::{Beyond, Ending, Path, Scope, run};
+use kraftsim::upgrade::{OutcomeKind, Path, Scope, UnsupportedOperation, run};
 use kraftsim_tests::repository::{files, root};
 use serde_json::Value;
 use simulator::upgrade::FINDINGS;
@@ -23,32 +23,32 @@ fn row<'a>(page: &'a str, name: &str) -> Vec<&'a str> {
     let found = page.lines().find_map(|line| line.strip_prefix(&start));
     let cells = found.unwrap_or_else(|| panic!("no row `{name}`"));
     let cells: Vec<&str> = cells.split('|').map(str::trim).collect();
-    cells[..Ending::ALL.len()].to_vec()
+    cells[..OutcomeKind::ALL.len()].to_vec()
 }
 
 #[test]
 fn the_page_states_the_endings_that_the_library_states() {
     let page = page("random-testing.md");
     let columns = row(&page, "the operator");
-    assert_eq!(columns, Ending::ALL.map(Ending::label));
-    for beyond in Beyond::ALL {
+    assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
+    for beyond in UnsupportedOperation::ALL {
         let cells = row(&page, beyond.description());
-        for (ending, cell) in Ending::ALL.into_iter().zip(cells) {
-            let is_stated = !cell.is_empty();
-            let what = format!("somebody {}: {}", beyond.words(), ending.name());
-            assert_eq!(is_stated, beyond.may_end(ending), "{what}");
+        for (ending, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
+            let is_expected = !cell.is_empty();
+            let what = format!("somebody {}: {}", beyond.name(), ending.name());
+            assert_eq!(is_expected, beyond.allows(ending), "{what}");
         }
     }
-    for ending in Ending::ALL {
-        assert!(page.contains(ending.sentence()), "{}", ending.name());
+    for ending in OutcomeKind::ALL {
+        assert!(page.contains(ending.description()), "{}", ending.name());
     }
 }
 
 #[test]
 fn unsupported_paths_have_the_documented_outcome() {
     for seed in 1..=DRAWS {
-        let outcome = run(&Path::drawn(seed, Scope::Beyond), seed);
-        let is_known = outcome.is_stated() || !outcome.causes().is_empty();
+        let outcome = run(&Path::generate(seed, Scope::Beyond), seed);
+        let is_known = outcome.is_expected() || !outcome.causes().is_empty();
         assert!(is_known, "seed {seed}: {outcome}");
     }
 }

@@ -7,7 +7,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use determinism::{Digest, Time};
 use engine::describe::counted;
 use releases::Release;
-use search::explore::{Exploration, Measured, Quirks, USUAL_VOTERS, Workload};
+use search::explore::{BugOverrides, Exploration, Measured, USUAL_VOTERS, Workload};
 use search::upgrade::{Brokers, Generator};
 use serde::Serialize;
 
@@ -92,7 +92,7 @@ impl Work {
             Work::Profile(name) => {
                 let releases = [Release::V4_3_1, Release::V4_4_0];
                 let exploration =
-                    Exploration::of_recipe(shipped(name), &releases, Quirks::default());
+                    Exploration::of_recipe(shipped(name), &releases, BugOverrides::default());
                 let exploration = exploration.expect("the profile comes with the program");
                 (1..=runs).for_each(|seed| take(&Measured::of(&exploration.seed(seed))));
             }
@@ -120,13 +120,14 @@ fn upgrades() -> Campaign {
     let generator = Generator::new([Release::V3_9_2], [Release::V4_4_0])
         .voters([3])
         .brokers([Brokers::None]);
-    Campaign::of_upgrades(generator, Quirks::default()).expect("this upgrade is supported")
+    Campaign::of_upgrades(generator, BugOverrides::default()).expect("this upgrade is supported")
 }
 
 fn all_profiles() -> Campaign {
     let (mix, releases) = (SeedKind::mix(), [Release::V4_4_0]);
     let turns = mix.iter().map(|(profile, turns)| {
-        let exploration = super::explore::exploration_of(profile, &releases, Quirks::default());
+        let exploration =
+            super::explore::exploration_of(profile, &releases, BugOverrides::default());
         (
             profile.name(),
             exploration.expect("the profile comes with the program"),

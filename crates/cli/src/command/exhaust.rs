@@ -124,7 +124,7 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     args.write
         .iter()
         .try_for_each(|file| check_new_file(file, "--write"))?;
-    let source = scenarios::one(&args.scenario)?;
+    let source = scenarios::find_one(&args.scenario)?;
     let (jobs, began) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;
     let (scenario, given) = match with_files(&source) {

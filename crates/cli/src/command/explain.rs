@@ -13,7 +13,7 @@ use clap::Args;
 use invariants::Invariants;
 use invariants::Skip;
 use invariants::known_failures::findings;
-use releases::{Mutant, QUIRKS, Quirk, Release, RuleRow, Rules};
+use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules};
 
 use self::document::{Name, releases_with};
 use crate::output::print_line;
@@ -49,7 +49,7 @@ enum Subject {
     Activation(Vec<RuleRow>),
     /// With its introduction, if it has one.
     Comparison(Option<&'static str>, compare::Comparison),
-    KnownBug(&'static Quirk),
+    KnownBug(&'static KnownBug),
     Mutant(Mutant),
     /// The name and the description of a finding that has no fix.
     Finding(&'static str, &'static str),
@@ -115,7 +115,7 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
             compare::Comparison::of_kip_1170(),
         ));
     }
-    if let Ok(bug) = Quirk::named(name) {
+    if let Ok(bug) = KnownBug::named(name) {
         return Ok(Subject::KnownBug(bug));
     }
     if let Some(mutant) = Mutant::named(name) {
@@ -166,7 +166,7 @@ fn unknown_name(name: &str) -> Diagnosis {
     let mut names: Vec<String> = any_rules().rows().iter().map(RuleRow::full_name).collect();
     names.extend(any_rules().rows().iter().map(|row| row.name.to_owned()));
     names.extend(Release::ALL.map(|release| release.name().to_owned()));
-    names.extend(QUIRKS.iter().map(|bug| bug.id.to_owned()));
+    names.extend(KNOWN_BUGS.iter().map(|bug| bug.id.to_owned()));
     names.extend(
         Invariants::catalogue()
             .iter()
@@ -258,7 +258,7 @@ fn print_everything(console: &mut Console) -> io::Result<()> {
         writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
     }
     print_line(console, Tone::Strong, "known bugs")?;
-    for bug in QUIRKS {
+    for bug in KNOWN_BUGS {
         writeln!(
             console.out,
             "  {:<12} {}: {}",
@@ -307,7 +307,7 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
             row.behaviour.sentence, row.name, row.behaviour.name
         )?;
     }
-    let bugs: Vec<&Quirk> = rules.quirks().collect();
+    let bugs: Vec<&KnownBug> = rules.active_bugs().collect();
     if !bugs.is_empty() {
         writeln!(
             console.out,
@@ -333,7 +333,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
         writeln!(console.out, "  {} ({release_names})", behaviour.name)?;
         writeln!(console.out, "    {}", behaviour.sentence)?;
     }
-    for bug in QUIRKS.iter().filter(|bug| bug.field == row.full_name()) {
+    for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
         writeln!(
             console.out,
             "  {} ({}) {}",
@@ -346,7 +346,7 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
     Ok(())
 }
 
-fn print_known_bug(bug: &Quirk, console: &mut Console) -> io::Result<()> {
+fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, bug.id)?;
     writeln!(console.out, "  {}", bug.summary)?;
     writeln!(console.out, "  releases that have it: {}", affected(bug))?;
@@ -363,7 +363,7 @@ fn print_known_bug(bug: &Quirk, console: &mut Console) -> io::Result<()> {
     Ok(())
 }
 
-fn affected(bug: &Quirk) -> String {
+fn affected(bug: &KnownBug) -> String {
     let names: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
     listed(&names)
 }

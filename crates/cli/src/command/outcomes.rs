@@ -8,7 +8,7 @@ use engine::describe::{shell, visible};
 use engine::judge::Checks;
 use engine::observer::{BootstrapOutcome, Difference};
 use engine::playback::{Options, ScenarioOutcome};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use files::scenarios::ScenarioText;
 use releases::{Release, RuleChange};
 use scenario::{Command, Scenario};
@@ -184,7 +184,7 @@ pub(crate) fn with_inserted(
 /// The rules that these releases and options change.
 pub(crate) fn changed_rules(
     releases: impl IntoIterator<Item = Release>,
-    quirks: &Quirks,
+    quirks: &BugOverrides,
 ) -> Vec<RuleChange> {
     let added = quirks.with.iter().filter_map(|id| id.parse().ok());
     let own = releases

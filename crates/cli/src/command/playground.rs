@@ -27,7 +27,7 @@ pub struct PlaygroundArgs {
 
 /// Runs the command.
 pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    if !viewer::is_alive() {
+    if !viewer::has_simulator() {
         let problem = Diagnosis::new("this build has no simulator for pages");
         return Err(problem
             .advice(

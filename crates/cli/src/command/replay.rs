@@ -123,14 +123,14 @@ pub(crate) fn run_with(
         quirks: args.quirks.quirks()?,
         ..as_written.clone()
     };
-    scenarios::one(&args.scenario)?;
+    scenarios::find_one(&args.scenario)?;
     if args.recorded.is_none() && changed == as_written {
         let what = "nothing is different in the second run";
         let advice = "say what differs with --kafka, --with, --without or --recorded";
         return Err(Diagnosis::new(what).advice(advice).into());
     }
     let run = |options: &Options| -> Result<Replayed, Refusal> {
-        let source = scenarios::one(&args.scenario)?;
+        let source = scenarios::find_one(&args.scenario)?;
         let report = run::report_with_secrets(source, options, secrets)?;
         Ok(Replayed::of(report))
     };

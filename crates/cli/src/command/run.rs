@@ -319,7 +319,7 @@ fn save_page(
         || args.schedule.is_some()
         || args.insert.is_some()
         || options.wire.is_some()
-        || options.quirks != engine::run::Quirks::default();
+        || options.quirks != engine::run::BugOverrides::default();
     let typed = is_changed.then(|| console.typed.clone());
     let failures = reports.iter().flat_map(|report| {
         let failed = report

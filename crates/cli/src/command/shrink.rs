@@ -165,7 +165,7 @@ pub(crate) fn run_with(
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
     }
-    let source = &rerun.apply(scenarios::one(&args.scenario)?)?;
+    let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, jars, &jobs, args.effort.effort);
     jars_args::check(jars.iter().copied())?;

@@ -101,7 +101,7 @@ pub(crate) fn run_with(
     if let Some(file) = &args.report {
         check_new_file(file, "--report")?;
     }
-    let source = scenarios::one(&args.scenario)?;
+    let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
     let (scenario, given) = match with_files(&source) {
         Ok(read) => read,

@@ -1,7 +1,7 @@
 //! Reads the client requests to controllers.
 
 use crate::{CommandRefusal, ControllerOperation};
-use quorum_controller::request::{BrokerWish, Execution, ResourceKind, UpgradeType};
+use quorum_controller::request::{Execution, RequestedBrokerState, ResourceKind, UpgradeType};
 use quorum_controller::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, ControllerRegistration, ControllerRequest,
     Endpoint, FeatureUpdate, NewTopic, SetConfigs, UpdateFeatures,
@@ -134,10 +134,10 @@ fn heartbeat(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception
             broker_epoch,
             metadata_offset,
             wish: match (fence, shutdown) {
-                (Some(true), Some(true)) => BrokerWish::FenceAndShutDown,
-                (Some(true), _) => BrokerWish::Fence,
-                (_, Some(true)) => BrokerWish::ShutDown,
-                _ => BrokerWish::Serve,
+                (Some(true), Some(true)) => RequestedBrokerState::FenceAndShutDown,
+                (Some(true), _) => RequestedBrokerState::Fence,
+                (_, Some(true)) => RequestedBrokerState::ShutDown,
+                _ => RequestedBrokerState::Serve,
             },
             offline_log_dirs: Vec::new(),
             cordoned_log_dirs: None,

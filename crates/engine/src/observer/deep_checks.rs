@@ -3,7 +3,7 @@
 
 use determinism::Time;
 use image::MetadataImage;
-use listener::BrokenContract;
+use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
 use releases::controller::CheckpointState;
@@ -163,7 +163,7 @@ impl MachineObserver<'_> {
         seen: &mut Seen,
         listener: Listener,
         callback: Callback,
-    ) -> Option<BrokenContract> {
+    ) -> Option<ContractViolation> {
         // Without this guarantee, only the listener's own contract check can tell whether the replica had resigned.
         let promise = self.machine.started_rules().listener.leader_promise;
         let (position, snapshot_epoch) = &mut seen.deep.listeners[listener as usize];
@@ -177,7 +177,7 @@ impl MachineObserver<'_> {
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
                 self.notes.invariants.compared(Comparison::ListenerPosition);
-                return (passed < change.epoch).then_some(BrokenContract::LedBeforeCaughtUp {
+                return (passed < change.epoch).then_some(ContractViolation::LedBeforeCaughtUp {
                     epoch: change.epoch,
                     epoch_start_offset: None,
                     position: *position,

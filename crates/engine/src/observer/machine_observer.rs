@@ -168,7 +168,7 @@ impl MachineObserver<'_> {
 
     fn callbacks(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let mut broken = None;
-        for (listener, callback) in node.heard() {
+        for (listener, callback) in node.callbacks() {
             broken = broken.or(self.listener(seen, *listener, *callback));
             if node.model().is_some() {
                 self.notes.invariants.compared(Comparison::ListenerPosition);

@@ -110,7 +110,7 @@ impl MachineObserver<'_> {
         }) else {
             return;
         };
-        let (features, levels) = (loader.image().features(), &node.told_features().levels);
+        let (features, levels) = (loader.image().features(), &node.finalized_features().levels);
         let Some(version) = features.metadata_version() else {
             return;
         };

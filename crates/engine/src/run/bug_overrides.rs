@@ -1,4 +1,4 @@
-use releases::{QUIRKS, Quirk, Release, Rules, UnknownQuirk};
+use releases::{KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
 
 use scenario::Spanned;
 use scenario::action::Declaration;
@@ -30,11 +30,11 @@ impl BugOverrides {
     /// Also removes the [pedantic](Quirk::is_pedantic) bugs of these releases that were not added.
     #[must_use]
     pub fn without_pedantic_bugs(self, releases: &[Release]) -> Self {
-        self.without_all(releases, Quirk::is_pedantic)
+        self.without_all(releases, KnownBug::is_pedantic)
     }
 
-    fn without_all(mut self, releases: &[Release], is_removed: fn(&Quirk) -> bool) -> Self {
-        for bug in QUIRKS.iter().filter(|bug| is_removed(bug)) {
+    fn without_all(mut self, releases: &[Release], is_removed: fn(&KnownBug) -> bool) -> Self {
+        for bug in KNOWN_BUGS.iter().filter(|bug| is_removed(bug)) {
             let is_named = self
                 .with
                 .iter()
@@ -52,12 +52,12 @@ impl BugOverrides {
     /// # Errors
     ///
     /// Fails if there is no known bug with one of these ids.
-    pub fn rules(&self, release: Release) -> Result<Rules, UnknownQuirk> {
+    pub fn rules(&self, release: Release) -> Result<Rules, UnknownBug> {
         self.applied(release.rules())
     }
 
     /// Applies these changes to rules that may already have other changes.
-    pub(super) fn applied(&self, rules: Rules) -> Result<Rules, UnknownQuirk> {
+    pub(super) fn applied(&self, rules: Rules) -> Result<Rules, UnknownBug> {
         let with = |rules: Rules, bug: &String| rules.with(bug);
         let without = |rules: Rules, bug: &String| rules.without(bug);
         let injected = self.with.iter().try_fold(rules, with)?;

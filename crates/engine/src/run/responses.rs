@@ -1,6 +1,6 @@
 //! Describes the responses to an administrator.
 
-use node::{ToldFeatures, error_code};
+use node::{FinalizedFeatures, error_code};
 use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::{
     DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
@@ -97,7 +97,7 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
 }
 
 /// The finalized features as one line of text.
-fn finalized_features(features: &ToldFeatures) -> String {
+fn finalized_features(features: &FinalizedFeatures) -> String {
     let levels = features.levels.iter();
     let levels: Vec<String> = levels
         .map(|(name, level)| format!("{name} {level}"))

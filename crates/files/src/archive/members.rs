@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::{self, Read};
 
 use disk::regular::MAX_FILE_BYTES;
-use disk::tree::{Budget, Candidate, Excess, MAX_DEPTH, ReadFile, Reading, Want};
+use disk::tree::{Budget, Candidate, LimitExceeded, MAX_DEPTH, ReadFile, Reading, Want};
 use disk::{EntryKind, Via, path};
 use tar::Entry;
 
@@ -203,11 +203,13 @@ impl Members<'_> {
             (Want::Name | Want::Openable, EntryKind::File { size }) => {
                 reading.add(ReadFile::named(path, size));
             }
-            _ if path.split('/').count() > MAX_DEPTH => reading.leave_out(path, Excess::Depth),
+            _ if path.split('/').count() > MAX_DEPTH => {
+                reading.leave_out(path, LimitExceeded::Depth)
+            }
             (_, EntryKind::File { size }) => match self.budget.file(size) {
                 Ok(()) => return Some(ReadFile::named(path, size)),
                 // This aborts the pass, so the error applies to the whole archive.
-                Err(excess @ Excess::Bytes { .. }) => {
+                Err(excess @ LimitExceeded::Bytes { .. }) => {
                     self.pass.is_over_budget = true;
                     reading.leave_out("", format!("{path}: {excess}"));
                 }

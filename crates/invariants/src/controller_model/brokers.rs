@@ -6,7 +6,7 @@ use std::ops::Range;
 use determinism::Time;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    BrokerHeartbeat, BrokerRegistration, BrokerWish, HeartbeatReply, RequestError,
+    BrokerHeartbeat, BrokerRegistration, HeartbeatReply, RequestError, RequestedBrokerState,
 };
 use records::feature::Capability;
 
@@ -233,12 +233,18 @@ impl<'a> Step<'a> {
             );
         }
         let next = match beat.wish {
-            BrokerWish::ShutDown if leads && !broker.is_fenced => State::ControlledShutdown,
-            BrokerWish::ShutDown | BrokerWish::FenceAndShutDown => State::Stopped,
-            BrokerWish::Serve if !broker.is_fenced || beat.metadata_offset >= broker.epoch => {
+            RequestedBrokerState::ShutDown if leads && !broker.is_fenced => {
+                State::ControlledShutdown
+            }
+            RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown => {
+                State::Stopped
+            }
+            RequestedBrokerState::Serve
+                if !broker.is_fenced || beat.metadata_offset >= broker.epoch =>
+            {
                 State::Unfenced
             }
-            BrokerWish::Serve | BrokerWish::Fence => State::Fenced,
+            RequestedBrokerState::Serve | RequestedBrokerState::Fence => State::Fenced,
         };
         (
             if broker.is_fenced {

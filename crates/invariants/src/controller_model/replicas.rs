@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, ElectLeaders, ElectionKind, FactorChange,
-    InSync, PartitionStanding, Reassign,
+    IsrChange, PartitionState, Reassign,
 };
 use records::Uuid;
 use records::feature::Capability;
@@ -138,7 +138,7 @@ impl<'a> Step<'a> {
         Ok(self.store(topic, *number, new))
     }
 
-    fn check_isr(&self, sender: i32, old: &Partition, wanted: &InSync) -> Outcome<()> {
+    fn check_isr(&self, sender: i32, old: &Partition, wanted: &IsrChange) -> Outcome<()> {
         let members: BTreeSet<i32> = wanted.isr.iter().map(|(id, _)| *id).collect();
         require(
             wanted.leader_epoch <= old.leader_epoch && wanted.partition_epoch <= old.epoch,
@@ -183,7 +183,7 @@ impl<'a> Step<'a> {
             ..old.clone()
         };
         let new = self.settle(name, old, new, self.change_of(name))?;
-        let state = PartitionStanding {
+        let state = PartitionState {
             leader: new.leader,
             leader_epoch: new.leader_epoch,
             isr: new.isr.clone(),

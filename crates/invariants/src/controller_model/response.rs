@@ -2,7 +2,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use protocol::api_error::ErrorCode;
 use protocol::controller::{
-    Acl as AclFields, ConfigSource, ControllerResponse, HeartbeatReply, PartitionStanding,
+    Acl as AclFields, ConfigSource, ControllerResponse, HeartbeatReply, PartitionState,
     RequestError,
 };
 use raft::message::Errors;
@@ -29,7 +29,7 @@ pub(super) enum Response {
         replication_factor: usize,
         own_configs: BTreeMap<String, String>,
     },
-    Partition(PartitionStanding),
+    Partition(PartitionState),
     DeletedAcls(BTreeSet<Acl>),
 }
 

@@ -64,8 +64,8 @@ impl Checker for SnapshotsAreUsed {
         let was_empty = std::mem::replace(&mut reader.has_empty_log, node.log_end_offset() == 0);
         if let Some(snapshot) = snapshot.filter(|id| id.offset > 0) {
             reader.snapshot_since.get_or_insert(now);
-            compared.mark_if(!node.heard().is_empty());
-            let mut callbacks = node.heard().iter();
+            compared.mark_if(!node.callbacks().is_empty());
+            let mut callbacks = node.callbacks().iter();
             if callbacks.any(|(_, callback)| matches!(callback, Callback::Commit(0, _))) {
                 let end = snapshot.offset;
                 return Err(Breach::ListenerSkipsSnapshot { end });

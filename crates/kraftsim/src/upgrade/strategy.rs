@@ -37,7 +37,7 @@ impl Strategy for Paths {
 
     fn new_tree(&self, runner: &mut TestRunner) -> NewTree<Self> {
         let seed = any::<u64>().new_tree(runner)?.current();
-        let path = Path::drawn(seed, self.0);
+        let path = Path::generate(seed, self.0);
         Ok(Shrinking::new(path, Path::simpler))
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use kraftsim::Release;
-use kraftsim::upgrade::{BrokerPath, Path, Quirks, Topology, broker_paths};
+use kraftsim::upgrade::{BrokerPath, BugOverrides, Path, Topology, broker_paths};
 use proptest::strategy::{Strategy, ValueTree};
 use proptest::test_runner::TestRunner;
 
@@ -14,9 +14,9 @@ fn generated_paths_pass_in_every_topology() {
     for seed in 0..24 {
         let path = broker_paths().new_tree(&mut runner).unwrap().current();
         kinds.insert((path.topology.is_combined, path.topology.brokers_first));
-        let outcome = path.run(seed, &Quirks::default());
+        let outcome = path.run(seed, &BugOverrides::default());
         assert!(
-            outcome.is_as_asked() || !outcome.causes().is_empty(),
+            outcome.is_as_requested() || !outcome.causes().is_empty(),
             "{outcome}"
         );
     }
@@ -30,17 +30,17 @@ fn a_broker_that_stays_fenced_fails_the_path() {
         .build()
         .unwrap();
     let path = BrokerPath::new(path, Topology::of_brokers(2));
-    assert!(path.run(1, &Quirks::default()).is_as_asked());
+    assert!(path.run(1, &BugOverrides::default()).is_as_requested());
     let with = vec!["MUTANT-HEARTBEAT-NOT-REPEATED".to_owned()];
     let outcome = path.run(
         1,
-        &Quirks {
+        &BugOverrides {
             with,
-            ..Quirks::default()
+            ..BugOverrides::default()
         },
     );
     assert!(
-        !outcome.is_as_asked() && outcome.causes().is_empty(),
+        !outcome.is_as_requested() && outcome.causes().is_empty(),
         "{outcome}"
     );
 }

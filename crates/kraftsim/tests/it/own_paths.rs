@@ -2,8 +2,8 @@
 
 use kraftsim::metadata::MetadataRecord;
 use kraftsim::upgrade::{
-    BrokerPath, CRASH_POINTS, Ending, Outcome, Path, PathBuilder, PhaseFault, Quirks, Step,
-    Topology, run, run_with_invariants,
+    BrokerPath, BugOverrides, CRASH_POINTS, Outcome, OutcomeKind, Path, PathBuilder, PhaseFault,
+    Step, Topology, run, run_with_invariants,
 };
 use kraftsim::{Invariant, Logs, NodeId, Observation, Observed, Release};
 
@@ -43,7 +43,7 @@ fn a_crash_either_happens_or_is_listed() {
 fn the_text_and_the_scenario_name_a_crash_that_did_not_happen() {
     let path = roll().with_crash(NodeId(2), CRASH_POINTS[0]);
     let outcome = run(&path.build().unwrap(), 1);
-    assert!(outcome.is_as_asked(), "{outcome}");
+    assert!(outcome.is_as_requested(), "{outcome}");
     let [(1, fault @ PhaseFault::Crash(NodeId(2), _))] = outcome.unfired_faults()[..] else {
         panic!("{outcome}");
     };
@@ -89,9 +89,9 @@ impl Invariant for FewLevels {
 #[test]
 fn an_invariant_of_the_caller_judges_the_records_of_a_path() {
     let path = roll().upgrade_metadata_version("4.4-IV2").build().unwrap();
-    let quirks = Quirks::default();
+    let quirks = BugOverrides::default();
     let held = run_with_invariants(&path, 1, &quirks, &[&FewLevels(2)]);
-    assert!(held.is_as_asked(), "{held}");
+    assert!(held.is_as_requested(), "{held}");
     assert_eq!(held.rehearsal.hash, run(&path, 1).rehearsal.hash);
 
     let with_brokers = BrokerPath::new(path.clone(), Topology::default());
@@ -99,9 +99,9 @@ fn an_invariant_of_the_caller_judges_the_records_of_a_path() {
         run_with_invariants(&path, 1, &quirks, &[&FewLevels(2), &FewLevels(1)]),
         with_brokers.run_with_invariants(1, &quirks, &[&FewLevels(1)]),
     ] {
-        assert_eq!(failed.ending, Ending::Violated, "{failed}");
+        assert_eq!(failed.ending, OutcomeKind::Violated, "{failed}");
         assert_eq!(failed.violations()[0].id, "LEVEL-1");
-        assert!(!failed.is_stated() && failed.causes().is_empty());
+        assert!(!failed.is_expected() && failed.causes().is_empty());
         assert!(failed.scenario().to_string().contains("LEVEL-1"));
     }
 }

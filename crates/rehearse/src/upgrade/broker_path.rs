@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use engine::run::Quirks;
-use invariants::OwnInvariant;
+use engine::run::BugOverrides;
+use invariants::CustomInvariant;
 use records::NodeId;
 use search::cluster::FIRST_BROKER;
 
@@ -27,7 +27,7 @@ impl BrokerPath {
     }
 
     /// Runs it like [`run_with`](super::run_with). It ends as requested only if every broker is unfenced and every ISR is full.
-    pub fn run(&self, seed: u64, quirks: &Quirks) -> Outcome {
+    pub fn run(&self, seed: u64, quirks: &BugOverrides) -> Outcome {
         self.run_with_invariants(seed, quirks, &[])
     }
 
@@ -35,8 +35,8 @@ impl BrokerPath {
     pub fn run_with_invariants(
         &self,
         seed: u64,
-        quirks: &Quirks,
-        invariants: &[&dyn OwnInvariant],
+        quirks: &BugOverrides,
+        invariants: &[&dyn CustomInvariant],
     ) -> Outcome {
         run_in(
             &self.with_broker_steps(),

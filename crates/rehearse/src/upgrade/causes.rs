@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use determinism::Time;
 use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
-use releases::{Mutant, Quirk, Rules};
+use releases::{KnownBug, Mutant, Rules};
 
 use super::finding::failures_of;
 use super::outcome::{Outcome, OutcomeKind, run_in};
@@ -21,7 +21,7 @@ const ENDING: &str = "ending";
 const MAX_DEPTH: usize = 3;
 
 fn is_bug(cause: &str) -> bool {
-    Quirk::named(cause).is_ok_and(|bug| bug.id == cause)
+    KnownBug::named(cause).is_ok_and(|bug| bug.id == cause)
 }
 
 impl Outcome {
@@ -236,7 +236,7 @@ impl Outcome {
 }
 
 impl Subject for Outcome {
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_present = names(&self.quirks.with)
             || self
@@ -292,7 +292,7 @@ impl Subject for Outcome {
         Some(self.released()?.evidence())
     }
 
-    fn is_changed_by(&self, bug: &Quirk, _: &Evidence) -> bool {
+    fn is_changed_by(&self, bug: &KnownBug, _: &Evidence) -> bool {
         self.without(&[bug.id], self.rehearsal.seed).rehearsal.hash != self.rehearsal.hash
     }
 }

@@ -9,8 +9,8 @@ use super::unsupported::UnsupportedOperation;
 use crate::step_audit::StepAudit;
 use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
 use engine::observer::ResponseCode;
-use engine::run::Quirks;
-use invariants::{Breach, OwnInvariant, Violation};
+use engine::run::BugOverrides;
+use invariants::{Breach, CustomInvariant, Violation};
 use scenario::document::Scenario;
 
 /// The result of running a path with one seed.
@@ -24,7 +24,7 @@ pub struct Outcome {
     pub ending: OutcomeKind,
     pub rehearsal: Rehearsal,
     /// The known bugs that were injected or fixed.
-    pub quirks: Quirks,
+    pub quirks: BugOverrides,
     pub topology: Topology,
 }
 
@@ -201,7 +201,7 @@ impl UnsupportedOperation {
 /// It writes no metadata, and checks neither the audit nor the strict properties. [`Path::verify`] does, and `kraftsim::property` has
 /// paths with more steps and faults.
 pub fn run(path: &Path, seed: u64) -> Outcome {
-    run_with(path, seed, &Quirks::default())
+    run_with(path, seed, &BugOverrides::default())
 }
 
 /// Like [`run`], with known bugs injected or fixed. It misses those that only the audit shows: see [`Path::verify`].
@@ -209,7 +209,7 @@ pub fn run(path: &Path, seed: u64) -> Outcome {
 /// # Panics
 ///
 /// If [`Path::check`] fails, or if a name in `quirks` is not known.
-pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
+pub fn run_with(path: &Path, seed: u64, quirks: &BugOverrides) -> Outcome {
     run_with_invariants(path, seed, quirks, &[])
 }
 
@@ -219,8 +219,8 @@ pub fn run_with(path: &Path, seed: u64, quirks: &Quirks) -> Outcome {
 pub fn run_with_invariants(
     path: &Path,
     seed: u64,
-    quirks: &Quirks,
-    invariants: &[&dyn OwnInvariant],
+    quirks: &BugOverrides,
+    invariants: &[&dyn CustomInvariant],
 ) -> Outcome {
     run_in(path, Topology::default(), seed, quirks, invariants)
 }
@@ -229,8 +229,8 @@ pub(super) fn run_in(
     path: &Path,
     topology: Topology,
     seed: u64,
-    quirks: &Quirks,
-    invariants: &[&dyn OwnInvariant],
+    quirks: &BugOverrides,
+    invariants: &[&dyn CustomInvariant],
 ) -> Outcome {
     if let Err(error) = path.check() {
         panic!("{error}");

@@ -9,7 +9,7 @@ use releases::Release;
 use super::topology::Topology;
 use crate::{PhaseFault, Plan, Step};
 use engine::describe::counted;
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use engine::run::version_name;
 use scenario::action::QuorumKind;
 use search::cluster::{Cluster, ClusterShape, Supervision};
@@ -92,7 +92,7 @@ impl Path {
             .filter_map(|(at, fault)| Some((at, fault.as_ref()?)))
     }
 
-    pub(super) fn plan(&self, seed: u64, quirks: &Quirks) -> Plan {
+    pub(super) fn plan(&self, seed: u64, quirks: &BugOverrides) -> Plan {
         let mut plan = Plan::new(Vec::new());
         plan.seed = seed;
         plan.quirks = quirks.clone();
@@ -105,7 +105,7 @@ impl Path {
     }
 
     /// The formatted nodes, none of them started.
-    pub(super) fn cluster(&self, topology: Topology, seed: u64, quirks: &Quirks) -> Cluster {
+    pub(super) fn cluster(&self, topology: Topology, seed: u64, quirks: &BugOverrides) -> Cluster {
         let rules = self.start.release.rules();
         let shape = ClusterShape::plain(seed, self.quorum, self.voters as u64, &rules);
         let shape = (0..self.observers).fold(shape, |shape, _| shape.with_observer(rules.clone()));

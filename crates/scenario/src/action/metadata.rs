@@ -1,8 +1,8 @@
 //! Requests about topics, configs, security and brokers, with all their options.
 
 use protocol::controller::{
-    AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigResource, ElectionKind, Execution,
-    FactorChange, QuotaEntity,
+    AclBinding, AclFilter, ConfigChange, ConfigResource, ElectionKind, Execution, FactorChange,
+    QuotaEntity, RequestedBrokerState,
 };
 use records::{Float64, NodeId};
 
@@ -73,7 +73,7 @@ pub enum MetadataRequest {
     /// `broker-heartbeat ID [fence] [shutdown] [behind] [stale] [offline N] [cordon N…]`
     Heartbeat {
         broker: NodeId,
-        wish: BrokerWish,
+        wish: RequestedBrokerState,
         /// Whether the broker has read no metadata.
         is_behind: bool,
         /// Whether it names an earlier registration.

@@ -1,8 +1,8 @@
 //! Parses a [`MetadataRequest`].
 
 use protocol::controller::{
-    Acl, BrokerWish, ConfigChange, ConfigOperation, ElectionKind, Execution, FactorChange,
-    QuotaEntity,
+    Acl, ConfigChange, ConfigOperation, ElectionKind, Execution, FactorChange, QuotaEntity,
+    RequestedBrokerState,
 };
 use records::{Float64, NodeId};
 use winnow::combinator::{alt, opt, repeat};
@@ -96,11 +96,11 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
     let offline = opt(after("offline", ordinal)).parse_next(input)?;
     let cordoned = opt(after("cordon", repeat(0.., ordinal))).parse_next(input)?;
     let wish = match (fence, shutdown) {
-        (true, true) => BrokerWish::FenceAndShutDown,
-        (true, false) => BrokerWish::Fence,
-        (false, true) => BrokerWish::ShutDown,
+        (true, true) => RequestedBrokerState::FenceAndShutDown,
+        (true, false) => RequestedBrokerState::Fence,
+        (false, true) => RequestedBrokerState::ShutDown,
         (false, false) if is_behind || is_stale || offline.is_some() || cordoned.is_some() => {
-            BrokerWish::Serve
+            RequestedBrokerState::Serve
         }
         (false, false) => return Ok(ClientAction::BrokerHeartbeat(broker)),
     };

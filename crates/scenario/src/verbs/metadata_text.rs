@@ -3,8 +3,8 @@
 use std::fmt::{self, Display};
 
 use protocol::controller::{
-    AclBinding, AclFilter, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind,
-    Execution, FactorChange, QuotaEntity, ResourceKind,
+    AclBinding, AclFilter, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
+    FactorChange, QuotaEntity, RequestedBrokerState, ResourceKind,
 };
 use records::NodeId;
 
@@ -249,11 +249,17 @@ impl Line {
                 self.word("broker-heartbeat").word(broker);
                 self.flag(
                     "fence",
-                    matches!(wish, BrokerWish::Fence | BrokerWish::FenceAndShutDown),
+                    matches!(
+                        wish,
+                        RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
+                    ),
                 );
                 self.flag(
                     "shutdown",
-                    matches!(wish, BrokerWish::ShutDown | BrokerWish::FenceAndShutDown),
+                    matches!(
+                        wish,
+                        RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
+                    ),
                 );
                 self.flag("behind", *is_behind)
                     .flag("stale", *is_stale)

@@ -60,7 +60,7 @@ impl Scripted {
 }
 
 impl Subject for Scripted {
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         self.bugs.contains(&bug.id)
     }
 
@@ -194,7 +194,7 @@ fn a_finding_needs_its_circumstances_and_no_injected_bug() {
 struct ExitsAt(Time);
 
 impl Subject for ExitsAt {
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         bug.id == "KAFKA-19192"
     }
 

@@ -3,8 +3,8 @@
 use determinism::Rng;
 use image::MetadataImage;
 use quorum_controller::request::{
-    Acl, BrokerWish, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution,
-    FactorChange, ResourceKind,
+    Acl, ConfigChange, ConfigOperation, ConfigResource, ElectionKind, Execution, FactorChange,
+    RequestedBrokerState, ResourceKind,
 };
 use records::NodeId;
 use records::metadata::PartitionRecord;
@@ -196,10 +196,10 @@ impl<'a> MetadataRequests<'a> {
     fn heartbeat(&mut self) -> ClientAction {
         let (broker, choice) = (self.broker(), self.rng.below(16));
         let wish = match choice {
-            0..3 => BrokerWish::Fence,
-            3..8 => BrokerWish::ShutDown,
-            8 => BrokerWish::FenceAndShutDown,
-            _ => BrokerWish::Serve,
+            0..3 => RequestedBrokerState::Fence,
+            3..8 => RequestedBrokerState::ShutDown,
+            8 => RequestedBrokerState::FenceAndShutDown,
+            _ => RequestedBrokerState::Serve,
         };
         let is_fenced = self
             .image

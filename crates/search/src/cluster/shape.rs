@@ -350,7 +350,7 @@ impl ClusterShape {
         let is_transaction_bug = |id: &str| TRANSACTION_BUGS.contains(&id);
         let survives = !rules
             .iter()
-            .flat_map(Rules::quirks)
+            .flat_map(Rules::active_bugs)
             .any(|bug| is_transaction_bug(bug.id));
         let is_wanted = self.quirks.with.iter().any(|id| is_transaction_bug(id));
         let is_modelled = rules.iter().all(|rules| !rules.release.is_jars());

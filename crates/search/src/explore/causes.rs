@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use determinism::Time;
 use invariants::known_failures::Circumstance;
-use releases::{Mutant, Quirk, Rules};
+use releases::{KnownBug, Mutant, Rules};
 
 use super::exploration::Exploration;
 use super::outcome::SeedOutcome;
@@ -17,7 +17,7 @@ const MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
     /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also names findings.
-    pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static Quirk>> {
+    pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static KnownBug>> {
         attribute(
             &Seed(self, outcome),
             &evidence(&outcome.violations, outcome.events),
@@ -50,7 +50,7 @@ impl Seed<'_> {
     /// The time at which a rerun can stop. There is no limit after a wait, whose length varies between runs, or with an injected
     /// bug, which can show at any time.
     fn horizon(&self, without: &[&str]) -> Time {
-        let is_wide = |id: &&str| Quirk::named(id).is_ok_and(changes_most_runs);
+        let is_wide = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
         let has_wait = self
             .1
             .violations
@@ -75,7 +75,7 @@ impl Subject for Seed<'_> {
         self.0.releases().any(releases::Release::is_jars)
     }
 
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
         let is_present = self.0.releases().any(|release| bug.is_in(release))
             || self.injected().any(|id| id == bug.id);

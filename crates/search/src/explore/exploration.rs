@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
-use releases::{Release, RuleInForce, Rules, UnknownQuirk};
+use releases::{Release, RuleInForce, Rules, UnknownBug};
 
 use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
 use super::outcome::SeedOutcome;
@@ -68,7 +68,7 @@ impl Exploration {
         profile: Profile,
         releases: &[Release],
         quirks: BugOverrides,
-    ) -> Result<Self, UnknownQuirk> {
+    ) -> Result<Self, UnknownBug> {
         Self::of(SeedKind::Profile(profile), releases, quirks)
     }
 
@@ -87,11 +87,7 @@ impl Exploration {
         Ok(Self::of(kind, releases, quirks)?)
     }
 
-    fn of(
-        kind: SeedKind,
-        releases: &[Release],
-        quirks: BugOverrides,
-    ) -> Result<Self, UnknownQuirk> {
+    fn of(kind: SeedKind, releases: &[Release], quirks: BugOverrides) -> Result<Self, UnknownBug> {
         let rules = releases.iter().map(|release| quirks.rules(*release));
         Ok(Exploration {
             kind,

@@ -15,9 +15,9 @@
 //!
 //! ```
 //! use releases::Release;
-//! use search::explore::{Exploration, Profile, Quirks};
+//! use search::explore::{Exploration, Profile, BugOverrides};
 //!
-//! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], Quirks::default())?;
+//! let exploration = Exploration::new(Profile::Bootstrap, &[Release::V4_4_0], BugOverrides::default())?;
 //! let outcome = exploration.seed(1);
 //! assert_eq!(outcome.violations, []);
 //! assert_eq!(outcome.hash, exploration.seed(1).hash);

@@ -2,7 +2,7 @@ use std::collections::BTreeMap;
 
 use determinism::{Rng, Time};
 use invariants::Skip;
-use releases::{Rules, UnknownQuirk};
+use releases::{Rules, UnknownBug};
 
 use super::disk_damage::PlannedDamage;
 use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
@@ -52,7 +52,7 @@ pub enum RecipeError {
     #[error(transparent)]
     Fault(#[from] UnknownFault),
     #[error(transparent)]
-    Quirk(#[from] UnknownQuirk),
+    Quirk(#[from] UnknownBug),
     /// A number is out of range.
     #[error("{what} is {found}, and must be {least} to {most}")]
     Number {

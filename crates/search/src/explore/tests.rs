@@ -55,7 +55,7 @@ fn an_injected_bug_is_found_and_its_seed_passes_with_the_fix() {
 fn a_sample_of_each_profile_passes() {
     for profile in Profile::all() {
         for release in [Release::V3_9_2, Release::V4_4_0] {
-            let known = releases::QUIRKS
+            let known = releases::KNOWN_BUGS
                 .iter()
                 .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_the_contract());
             let quirks = fixed(&known.map(|bug| bug.id).collect::<Vec<_>>());

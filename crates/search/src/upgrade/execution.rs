@@ -7,7 +7,7 @@ use engine::judge::{Judgement, Policy};
 use engine::run::BugOverrides;
 use invariants::known_failures::Circumstance;
 use invariants::{CustomInvariant, Remarks};
-use releases::{Quirk, Rules};
+use releases::{KnownBug, Rules};
 
 use super::expected::Expected;
 use super::fault::{InjectedFault, effects};
@@ -157,7 +157,7 @@ impl Subject for Execution<'_> {
         self.path.has_jars()
     }
 
-    fn may_reach(&self, bug: &Quirk) -> bool {
+    fn may_reach(&self, bug: &KnownBug) -> bool {
         let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_released = self
             .path
@@ -173,7 +173,7 @@ impl Subject for Execution<'_> {
 
     fn mutants(&self) -> Vec<&'static str> {
         let mut injected = self.injected();
-        injected.retain(|id| Quirk::named(id).is_err());
+        injected.retain(|id| KnownBug::named(id).is_err());
         injected
     }
 

@@ -1,7 +1,7 @@
 //! What an operator must know about the known bugs and findings that upgrade paths hit.
 
 use invariants::known_failures::findings;
-use releases::Quirk;
+use releases::KnownBug;
 
 /// A known bug or finding of Kafka. `kraftsim explain NAME` has its details.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,7 +71,7 @@ impl Hazard {
     pub fn named(name: &str) -> Option<Self> {
         let finding = findings().find(|(known, _)| known.eq_ignore_ascii_case(name));
         let (name, precondition) =
-            finding.or_else(|| Quirk::named(name).ok().map(|bug| (bug.id, bug.summary)))?;
+            finding.or_else(|| KnownBug::named(name).ok().map(|bug| (bug.id, bug.summary)))?;
         let find = |table: &[(&str, &'static str)]| {
             table
                 .iter()

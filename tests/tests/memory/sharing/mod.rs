@@ -12,7 +12,8 @@ use simulator::SimDisk;
 use simulator::observer::LogBatches;
 use simulator::rehearse::diagnose::{NodeFacts, majority_end};
 use simulator::rehearse::{
-    Beat, Exchange, LookBack, Plan, PlannedNode, Rehearsal, RollOrder, StartOrder, Step, rehearse,
+    NodeChanges, Plan, PlannedNode, Rehearsal, RollOrder, RollbackCheck, StartEvent, StartOrder,
+    Step, rehearse,
 };
 use simulator::run::action::Change;
 
@@ -20,9 +21,9 @@ fn upgrade(nodes: impl Into<Vec<PlannedNode>>) -> Plan {
     let releases = (1..=3).map(|id| (NodeId(id), Release::V4_4_0)).collect();
     let mut plan = Plan::new(nodes.into());
     plan.steps = vec![Step::Roll(
-        Exchange {
+        NodeChanges {
             releases,
-            ..Exchange::default()
+            ..NodeChanges::default()
         },
         RollOrder::LeaderLast,
     )];
@@ -127,7 +128,7 @@ fn damaged_and_diverged_logs_give_equal_results() {
         let mut plan = upgrade([1, 2, 3].map(|id| random_node(id, history.clone(), &mut rng)));
         match case % 4 {
             0 => plan.steps.insert(0, Step::Reformat(NodeId(2))),
-            1 => plan.way_back = LookBack::Tried,
+            1 => plan.way_back = RollbackCheck::Tried,
             _ => {}
         }
         let rehearsal = compared(&format!("case {case}"), &plan);
@@ -212,10 +213,10 @@ fn a_loss_excludes_the_no_op_records_around_it() {
 
     let mut plan = Plan::new(nodes.into());
     plan.order = StartOrder::Given(vec![
-        Beat::Start(NodeId(1)),
-        Beat::Start(NodeId(2)),
-        Beat::Wait(determinism::Time::from_secs(8)),
-        Beat::Start(NodeId(3)),
+        StartEvent::Start(NodeId(1)),
+        StartEvent::Start(NodeId(2)),
+        StartEvent::Wait(determinism::Time::from_secs(8)),
+        StartEvent::Start(NodeId(3)),
     ]);
     let losses = &compared("late start", &plan).phases[0].losses;
     let offsets: Vec<_> = losses.iter().map(|loss| loss.offsets).collect();

@@ -111,7 +111,7 @@ impl File {
         };
         let (status, run) = self.ask("run");
         compare("run", status == 0, printed(&run["scenarios"][0]));
-        let stepped = tui::judge(&files::scenarios::one(&self.path()).unwrap()).unwrap();
+        let stepped = tui::judge(&files::scenarios::find_one(&self.path()).unwrap()).unwrap();
         compare("step", stepped.passed(), results(&stepped.checks()));
         let driven = driven(&parse(text).unwrap(), judgement.policy.clone());
         compare("Cluster", driven.passed(), results(&driven.checks()));

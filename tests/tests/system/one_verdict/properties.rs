@@ -10,7 +10,7 @@ use kraftsim_tests::mutants::{RESULTS, planted, searched};
 use kraftsim_tests::tier;
 use releases::Mutant;
 use simulator::explore::{Exploration, Profile};
-use simulator::run::Quirks;
+use simulator::run::BugOverrides;
 use simulator::scenario::parse;
 use simulator::search::{Given, Sweep};
 
@@ -99,7 +99,7 @@ fn random_runs_of_releases_have_one_verdict() {
             let exploration = Exploration::new(
                 profile.parse::<Profile>().unwrap(),
                 &[release],
-                Quirks::default(),
+                BugOverrides::default(),
             );
             let judgement = agreed_with_explore(exploration.unwrap(), seed);
             passed += u32::from(judgement.passed());
@@ -134,7 +134,7 @@ fn written_scenarios_have_one_verdict() {
         for bug in judgement
             .causes()
             .into_iter()
-            .filter(|cause| releases::Quirk::named(cause).is_ok())
+            .filter(|cause| releases::KnownBug::named(cause).is_ok())
         {
             let fixed =
                 kraftsim::play(&text.replace("format all", &format!("without {bug}\nformat all")))

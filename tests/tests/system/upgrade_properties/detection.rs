@@ -95,7 +95,7 @@ fn every_upgrade_hazard_is_named_and_shrinks_to_five_steps() {
                 .any(|hazard| hazard.name == *name && hazard.workaround.is_some()),
             "{name}: {verdict}"
         );
-        if releases::Quirk::named(name).is_ok() {
+        if releases::KnownBug::named(name).is_ok() {
             let injected = Checker::accepting_known_hazards()
                 .with_bug(name)
                 .check(&verdict.path);
@@ -217,7 +217,7 @@ fn every_known_bug_runs_or_is_refused() {
         .build()
         .unwrap();
     let is_refused = |id: &&str| Checker::strict().with_bug(id).verdict(&path).is_err();
-    let refused: Vec<_> = releases::QUIRKS
+    let refused: Vec<_> = releases::KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
         .filter(is_refused)

@@ -147,12 +147,12 @@ fn a_path_of_the_profile_fails_for_an_injected_bug() {
         let checker = released.clone().with_bug(bug);
         let seed = (1..=200)
             .find(|seed| {
-                Path::drawn(*seed, Scope::Supported)
+                Path::generate(*seed, Scope::Supported)
                     .verify(*seed, &checker)
                     .is_err()
             })
             .expect(bug);
-        Path::drawn(seed, Scope::Supported)
+        Path::generate(seed, Scope::Supported)
             .verify(seed, &released)
             .unwrap();
     }

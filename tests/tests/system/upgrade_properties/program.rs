@@ -153,7 +153,7 @@ fn shards_and_the_page_have_the_same_table() {
 #[test]
 fn the_profile_counts_its_unfired_faults() {
     let unfired = (1..11).map(|seed| {
-        let path = kraftsim::Path::drawn(seed, kraftsim::upgrade::Scope::Supported);
+        let path = kraftsim::Path::generate(seed, kraftsim::upgrade::Scope::Supported);
         kraftsim::upgrade::run(&path, seed).unfired_faults().len()
     });
     assert_eq!(

@@ -120,10 +120,9 @@ fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
                 Vec::new()
             }
             ProblemKind::Violation(_) | ProblemKind::BrokersDown(_) if is_explained => Vec::new(),
-            ProblemKind::Violation(violation) => vec![line(
-                Tone::Bad,
-                visible(&invariants::standard_wording(&violation.what)),
-            )],
+            ProblemKind::Violation(violation) => {
+                vec![line(Tone::Bad, visible(&violation.message()))]
+            }
             ProblemKind::Damage(_) if has_damage && problem.kind.status() == Status::Failed => {
                 Vec::new()
             }

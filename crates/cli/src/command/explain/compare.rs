@@ -2,7 +2,7 @@
 
 use std::io;
 
-use releases::{QUIRKS, Release, RuleRow, Rules};
+use releases::{KNOWN_BUGS, Release, RuleRow, Rules};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
@@ -76,9 +76,9 @@ impl Comparison {
             .map(engine::describe::version_name);
             format!("{oldest} to {newest}")
         });
-        let bugs = QUIRKS.iter().map(|bug| {
+        let bugs = KNOWN_BUGS.iter().map(|bug| {
             let has = per_release(&|rules| {
-                if rules.quirks().any(|own| own.id == bug.id) {
+                if rules.active_bugs().any(|own| own.id == bug.id) {
                     "yes"
                 } else {
                     "no"

@@ -1,7 +1,7 @@
 //! Releases, rules, known bugs and invariants as JSON. The keys `quirk` and `quirks` are older names of `known_bug` and `known_bugs`.
 
 use invariants::Invariants;
-use releases::{Behaviour, QUIRKS, Quirk, Release, RuleRow, Rules};
+use releases::{Behaviour, KNOWN_BUGS, KnownBug, Release, RuleRow, Rules};
 use serde::Serialize;
 use serde_json::json;
 
@@ -21,8 +21,8 @@ pub(super) fn index(rules: &Rules) -> impl Serialize {
     Index {
         releases: Release::ALL.map(Release::name).to_vec(),
         rules: rules.rows().iter().map(RuleRow::full_name).collect(),
-        quirks: QUIRKS.iter().map(|bug| bug.id).collect(),
-        known_bugs: QUIRKS.iter().map(|bug| bug.id).collect(),
+        quirks: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
+        known_bugs: KNOWN_BUGS.iter().map(|bug| bug.id).collect(),
         invariants: Invariants::catalogue().iter().map(|(id, ..)| *id).collect(),
         errors: errors::names().collect(),
     }
@@ -57,8 +57,8 @@ pub(super) fn release(release: Release) -> impl Serialize {
     ReleaseDocument {
         release: release.name(),
         rules: rows.collect(),
-        quirks: rules.quirks().map(|bug| bug.id).collect(),
-        known_bugs: rules.quirks().map(|bug| bug.id).collect(),
+        quirks: rules.active_bugs().map(|bug| bug.id).collect(),
+        known_bugs: rules.active_bugs().map(|bug| bug.id).collect(),
     }
 }
 
@@ -73,7 +73,7 @@ struct BugDocument {
     scenario: Option<&'static str>,
 }
 
-pub(super) fn known_bug(bug: &Quirk) -> impl Serialize {
+pub(super) fn known_bug(bug: &KnownBug) -> impl Serialize {
     BugDocument {
         quirk: bug.id,
         known_bug: bug.id,

@@ -2,8 +2,8 @@
 
 use std::fmt::{self, Write as _};
 
-use releases::quirk::PATCHES;
-use releases::{QUIRKS, Release, RuleRow, RuleSet, Rules};
+use releases::known_bugs::PATCHES;
+use releases::{KNOWN_BUGS, Release, RuleRow, RuleSet, Rules};
 
 const HEAD: &str = "\
 # Differences between releases
@@ -117,7 +117,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             .filter(|(_, name)| **name == behaviour.name)
             .map(|(rule_set, _)| rule_set.name())
             .collect();
-        let bugs = QUIRKS.iter().filter(|bug| bug.field == row.full_name());
+        let bugs = KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name());
         let bug_ids: Vec<&str> = bugs
             .filter(|bug| behaviour_set_by(bug.id, row) == behaviour.name)
             .map(|bug| bug.id)
@@ -129,7 +129,7 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
             behaviour.name, behaviour.sentence
         )?;
     }
-    for bug in QUIRKS.iter().filter(|bug| bug.field == row.full_name()) {
+    for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
         if !bug.affects.is_empty() {
             let releases: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
             let (id, releases) = (bug.id, releases.join(", "));
@@ -170,7 +170,7 @@ fn rules_without_bugs(rule_set: RuleSet) -> Rules {
         .filter(|release| PATCHES.iter().all(|patch| patch.release != *release))
         .rfind(|release| release.rule_set() == rule_set);
     let mut rules = newest.expect("every line has a release").rules();
-    let bugs: Vec<&str> = rules.quirks().map(|bug| bug.id).collect();
+    let bugs: Vec<&str> = rules.active_bugs().map(|bug| bug.id).collect();
     for bug in bugs {
         rules = rules.without(bug).expect("an enabled bug is known");
     }

@@ -2,7 +2,7 @@
 
 use campaign::Accepted;
 use invariants::known_failures::findings;
-use releases::{QUIRKS, Quirk};
+use releases::{KNOWN_BUGS, KnownBug};
 
 const ALL: &str = "all";
 const NONE: &str = "none";
@@ -35,13 +35,13 @@ pub(super) fn cause(given: &str) -> Result<&'static str, String> {
     }
     let found = others().find(|name| name.eq_ignore_ascii_case(given));
     found
-        .or(Quirk::named(given).ok().map(|bug| bug.id))
+        .or(KnownBug::named(given).ok().map(|bug| bug.id))
         .ok_or_else(|| {
             let nearest = releases::nearest(
                 given,
                 findings()
                     .map(|(name, _)| name)
-                    .chain(QUIRKS.iter().map(|bug| bug.id)),
+                    .chain(KNOWN_BUGS.iter().map(|bug| bug.id)),
             );
             format!(
                 "expected `all`, `none`, or a known bug, finding or signature \

@@ -1,10 +1,10 @@
 //! The campaign that the arguments choose.
 
 use campaign::{Campaign, SeedKind};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use rehearse::upgrade::Scope;
 use releases::raft::VoterRecords;
-use releases::{Quirk, Release};
+use releases::{KnownBug, Release};
 use search::explore::{Exploration, Profile, QuorumKind, Selection};
 use search::upgrade::{Brokers, Error, Generator};
 use terminal::Diagnosis;
@@ -36,12 +36,12 @@ impl ExploreArgs {
         if self.new_only || releases.is_empty() {
             return Vec::new();
         }
-        let is_in_all = |bug: &Quirk| releases.iter().all(|release| bug.is_in(*release));
+        let is_in_all = |bug: &KnownBug| releases.iter().all(|release| bug.is_in(*release));
         let injected = self.quirks.planted.iter().copied();
         let has_delta_bugs = self.runs_paths() || self.profile == SeedKind::Faults(Profile::Limits);
         injected
             .filter(|id| has_delta_bugs || !search::DELTA_BUGS.contains(id))
-            .filter(|id| Quirk::named(id).is_ok_and(is_in_all))
+            .filter(|id| KnownBug::named(id).is_ok_and(is_in_all))
             .collect()
     }
 
@@ -126,7 +126,7 @@ impl ExploreArgs {
     }
 
     /// The bugs that are added to these releases, and removed from them.
-    fn quirks_on(&self, releases: &[Release]) -> Result<Quirks, Diagnosis> {
+    fn quirks_on(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
         for release in releases {
             self.quirks.rules_of(*release)?;
         }
@@ -151,7 +151,7 @@ impl ExploreArgs {
 pub(crate) fn exploration_of(
     profile: &SeedKind,
     releases: &[Release],
-    quirks: Quirks,
+    quirks: BugOverrides,
 ) -> Result<Exploration, Diagnosis> {
     let exploration = match profile {
         SeedKind::Recipe { recipe, .. } => Exploration::of_recipe(recipe.clone(), releases, quirks)

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use engine::describe::counted;
 use invariants::known_failures::findings;
-use releases::QUIRKS;
+use releases::KNOWN_BUGS;
 use search::{Given, Shrunk};
 use serde::Serialize;
 use serde_json::Value;
@@ -193,7 +193,7 @@ fn shrink_failure(
     search: &Shrinking<'_>,
 ) -> Result<(RunReport, Shrunk, RunReport), Diagnosis> {
     let outcome = &campaign.replay(distinct.earliest);
-    let names = QUIRKS
+    let names = KNOWN_BUGS
         .iter()
         .map(|bug| bug.id)
         .chain(findings().map(|(name, _)| name));

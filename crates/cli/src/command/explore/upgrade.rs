@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::io;
 
 use campaign::{Campaign, Ended, PathEnd, Replay, Seeds, Summary, Transition};
-use rehearse::upgrade::{Beyond, Ending, Table};
+use rehearse::upgrade::{OutcomeKind, Table, UnsupportedOperation};
 use releases::Release;
 use serde::Serialize;
 use terminal::Console;
@@ -28,11 +28,11 @@ const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
 ];
 
 fn table(summary: &Summary) -> Table {
-    let rows = std::iter::once(None).chain(Beyond::ALL.map(Some));
+    let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
     let cells = rows.flat_map(|beyond| {
-        Ending::ALL.map(|ending| {
+        OutcomeKind::ALL.map(|ending| {
             let key = (
-                beyond.map(|step| step.words().to_owned()),
+                beyond.map(|step| step.name().to_owned()),
                 ending.name().to_owned(),
             );
             (beyond, ending, summary.endings.times(&key))
@@ -285,7 +285,7 @@ pub(super) fn document<'a>(
 ) -> Document<'a> {
     let table = table(summary);
     let outcomes = table.cells().map(|(beyond, ending, count)| OutcomeCount {
-        beyond: beyond.map(Beyond::words),
+        beyond: beyond.map(UnsupportedOperation::name),
         ending: ending.name(),
         outcome: ending.label(),
         paths: count,

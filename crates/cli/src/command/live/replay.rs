@@ -8,7 +8,7 @@ use config::ServerConfig;
 use determinism::Digest;
 use engine::describe::{counted, visible};
 use engine::playback::{ExternalRun, Files, Options, ScenarioOutcome};
-use engine::run::Quirks;
+use engine::run::BugOverrides;
 use files::new_folder::{check_new_file, new_file, not_completed};
 use live::recording::{Reader, RecordedStep, RecordingError, Start};
 use node::{Ended, NodeStart};
@@ -109,7 +109,7 @@ pub(super) fn run(
 }
 
 /// The options of the command line replace those of the recording.
-fn node_start(args: &LiveArgs, given: &Quirks, start: &Start) -> Result<NodeStart, String> {
+fn node_start(args: &LiveArgs, given: &BugOverrides, start: &Start) -> Result<NodeStart, String> {
     let release = args
         .kafka
         .map_or_else(|| start.kafka.parse(), Ok)
@@ -122,7 +122,7 @@ fn node_start(args: &LiveArgs, given: &Quirks, start: &Start) -> Result<NodeStar
             .cloned()
             .collect()
     };
-    let quirks = Quirks {
+    let quirks = BugOverrides {
         with: merged(&start.with, &given.with, &given.without),
         without: merged(&start.without, &given.without, &given.with),
     };

@@ -10,7 +10,7 @@ use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::prepared::Prepared;
-use files::given::standing;
+use files::given::node_files;
 
 /// A cell of the matrix. `T` is the type of its rows.
 pub(super) struct Cell<T> {
@@ -83,7 +83,7 @@ impl CellOutcome {
             .map(|activation| activation.records.clone())
             .unwrap_or_default();
         let source = activation.map_or(SourceKind::None, |activation| activation.source);
-        let begins = standing::log(&mut node.disk, prepared.config.server())
+        let begins = node_files::log(&mut node.disk, prepared.config.server())
             .iter()
             .any(|batch| {
                 let data = batch

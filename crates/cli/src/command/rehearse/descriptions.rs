@@ -1,7 +1,9 @@
 //! Descriptions of steps and their results.
 
 use engine::describe::nodes;
-use rehearse::{CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, level_name, on, sequence};
+use rehearse::{
+    CrashPoint, PhaseOutcome, Plan, QuorumFacts, Step, describe_releases, level_name, sequence,
+};
 
 /// Describes a phase by its step. `None` is the first start.
 pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
@@ -14,7 +16,7 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
             .map(|_| format!(", without {}", nodes(&later)));
         return format!(
             "start on {}{}",
-            on(&releases.collect()),
+            describe_releases(&releases.collect()),
             without.unwrap_or_default()
         );
     };

@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use records::NodeId;
-use rehearse::diagnose::gathered;
+use rehearse::diagnose::deduplicate;
 use rehearse::verdict::VerdictReport;
 use rehearse::{
-    Audit, Availability, Ending, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
-    QuorumFacts, Rollback,
+    Audit, Availability, Loss, NodeOutcome, PartitionList, PhaseEnd, PhaseOutcome, Plan,
+    QuorumFacts, Rollback, RunGroup,
 };
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -17,7 +17,7 @@ use super::given::Given;
 use super::runner::Runs;
 use crate::builds::{Builds, JarsCaveats};
 use crate::output::{node_numbers, strings};
-use files::given::standing::{indexed_log, list, shown_batches};
+use files::given::node_files::{indexed_log, list, shown_batches};
 use files::given::subject::Subject;
 use files::json;
 use files::json::Secrets;
@@ -107,7 +107,7 @@ struct Outcome {
 }
 
 /// The runs that share one outcome.
-fn outcome(plan: &Plan, group: &Ending) -> Outcome {
+fn outcome(plan: &Plan, group: &RunGroup) -> Outcome {
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
     let phases = steps
         .zip(&group.example.phases)
@@ -135,7 +135,7 @@ fn outcome(plan: &Plan, group: &Ending) -> Outcome {
                 .collect(),
             way_back: phase.way_back.iter().map(rollback).collect(),
             rollback: phase.way_back.iter().map(rollback).collect(),
-            reasons: strings(&gathered(&phase.findings)),
+            reasons: strings(&deduplicate(&phase.findings)),
         });
     Outcome {
         seeds: group.runs.iter().map(|run| run.seed).collect(),
@@ -303,7 +303,7 @@ fn phase(subjects: &[Subject], phase: &PhaseOutcome, secrets: Secrets) -> Phase 
         },
         simulated_us: phase.took.as_micros(),
         hash: format!("{:016x}", phase.hash),
-        reasons: strings(&gathered(&phase.findings)),
+        reasons: strings(&deduplicate(&phase.findings)),
         nodes: by_node(subjects, phase, |_, node| node_summary(node)),
         log: by_node(subjects, phase, |subject, node| {
             let log = indexed_log(&node.disk, subject.server());

@@ -1,7 +1,7 @@
 //! Builds the inputs of a verdict from the arguments and the user's files.
 
 use files::collect::Unread;
-use files::given::standing::StandingFile;
+use files::given::node_files::NodeFile;
 use files::given::{EntryPointExit, Moment, NotChecked, Subject};
 use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
@@ -133,7 +133,7 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     let found = subject
         .found
         .iter()
-        .filter(|file| StandingFile::is_meta_properties(file));
+        .filter(|file| NodeFile::is_meta_properties(file));
     let files = subject.loaded.disk.files_in("");
     let now =
         files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);

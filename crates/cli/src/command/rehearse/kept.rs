@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use disk::{Disk as _, SharedFiles};
-use engine::playback::Left;
+use engine::playback::FinalNodeState;
 use records::NodeId;
-use rehearse::{Ending, Plan, PlannedNode, Rehearsal};
+use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
 use scenario::Spanned;
 use scenario::action::DiskAction;
 use scenario::{Command, Scenario, ScenarioLine, Statement};
@@ -17,7 +17,7 @@ use crate::command::run;
 use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
-use files::given::Gathered;
+use files::given::DataLocation;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError};
@@ -64,7 +64,7 @@ fn private_folder(
 pub(super) fn check_outside_data(
     option: &str,
     target: &Path,
-    gathered: &[Gathered],
+    gathered: &[DataLocation],
     plans: &[Plan],
 ) -> Result<(), Diagnosis> {
     let target = std::path::absolute(target).unwrap_or_else(|_| target.to_path_buf());
@@ -92,7 +92,7 @@ pub(super) fn check_outside_data(
 fn outcomes<'a>(
     plans: &'a [Plan],
     runs: &'a Runs,
-) -> impl Iterator<Item = (usize, &'a Plan, &'a Ending)> {
+) -> impl Iterator<Item = (usize, &'a Plan, &'a RunGroup)> {
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
@@ -126,7 +126,7 @@ fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagno
                 .expect("a rehearsal has the plan's nodes")
                 .config
                 .server();
-            let left = Left {
+            let left = FinalNodeState {
                 node: *id,
                 properties: config.lines.clone(),
                 directories: config.all_directories(),

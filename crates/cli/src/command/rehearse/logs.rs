@@ -6,7 +6,7 @@ use engine::describe;
 use engine::observer::LogBatches;
 use rehearse::PhaseOutcome;
 
-use files::given::standing::{indexed_log, shown_batches};
+use files::given::node_files::{indexed_log, shown_batches};
 use files::given::subject::Subject;
 use terminal::Console;
 

@@ -5,11 +5,11 @@ use std::io;
 use engine::describe;
 use engine::describe::visible;
 use invariants::SourceKind;
-use rehearse::diagnose::gathered;
+use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
 
 use super::{logs, tool_outputs};
-use files::given::standing::{StandingFile, files};
+use files::given::node_files::{NodeFile, files};
 use files::given::subject::Subject;
 use terminal::Console;
 use terminal::console::Tone;
@@ -60,12 +60,12 @@ fn found(console: &mut Console, subject: &Subject) -> io::Result<()> {
 }
 
 /// Lists files by folder, with a description of their content.
-fn list(console: &mut Console, files: &[&StandingFile]) -> io::Result<()> {
+fn list(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
     let mut files = files.to_vec();
     files.sort_by_key(|file| (folder(&file.name), &file.name));
     for group in files.chunk_by(|a, b| folder(&a.name) == folder(&b.name)) {
         let place = folder(&group[0].name);
-        let name = |file: &StandingFile| visible(&file.name[place.len()..]).into_owned();
+        let name = |file: &NodeFile| visible(&file.name[place.len()..]).into_owned();
         let widths = group.iter().map(|file| name(file).chars().count());
         let width = widths.max().unwrap_or(0);
         if !place.is_empty() {
@@ -111,7 +111,7 @@ fn phase(
             node(console, subject, phase, outcome)?;
         }
     }
-    for finding in gathered(&phase.findings) {
+    for finding in deduplicate(&phase.findings) {
         writeln!(console.out, "  why: {}", visible(&finding.sentence))?;
     }
     logs::print(console, subjects, before, phase)?;
@@ -219,7 +219,7 @@ fn changed_files(console: &mut Console, subject: &Subject, node: &NodeOutcome) -
         subject.server(),
         &subject.config_path,
     );
-    let changed: Vec<&StandingFile> = now
+    let changed: Vec<&NodeFile> = now
         .iter()
         .filter(|file| !subject.found.contains(file))
         .collect();

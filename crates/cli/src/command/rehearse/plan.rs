@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use config::ProcessRole;
 use node::{Advertised, NodeConfig};
 use records::NodeId;
-use rehearse::{Beat, Exchange, Plan, PlannedNode, RollOrder, StartOrder, Step};
+use rehearse::{NodeChanges, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
 use releases::{Release, Rules};
 use scenario::action::{Change, RELEASE_VERSION};
 use scenario::known_feature;
@@ -252,7 +252,7 @@ impl Steps<'_> {
         &mut self,
         releases: &[super::arguments::Assignment],
         all: &[NodeId],
-    ) -> Result<Exchange, Diagnosis> {
+    ) -> Result<NodeChanges, Diagnosis> {
         let is_named = |id: &NodeId| {
             releases
                 .iter()
@@ -261,7 +261,7 @@ impl Steps<'_> {
         let mut runs = assign(self.nodes, &self.runs, releases)?;
         runs.retain(|id, _| self.controllers.contains(id) || is_named(id));
         self.runs.extend(&runs);
-        Ok(Exchange {
+        Ok(NodeChanges {
             releases: runs,
             configs: std::mem::take(&mut self.pending_configs),
         })
@@ -282,14 +282,14 @@ impl Steps<'_> {
             let order = RollOrder::Given(configs.keys().copied().collect());
             let releases = configs.keys().map(|id| (*id, release)).collect();
             self.done
-                .push(Step::Roll(Exchange { releases, configs }, order));
+                .push(Step::Roll(NodeChanges { releases, configs }, order));
         }
     }
 
     /// Adds a restart for the configurations that no later start would apply.
     fn restart_for_configs(&mut self) {
         if !self.pending_configs.is_empty() {
-            let exchange = Exchange {
+            let exchange = NodeChanges {
                 releases: BTreeMap::new(),
                 configs: std::mem::take(&mut self.pending_configs),
             };
@@ -358,9 +358,9 @@ impl Steps<'_> {
         }
     }
 
-    fn start_order(&mut self, entries: &[Beat]) -> Result<(), Diagnosis> {
+    fn start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
         for entry in entries {
-            if let Beat::Start(id) = entry {
+            if let StartEvent::Start(id) = entry {
                 self.known(*id)?;
             }
         }

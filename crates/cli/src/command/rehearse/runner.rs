@@ -5,7 +5,7 @@ use std::time::Duration;
 use indicatif::ProgressBar;
 use records::NodeId;
 use rehearse::{
-    Inventory, LookBack, Plan, Rehearsal, RunKey, Timings, crash_points, first_leader,
+    Inventory, Plan, Rehearsal, RollbackCheck, RunKey, Timings, crash_points, first_leader,
     rehearse_against,
 };
 
@@ -145,7 +145,7 @@ impl<'a> Runner<'a> {
         self.bar
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
-        let first = until_interrupted(|| self.run_once(plan, keys[0], LookBack::Tried))?;
+        let first = until_interrupted(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
         let fewer_seeds = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
             .filter(|fewer| *fewer < keys.len() as u64);
@@ -167,7 +167,7 @@ impl<'a> Runner<'a> {
     fn fold(&self, plan: &Plan, keys: &[RunKey], results: &mut Timings) {
         for keys in keys.chunks(self.jobs.count()) {
             let runs = self.jobs.map(keys.to_vec(), |key| {
-                self.run_once(plan, key, LookBack::NotTried)
+                self.run_once(plan, key, RollbackCheck::NotTried)
             });
             runs.into_iter().flatten().for_each(|run| results.add(run));
         }
@@ -177,7 +177,7 @@ impl<'a> Runner<'a> {
         &self,
         plan: &Plan,
         RunKey { seed, crash }: RunKey,
-        rollback: LookBack,
+        rollback: RollbackCheck,
     ) -> Rehearsal {
         let run = rehearse_against(
             &Plan {

@@ -3,7 +3,7 @@
 use clap::{Arg, ArgAction, ArgMatches, Args, Command, FromArgMatches};
 use determinism::Time;
 use records::NodeId;
-use rehearse::Beat;
+use rehearse::StartEvent;
 use scenario::action::RELEASE_VERSION;
 use scenario::duration;
 
@@ -253,10 +253,10 @@ fn level(text: &str) -> Result<(String, String), String> {
     Ok((feature.to_owned(), level.to_owned()))
 }
 
-fn start_order(text: &str) -> Result<Vec<Beat>, String> {
+fn start_order(text: &str) -> Result<Vec<StartEvent>, String> {
     let parse_entry = |word: &str| match word.strip_prefix('+') {
-        Some(time) => length(time).map(Beat::Wait),
-        None => node(word).map(Beat::Start),
+        Some(time) => length(time).map(StartEvent::Wait),
+        None => node(word).map(StartEvent::Start),
     };
     text.split(',').map(parse_entry).collect()
 }

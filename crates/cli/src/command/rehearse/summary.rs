@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use engine::describe::{self, visible};
 use records::NodeId;
 
-use rehearse::diagnose::gathered;
-use rehearse::{Ending, PhaseOutcome, PhaseVerdict, Rehearsal, Timings};
+use rehearse::diagnose::deduplicate;
+use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, Timings};
 
 use super::descriptions;
 use super::given::Given;
 use super::runner::Runs;
-use files::given::standing::StandingFile;
+use files::given::node_files::NodeFile;
 use files::given::subject::Subject;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
 use terminal::console::Tone;
@@ -166,10 +166,7 @@ fn details(verdict: &Verdict) -> Vec<SummaryLine> {
         match &problem.kind {
             ProblemKind::Violation(_) if is_explained => {}
             ProblemKind::Violation(violation) => {
-                lines.push(line(
-                    Tone::Bad,
-                    visible(&invariants::standard_wording(&violation.what)),
-                ));
+                lines.push(line(Tone::Bad, visible(&violation.message())));
             }
             // The headline already names the requirement.
             ProblemKind::Unmet(_, why)
@@ -224,7 +221,7 @@ fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<Sum
     if activations.any(|activation| !activation.records.is_empty()) {
         return None;
     }
-    let has_file = |subject: &&Subject| subject.found.iter().any(StandingFile::is_legacy_file);
+    let has_file = |subject: &&Subject| subject.found.iter().any(NodeFile::is_legacy_file);
     let nodes: Vec<NodeId> = subjects
         .iter()
         .filter(has_file)
@@ -352,7 +349,7 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
         lines.push(line(Tone::Bad, text));
     }
 
-    for finding in gathered(&phase.findings) {
+    for finding in deduplicate(&phase.findings) {
         let text = format!("why: {}", visible(&finding.sentence));
         lines.push(line(Tone::Warning, text));
     }
@@ -403,7 +400,7 @@ fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) 
 
 /// If there are several kinds of outcome, lists each with its count and a way to reproduce it.
 fn outcomes(results: &Timings) -> Vec<String> {
-    let mut kinds: Vec<(&str, usize, &Ending)> = Vec::new();
+    let mut kinds: Vec<(&str, usize, &RunGroup)> = Vec::new();
     for group in &results.endings {
         let (text, count) = (describe_outcome(&group.example), group.runs.len());
         match kinds.iter_mut().find(|(known, ..)| *known == text) {

@@ -1,7 +1,7 @@
 //! A step as an option or a line of a path file states it.
 
 use records::NodeId;
-use rehearse::Beat;
+use rehearse::StartEvent;
 use releases::Release;
 use terminal::Diagnosis;
 
@@ -27,7 +27,7 @@ pub enum TypedStep {
     Kill(NodeId),
     Reformat(NodeId),
     /// Follows `--on` or `--then`.
-    StartOrder(Vec<Beat>),
+    StartOrder(Vec<StartEvent>),
     Stop(Group),
     Start(Group, Option<Release>),
     UnregisterController(NodeId),

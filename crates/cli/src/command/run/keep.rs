@@ -5,7 +5,7 @@ use std::path::{Path, absolute};
 
 use config::properties::Properties;
 use disk::Disk as _;
-use engine::playback::Left;
+use engine::playback::FinalNodeState;
 
 use super::report::RunReport;
 use files::new_folder::{Access, NewFolder, WriteError};
@@ -132,7 +132,11 @@ fn scenario(report: &RunReport, dir: &str) -> Result<(), KeepError> {
 }
 
 /// Writes the directories of a node with new names, and a `server.properties` next to them.
-pub(crate) fn write_node(left: &Left, folder: &NewFolder, node: &str) -> Result<(), WriteError> {
+pub(crate) fn write_node(
+    left: &FinalNodeState,
+    folder: &NewFolder,
+    node: &str,
+) -> Result<(), WriteError> {
     let names = names(&left.directories);
     let mut disk = left.disk.clone();
     for (directory, name) in &names {

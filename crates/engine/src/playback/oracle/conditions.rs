@@ -260,7 +260,7 @@ impl Watcher<'_> {
         let mut digest = Digest::new();
         digest.write_u64(run.observer().journal().len() as u64);
         let nodes = run.world().machines().filter_map(world::Machine::node);
-        nodes.for_each(|node| node.standing(&mut digest));
+        nodes.for_each(|node| node.digest_stable_state(&mut digest));
         let is_idle = std::mem::replace(&mut self.state_hash, digest.value()) == digest.value();
         self.comparison
             .compare(&manual, self.seed, if is_idle { 100 } else { 1 });

@@ -6,8 +6,8 @@ use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use node::broker_features;
 use quorum_controller::request::{
-    BrokerHeartbeat, BrokerRegistration, BrokerWish, ConfigResource, Endpoint, Execution,
-    FeatureUpdate, NewTopic, ResourceKind, SetConfigs, UpgradeType,
+    BrokerHeartbeat, BrokerRegistration, ConfigResource, Endpoint, Execution, FeatureUpdate,
+    NewTopic, RequestedBrokerState, ResourceKind, SetConfigs, UpgradeType,
 };
 use quorum_controller::{ControllerRequest, UpdateFeatures};
 use raft::message::{AddRaftVoterRequest, Errors, RemoveRaftVoterRequest, Request};
@@ -279,7 +279,7 @@ impl Run {
                 broker_id: broker,
                 broker_epoch: known.broker_epoch,
                 metadata_offset: node.high_watermark().unwrap_or(0),
-                wish: BrokerWish::Serve,
+                wish: RequestedBrokerState::Serve,
                 offline_log_dirs: Vec::new(),
                 cordoned_log_dirs: None,
             })

@@ -7,7 +7,7 @@ use quorum_controller::ControllerRequest;
 use quorum_controller::request::{
     AlterClientQuotas, AlterConfigs, AlterPartition, AlterPartitionForm, AlterScramCredentials,
     AlteredTopic, AssignReplicas, BrokerHeartbeat, BrokerRegistration, ConfiguredTopic,
-    CreatePartitions, CreateTopics, ElectLeaders, Endpoint, FactorChange, InSync, NewPartitions,
+    CreatePartitions, CreateTopics, ElectLeaders, Endpoint, FactorChange, IsrChange, NewPartitions,
     NewTopic, Reassign, ScramUpsertion,
 };
 use records::feature::UnstableFeatureVersions;
@@ -168,7 +168,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
     if let Some((_, epoch)) = isr.last_mut() {
         *epoch -= i64::from(is(WrongEpoch::OldReplica));
     }
-    let change = InSync {
+    let change = IsrChange {
         partition: *partition,
         leader_epoch: known
             .map_or(0, |partition| partition.leader_epoch)

@@ -125,7 +125,7 @@ const CORRECTED_SCENARIOS_OF_0_1_0: [(&str, &str); 7] = [
     // tests/reproduced/observer-of-a-silent-leader@4.4.0.json.
     (
         "simulations/findings/observer-of-a-silent-leader.scenario",
-        "node 4 is voter",
+        "node 4 is a voter",
     ),
     // The release counted the majority among the voters that the leader remembers, and so missed that it commits without a
     // majority of those in its log. Kafka's classes have the same stale voter set:

@@ -5,7 +5,7 @@ use std::cell::Cell;
 use determinism::unless_stopped;
 use kraftsim::Release;
 use kraftsim::upgrade::{Path, Scope, run};
-use simulator::explore::{Exploration, Profile, Quirks};
+use simulator::explore::{BugOverrides, Exploration, Profile};
 use simulator::run::until_stopped;
 
 thread_local! {
@@ -44,14 +44,15 @@ fn is_stopped_everywhere(name: &str, hash: impl Fn() -> u64) {
 #[test]
 fn a_seed_of_every_profile_can_be_stopped() {
     for profile in Profile::all() {
-        let exploration = Exploration::new(profile, &[Release::V4_4_0], Quirks::default()).unwrap();
+        let exploration =
+            Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default()).unwrap();
         is_stopped_everywhere(profile.name(), || exploration.seed(1).hash);
     }
 }
 
 #[test]
 fn an_upgrade_can_be_stopped() {
-    let path = Path::drawn(2, Scope::Supported);
+    let path = Path::generate(2, Scope::Supported);
     is_stopped_everywhere("upgrade", || run(&path, 7).rehearsal.hash);
 }
 

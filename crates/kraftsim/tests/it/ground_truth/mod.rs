@@ -81,11 +81,11 @@ fn seeds(quick: u8) -> std::ops::Range<u8> {
     0..std::env::var_os("KRAFTSIM_LONG").map_or(quick, |_| 200)
 }
 
-struct Dice(Rng);
+struct Sampler(Rng);
 
-impl Dice {
+impl Sampler {
     fn new(seed: u8) -> Self {
-        Dice(Rng::from_seed(seed.into()))
+        Sampler(Rng::from_seed(seed.into()))
     }
 
     fn below(&mut self, limit: usize) -> usize {
@@ -113,9 +113,9 @@ fn is_dynamic(seed: u8) -> bool {
 }
 
 /// A running cluster with about half of the entities.
-fn cluster(seed: u8, dice: &mut Dice) -> History {
+fn cluster(seed: u8, sampler: &mut Sampler) -> History {
     let settings = ["brokers 11 12", SNAPSHOTS, RETENTION];
-    let settings = settings[..=dice.below(8).min(2)].join("\n");
+    let settings = settings[..=sampler.below(8).min(2)].join("\n");
     let format = if is_dynamic(seed) {
         "format 1 2 3 initial-controllers\nformat 11 12"
     } else {
@@ -123,27 +123,27 @@ fn cluster(seed: u8, dice: &mut Dice) -> History {
     };
     let mut history = History::new(seed.into(), &settings, format);
     history.add("create-topic orders on 11 12\nrun 1s");
-    for kind in KINDS.into_iter().filter(|_| dice.below(2) == 0) {
+    for kind in KINDS.into_iter().filter(|_| sampler.below(2) == 0) {
         history.change(kind);
     }
-    dice.live(&mut history, seed);
+    sampler.live(&mut history, seed);
     history
 }
 
 #[test]
 fn a_healthy_history_is_kept_and_unknown_without_a_node() {
     for seed in seeds(16) {
-        let mut dice = Dice::new(seed);
-        let mut history = cluster(seed, &mut dice);
-        dice.live(&mut history, seed);
+        let mut sampler = Sampler::new(seed);
+        let mut history = cluster(seed, &mut sampler);
+        sampler.live(&mut history, seed);
         // This broker has no disk that could be given.
         if history.value(Kind::Broker).is_some() {
             history.change(Kind::Broker);
         }
-        history.stop_early([2, 3, 12][dice.below(3)]);
+        history.stop_early([2, 3, 12][sampler.below(3)]);
         // A change within a gap is unknown, so the node misses either a change or a run of the retention.
-        if dice.below(2) == 0 {
-            history.change(KINDS[dice.below(5)]);
+        if sampler.below(2) == 0 {
+            history.change(KINDS[sampler.below(5)]);
         } else {
             history.add("run 90s");
         }
@@ -158,21 +158,21 @@ fn a_healthy_history_is_kept_and_unknown_without_a_node() {
 fn a_kept_log_loses_no_acknowledged_change() {
     let (mut states, mut kinds) = (BTreeMap::<String, usize>::new(), BTreeSet::new());
     for seed in seeds(33) {
-        let mut dice = Dice::new(seed);
-        let mut history = cluster(seed, &mut dice);
+        let mut sampler = Sampler::new(seed);
+        let mut history = cluster(seed, &mut sampler);
         let first = history.back_up();
         history.start();
         history.change(KINDS[usize::from(seed) % KINDS.len()]);
-        dice.live(&mut history, seed);
+        sampler.live(&mut history, seed);
         history.back_up();
-        if dice.below(4) > 0 {
+        if sampler.below(4) > 0 {
             history.restore_all(first);
         }
         history.start();
-        dice.live(&mut history, seed);
+        sampler.live(&mut history, seed);
         history.back_up();
         for node in history.nodes() {
-            match dice.below(12) {
+            match sampler.below(12) {
                 0 if node <= 3 && !is_dynamic(seed) => {
                     history.add(format!("format {node} again"));
                     history.disks.insert(node, Vec::new());

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, Transition};
-use rehearse::upgrade::{STEPS, troubles};
+use rehearse::upgrade::{STEPS, fault_names};
 
 use terminal::Console;
 use terminal::console::Tone;
@@ -30,7 +30,7 @@ fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io:
                 .or_default() += 1;
         }
     }
-    let all = RELEASE_CHANGING_STEPS * (troubles().len() + 1);
+    let all = RELEASE_CHANGING_STEPS * (fault_names().len() + 1);
     let steps = STEPS[..RELEASE_CHANGING_STEPS].join(", ");
     let heading = format!(
         "reached from release (down) to release, of {all} combinations of {steps} with a fault"
@@ -63,7 +63,7 @@ fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<
     let names = STEPS.join("  ");
     let heading = format!("{:44}{names}", "fault during the step");
     print_line(console, Tone::Strong, &heading)?;
-    let faults = troubles();
+    let faults = fault_names();
     let rows = std::iter::once(None).chain(faults.iter().map(|fault| Some(fault.as_str())));
     for fault in rows {
         let cells = STEPS.iter().map(|step| {

@@ -3,7 +3,7 @@
 use config::ProcessRole;
 use files::given::Subject;
 use records::NodeId;
-use rehearse::{Exchange, Inventory, RollOrder, StartOrder, Step};
+use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
 use terminal::Diagnosis;
 
@@ -35,8 +35,8 @@ impl Steps<'_> {
         })
     }
 
-    fn exchange_of(&mut self, ids: &[NodeId], release: Option<Release>) -> Exchange {
-        let mut exchange = Exchange::default();
+    fn exchange_of(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
+        let mut exchange = NodeChanges::default();
         for id in ids {
             exchange
                 .releases

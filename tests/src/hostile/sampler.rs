@@ -1,12 +1,12 @@
 /// Makes choices from the bytes of a fuzzer. When all bytes are used, it always makes the first choice.
-pub struct Dice<'a> {
+pub struct Sampler<'a> {
     bytes: &'a [u8],
 }
 
-impl<'a> Dice<'a> {
+impl<'a> Sampler<'a> {
     /// Begins with the first byte.
     pub fn new(bytes: &'a [u8]) -> Self {
-        Dice { bytes }
+        Sampler { bytes }
     }
 
     /// A number below `end`. `end` must be at least 1.
@@ -25,7 +25,7 @@ impl<'a> Dice<'a> {
     }
 
     /// One of these values.
-    pub fn one<'t, T>(&mut self, choices: &'t [T]) -> &'t T {
+    pub fn pick<'t, T>(&mut self, choices: &'t [T]) -> &'t T {
         &choices[self.below(choices.len())]
     }
 
