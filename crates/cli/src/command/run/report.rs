@@ -174,7 +174,7 @@ impl RunReport {
     /// The cause as text: one line for each event, with its simulated time.
     pub(crate) fn cause_lines(&self) -> Vec<String> {
         let line =
-            |entry: &JournalEntry| format!("{:>12}  {}", entry.at.to_string(), self.worded(entry));
+            |entry: &JournalEntry| format!("{:>12}  {}", entry.at.to_string(), entry.description());
         self.cause.iter().map(line).collect()
     }
 
