@@ -362,8 +362,8 @@ fn the_rules_that_decide_are_the_same_for_one_job_and_for_two() {
         let line = "explore --profile tiny --kafka 4.4.0 --seeds 1..9 --no-failures --rules";
         let mut words: Vec<&str> = line.split(' ').collect();
         words.extend(["--jobs", jobs, "--coverage", file.to_str().expect("UTF-8")]);
-        let (exit, printed, printed) = kraftsim_with_warnings(&words);
-        assert_eq!(exit, Exit::Held, "{printed}");
+        let (exit, printed, stderr) = kraftsim_with_warnings(&words);
+        assert_eq!(exit, Exit::Held, "{stderr}");
         assert!(
             printed.contains("  known bug: MISSING-EPOCHS\n"),
             "{printed}"

@@ -253,9 +253,8 @@ fn a_broker_gets_the_results_of_its_requests() {
     let mut leader = Bench::leader();
     let listed = leader.ask(&api_versions(), 4).supported_features;
     let features = listed.into_iter().map(|feature| {
-        let feature =
-            theirs::broker_registration_request::Feature::default().with_name(feature.name);
-        feature
+        theirs::broker_registration_request::Feature::default()
+            .with_name(feature.name)
             .with_min_supported_version(feature.min_version)
             .with_max_supported_version(feature.max_version)
     });
