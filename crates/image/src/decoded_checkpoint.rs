@@ -17,7 +17,7 @@ use crate::{Delta, Dialect, MetadataImage, metadata_records};
 pub struct DecodedCheckpoint {
     /// The topics with their partitions, and the access control entries.
     pub bulk: MetadataImage,
-    /// The partitions, in the order of the file.
+    /// The topic id and index of each partition, in file order.
     pub partitions: Vec<(Uuid, i32)>,
     /// All other records, in order.
     pub other_records: Vec<VersionedRecord>,
@@ -54,9 +54,10 @@ impl DecodedCheckpoint {
         batches.torn().is_none().then_some(decoded)
     }
 
+    /// Returns `None` if the record shows that the checkpoint is not well-formed.
     fn add(&mut self, record: VersionedRecord) -> Option<()> {
         let topics = self.bulk.topics();
-        let is_regular = match &record.record {
+        let is_well_formed = match &record.record {
             MetadataRecord::Topic(topic) => {
                 topics.with_id(topic.topic_id).is_none() && topics.named(&topic.name).is_none()
             }
@@ -87,7 +88,7 @@ impl DecodedCheckpoint {
         {
             self.other_records.push(record);
         }
-        is_regular.then_some(())
+        is_well_formed.then_some(())
     }
 
     /// The image and its changes from the empty one; `None` if the release refuses a record.

@@ -9,7 +9,7 @@ use records::metadata::{RecordBody, USUAL_SIZE};
 pub(crate) fn of_record(version: i16, record: &(impl RecordBody + Text)) -> u64 {
     let mut bytes = Vec::with_capacity(USUAL_SIZE);
     if record.encode_as(version, &mut bytes).is_err() {
-        // Records from a log can always be encoded. This case is only for records that a caller made.
+        // Records read from a log always encode. Only a hand-built record can fail.
         bytes = record.to_text().into_bytes();
     }
     let mut digest = Digest::new();

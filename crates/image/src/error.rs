@@ -10,11 +10,9 @@ pub enum ApplyError {
     )]
     UnknownMetadataVersion {
         level: i16,
-        /// The lowest level that the release knows.
         lowest: i16,
         highest: i16,
     },
-    /// The record changes a broker that is not registered.
     #[error("cannot {action} broker {broker}: it is not registered")]
     UnknownBroker {
         action: &'static str,
@@ -37,22 +35,18 @@ pub enum ApplyError {
     #[error("a {record} names {directories} log directories for {replicas} replicas")]
     DirectoryCount {
         record: &'static str,
-        /// Number of replicas of the partition.
         replicas: usize,
-        /// Number of log directories.
         directories: usize,
     },
     #[error("no topic has the id {id}, which a {record} names")]
     UnknownTopicId { id: Uuid, record: &'static str },
     #[error("no topic is called `{name}`, which a {record} names")]
     UnknownTopic { name: String, record: &'static str },
-    /// The record changes a partition that does not exist.
     #[error("topic {topic} has no partition {partition}, which a PartitionChangeRecord names")]
     UnknownPartition { topic: Uuid, partition: i32 },
-    /// The record removes an access control entry that does not exist.
     #[error("no access control entry has the id {id}")]
     UnknownAcl { id: Uuid },
-    /// A field has a value without a meaning.
+    /// A field has an undefined value.
     #[error("{record} holds {value} in {field}, which has no meaning")]
     UnknownValue {
         record: &'static str,

@@ -9,7 +9,7 @@
 //! Reading order: [`MetadataImage`] (applying records, and the hash), [`parts`] (one file for each part), [`Dialect`]
 //! (how a release interprets records), [`Delta`] (the changes), `write` (the records of a snapshot), [`loader`]
 //! (catching up, transactions, publishing, faults), [`SnapshotGenerator`] (when to write a snapshot),
-//! [`DecodedCheckpoint`] and [`ReplayCache`] (work on given files that is done only once).
+//! [`DecodedCheckpoint`] and [`ReplayCache`] (caches for files that many nodes or runs read).
 //!
 //! ```
 //! use image::{Delta, Dialect, MetadataImage, feature_record};

@@ -1,4 +1,4 @@
-//! [`MetadataImage`].
+//! The metadata of a cluster, and how records change it.
 
 use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
@@ -50,7 +50,6 @@ impl MetadataImage {
         &self.cluster
     }
 
-    /// Topics and partitions.
     pub fn topics(&self) -> &TopicsImage {
         &self.topics
     }
@@ -67,7 +66,6 @@ impl MetadataImage {
         &self.producer_ids
     }
 
-    /// Access control entries.
     pub fn acls(&self) -> &AclsImage {
         &self.acls
     }

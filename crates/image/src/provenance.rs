@@ -33,9 +33,6 @@ impl Provenance {
 
     /// The id of a snapshot of this image, with the exclusive end offset.
     pub fn snapshot_id(&self) -> OffsetAndEpoch {
-        OffsetAndEpoch {
-            offset: self.last_contained_offset + 1,
-            epoch: self.last_contained_epoch,
-        }
+        OffsetAndEpoch::new(self.last_contained_offset + 1, self.last_contained_epoch)
     }
 }

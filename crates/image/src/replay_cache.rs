@@ -37,9 +37,9 @@ struct State {
 }
 
 /// Bytes that are compared by their address. Holding them keeps the address from being reused.
-struct SameBytes(Bytes);
+struct ByAddress(Bytes);
 
-impl PartialEq for SameBytes {
+impl PartialEq for ByAddress {
     fn eq(&self, other: &Self) -> bool {
         std::ptr::eq::<[u8]>(self.0.as_ref(), other.0.as_ref())
     }
@@ -63,12 +63,13 @@ impl ReplayCache {
         matches!(self.position, Position::Root) && self.files.find(bytes).is_some()
     }
 
-    /// The state of the listener now depends on something other than shared files.
+    /// Stops caching, because the state of the listener now depends on more than shared files.
     pub fn detach(&mut self) {
         self.position = Position::Detached;
     }
 
-    /// The number and the bytes of the first batches, if they can be one [`step`](Self::step).
+    /// The count and bytes of the leading batches that come from one shared file; `None` if there are none, or if the
+    /// listener is detached.
     pub fn shared_prefix(&self, batches: &[Batch]) -> Option<(usize, Bytes)> {
         match self.position {
             Position::Detached => None,
@@ -93,7 +94,7 @@ impl ReplayCache {
                 .cached(bytes, key, || (replay(), Position::At(Arc::default()))),
             Position::At(state) => state
                 .children
-                .get_or_compute((SameBytes(bytes.clone()), key), || {
+                .get_or_compute((ByAddress(bytes.clone()), key), || {
                     (replay(), state.child())
                 }),
         };

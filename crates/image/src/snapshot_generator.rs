@@ -45,8 +45,8 @@ pub enum SnapshotDecision {
 pub struct SnapshotGenerator {
     triggers: SnapshotTriggers,
     rules: LoaderRules,
-    bytes_since: u64,
-    last_at: Time,
+    bytes_since_snapshot: u64,
+    last_snapshot_at: Time,
     writing: bool,
     disabled: bool,
 }
@@ -58,8 +58,8 @@ impl SnapshotGenerator {
         SnapshotGenerator {
             triggers,
             rules,
-            bytes_since: 0,
-            last_at: now,
+            bytes_since_snapshot: 0,
+            last_snapshot_at: now,
             writing: false,
             disabled: false,
         }
@@ -71,9 +71,9 @@ impl SnapshotGenerator {
             self.reset(now);
             return SnapshotDecision::NotDue;
         };
-        self.bytes_since += bytes;
-        let elapsed = now - self.last_at;
-        let reason = if self.bytes_since >= self.triggers.max_bytes_between_snapshots {
+        self.bytes_since_snapshot += bytes;
+        let elapsed = now - self.last_snapshot_at;
+        let reason = if self.bytes_since_snapshot >= self.triggers.max_bytes_between_snapshots {
             SnapshotReason::Bytes
         } else if self
             .triggers
@@ -128,13 +128,13 @@ impl SnapshotGenerator {
         self.disabled = true;
     }
 
-    /// Forgets the bytes since the last snapshot (KAFKA-14300).
+    /// Resets only the byte counter, to reproduce KAFKA-14300.
     pub fn forget_bytes(&mut self) {
-        self.bytes_since = 0;
+        self.bytes_since_snapshot = 0;
     }
 
     fn reset(&mut self, now: Time) {
-        self.bytes_since = 0;
-        self.last_at = now;
+        self.bytes_since_snapshot = 0;
+        self.last_snapshot_at = now;
     }
 }

@@ -13,7 +13,7 @@ use crate::{Dialect, MetadataImage};
 pub struct UnknownMetadataVersion;
 
 impl MetadataImage {
-    /// The records of a snapshot in order. `version` is the metadata.version of the image, or its replacement (3.9).
+    /// The records of a snapshot in order. `version` is the metadata.version of the image, or the one that 3.9 assumes.
     ///
     /// Data that this version cannot represent is left out. Features, brokers, controllers, topics, partitions and
     /// access control entries are in the order of Kafka's maps, which follows from their content. All other entries
@@ -33,7 +33,9 @@ impl MetadataImage {
         if version >= dialect.features.minimum_bootstrap {
             self.features.write(version, &mut out);
         }
-        if dialect.zk_migration == ZkMigration::Supported && options.can(Capability::ZkMigration) {
+        if dialect.zk_migration == ZkMigration::Supported
+            && options.supports(Capability::ZkMigration)
+        {
             let zk_migration_state = self.features.zk_migration_state;
             let record = ZkMigrationStateRecord {
                 zk_migration_state,

@@ -9,14 +9,7 @@ use crate::Dialect;
 pub(crate) struct WriteOptions {
     features: &'static FeatureTable,
     version: MetadataVersion,
-    pub(crate) elr: EligibleLeaderReplicas,
-}
-
-/// Whether partitions are written with their eligible leader replicas.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum EligibleLeaderReplicas {
-    Written,
-    LeftOut,
+    pub(crate) writes_elr: bool,
 }
 
 impl WriteOptions {
@@ -27,19 +20,15 @@ impl WriteOptions {
             ElrInSnapshot::WithFeature => has_elr,
         };
         // Older record versions do not have these fields, even if the feature is enabled.
-        let can_carry = dialect.features.supports(version, Capability::ElrRecords);
+        let has_elr_fields = dialect.features.supports(version, Capability::ElrRecords);
         WriteOptions {
             features: dialect.features,
             version,
-            elr: if enabled && can_carry {
-                EligibleLeaderReplicas::Written
-            } else {
-                EligibleLeaderReplicas::LeftOut
-            },
+            writes_elr: enabled && has_elr_fields,
         }
     }
 
-    pub(crate) fn can(&self, capability: Capability) -> bool {
+    pub(crate) fn supports(&self, capability: Capability) -> bool {
         self.features.supports(self.version, capability)
     }
 

@@ -7,12 +7,11 @@ pub use crate::message::errors::ErrorCode;
 #[error("{reason}")]
 pub struct ApiError {
     pub error: ErrorCode,
-    /// The explanation as text.
     pub reason: String,
 }
 
 impl ApiError {
-    /// An error with an explanation in our own words.
+    /// Creates an error. The text of `reason` need not match Kafka's.
     pub fn new(error: ErrorCode, reason: impl Into<String>) -> Self {
         ApiError {
             error,

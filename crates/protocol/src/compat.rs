@@ -1,4 +1,4 @@
-//! Names of earlier releases.
+//! Aliases for names that earlier kraftsim releases exported.
 
 pub use crate::controller::{
     IsrChange as InSync, PartitionState as PartitionStanding, RequestedBrokerState as BrokerWish,

@@ -39,21 +39,16 @@ pub struct RequestId(pub u64);
 pub enum ControllerRequest {
     /// A controller registers its features and endpoints (KIP-919).
     RegisterController(ControllerRegistration),
-    /// An administrator changes finalized features.
     UpdateFeatures(UpdateFeatures),
     /// A new or restarted broker registers.
     RegisterBroker(BrokerRegistration),
-    /// An administrator removes a broker.
     UnregisterBroker(NodeId),
     /// A broker sends a heartbeat with its requested state.
     BrokerHeartbeat(BrokerHeartbeat),
-    /// An administrator creates topics.
     CreateTopics(Vec<NewTopic>),
     /// An administrator deletes topics, by name.
     DeleteTopics(Vec<String>),
-    /// An administrator changes a configuration.
     SetConfigs(SetConfigs),
-    /// An administrator requests elections.
     ElectLeaders(ElectLeaders),
     /// A leader reports its in-sync replicas.
     AlterPartition(AlterPartition),
@@ -69,23 +64,19 @@ pub enum ControllerRequest {
     },
     /// An administrator removes a controller (4.4).
     UnregisterController(NodeId),
-    /// Writes the given records without changes. Another program has made them.
+    /// Appends the given records verbatim. Only the simulator makes this request.
     WriteRecords(Vec<VersionedRecord>),
     /// Injects an unexpected exception, such as a `NullPointerException`, into the controller's event handler.
     MeetBug,
     /// The general form of [`Self::CreateTopics`], with configs and manual assignments.
     CreateConfiguredTopics(CreateTopics),
-    /// An administrator adds partitions to topics.
     CreatePartitions(CreatePartitions),
     /// The general form of [`Self::SetConfigs`], with all operations and several resources.
     AlterConfigs(AlterConfigs),
-    /// An administrator adds ACLs.
     CreateAcls(Vec<AclBinding>),
     /// An administrator removes the ACLs that match any of the filters.
     DeleteAcls(Vec<AclFilter>),
-    /// An administrator sets and removes SCRAM credentials.
     AlterScramCredentials(AlterScramCredentials),
-    /// An administrator sets and removes client quotas.
     AlterClientQuotas(AlterClientQuotas),
 }
 
@@ -139,9 +130,9 @@ pub struct ControllerRegistration {
     pub incarnation_id: Uuid,
     /// Whether the controller is ready for a migration from `ZooKeeper` (3.9).
     pub zk_migration_ready: bool,
-    /// Listeners of the controller. Their order is significant.
+    /// Listeners of the controller. The order is kept in the records.
     pub endpoints: Vec<Endpoint>,
-    /// Supported features. Their order is significant.
+    /// Supported features. The order is kept in the records.
     pub features: Vec<(String, VersionRange)>,
 }
 
@@ -184,7 +175,6 @@ impl UpgradeType {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Execution {
     Apply,
-    /// The request is only checked.
     ValidateOnly,
 }
 
@@ -193,7 +183,6 @@ pub enum Execution {
 pub struct FeatureUpdate {
     pub feature: String,
     pub level: i16,
-    /// The allowed direction of the change.
     pub upgrade_type: UpgradeType,
 }
 
@@ -226,7 +215,6 @@ pub enum ControllerResponse {
         /// The new epoch of the registration.
         epoch: i64,
     },
-    /// The reply to a heartbeat.
     Heartbeat(HeartbeatReply),
     /// The results for new topics, in the order of the request.
     TopicsCreated(Vec<CreatedTopic>),
@@ -234,16 +222,13 @@ pub enum ControllerResponse {
     TopicsDeleted(Vec<(String, Result<(), ApiError>)>),
     /// The result for one configured resource.
     Configs {
-        /// The resource from the request.
         resource: ConfigResource,
         /// The error, if the configuration did not change.
         outcome: Result<(), ApiError>,
     },
-    /// The results of elections.
     LeadersElected(PartitionOutcomes<String, ()>),
     /// The results for the partitions that a leader reported.
     PartitionsAltered(PartitionOutcomes<Uuid, PartitionState>),
-    /// The results of reassignments.
     Reassigned {
         /// The value from the request.
         replication_factor: FactorChange,
@@ -253,7 +238,6 @@ pub enum ControllerResponse {
     ReplicasAssigned(Vec<(Uuid, PartitionOutcomes<Uuid, ()>)>),
     /// A block of producer ids for a broker.
     ProducerIds {
-        /// The first id.
         first: i64,
         count: i32,
     },
@@ -277,32 +261,36 @@ pub type Outcomes<K> = Vec<(K, Result<(), ApiError>)>;
 impl ControllerResponse {
     /// The first error in a response about topics, partitions, configs, ACLs, credentials or quotas.
     pub fn first_error(&self) -> Option<&ApiError> {
-        fn first<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
+        fn find_error<K>(outcomes: &Outcomes<K>) -> Option<&ApiError> {
             outcomes
                 .iter()
                 .find_map(|(_, outcome)| outcome.as_ref().err())
         }
-        fn of_partitions<K, T>(topics: &PartitionOutcomes<K, T>) -> Option<&ApiError> {
+        fn partition_error<K, T>(topics: &PartitionOutcomes<K, T>) -> Option<&ApiError> {
             topics
                 .iter()
-                .flat_map(|(_, all)| all)
+                .flat_map(|(_, results)| results)
                 .find_map(|partition| partition.outcome.as_ref().err())
         }
         match self {
-            Self::LeadersElected(topics) | Self::Reassigned { topics, .. } => of_partitions(topics),
-            Self::PartitionsAltered(topics) => of_partitions(topics),
-            Self::ReplicasAssigned(all) => all.iter().find_map(|(_, topics)| of_partitions(topics)),
+            Self::LeadersElected(topics) | Self::Reassigned { topics, .. } => {
+                partition_error(topics)
+            }
+            Self::PartitionsAltered(topics) => partition_error(topics),
+            Self::ReplicasAssigned(results) => results
+                .iter()
+                .find_map(|(_, topics)| partition_error(topics)),
             Self::TopicsCreated(topics) => {
                 topics.iter().find_map(|topic| topic.outcome.as_ref().err())
             }
             Self::Configs { outcome, .. } => outcome.as_ref().err(),
-            Self::TopicsDeleted(all)
-            | Self::PartitionsCreated(all)
-            | Self::ScramCredentialsAltered(all) => first(all),
-            Self::ConfigsAltered(all) => first(all),
-            Self::ClientQuotasAltered(all) => first(all),
-            Self::AclsCreated(all) => all.iter().find_map(|outcome| outcome.as_ref().err()),
-            Self::AclsDeleted(all) => all.iter().find_map(|outcome| outcome.as_ref().err()),
+            Self::TopicsDeleted(results)
+            | Self::PartitionsCreated(results)
+            | Self::ScramCredentialsAltered(results) => find_error(results),
+            Self::ConfigsAltered(results) => find_error(results),
+            Self::ClientQuotasAltered(results) => find_error(results),
+            Self::AclsCreated(results) => results.iter().find_map(|outcome| outcome.as_ref().err()),
+            Self::AclsDeleted(results) => results.iter().find_map(|outcome| outcome.as_ref().err()),
             _ => None,
         }
     }
@@ -341,7 +329,6 @@ pub enum RequestError {
     Refused(#[from] ApiError),
     #[error("controller {controller} is not registered")]
     ControllerIdNotRegistered { controller: NodeId },
-    /// The request is not valid.
     #[error("the request is refused: {reason}")]
     InvalidRequest { reason: String },
     /// The operation would write too many records.

@@ -13,7 +13,7 @@ pub enum Wire {
     On,
 }
 
-/// What happens to single messages.
+/// A fault that a scenario injects into individual messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageFate {
     /// `drop …`: the message is lost.

@@ -8,7 +8,7 @@ use determinism::java::{HashTable, hash_all, hash_string};
 pub struct ListenerName(Arc<str>);
 
 impl ListenerName {
-    /// The listener with this name.
+    /// Converts `name` to upper case.
     pub fn normalised(name: &str) -> Self {
         ListenerName(name.to_uppercase().into())
     }
@@ -76,15 +76,15 @@ impl Eq for Endpoints {}
 impl Endpoints {
     /// Makes endpoints from the addresses of a record or a request, one for each listener.
     pub fn new(addresses: impl IntoIterator<Item = (ListenerName, Address)>) -> Self {
-        let mut listed: Vec<(ListenerName, Address)> = Vec::new();
+        let mut entries: Vec<(ListenerName, Address)> = Vec::new();
         for (name, address) in addresses {
-            match listed.iter_mut().find(|(other, _)| *other == name) {
-                Some((_, known)) => *known = address,
-                None => listed.push((name, address)),
+            match entries.iter_mut().find(|(other, _)| *other == name) {
+                Some((_, existing)) => *existing = address,
+                None => entries.push((name, address)),
             }
         }
-        HashTable::with_capacity(listed.len()).sort(&mut listed, |(name, _)| name.hash_code());
-        Endpoints(listed.into())
+        HashTable::with_capacity(entries.len()).sort(&mut entries, |(name, _)| name.hash_code());
+        Endpoints(entries.into())
     }
 
     /// Makes the endpoints of the local node from its configuration. Kafka uses a Scala map there, which keeps the
@@ -109,12 +109,10 @@ impl Endpoints {
         self.0.len()
     }
 
-    /// Whether there are no listeners.
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Iterates over the listeners.
     pub fn iter(&self) -> impl ExactSizeIterator<Item = (&ListenerName, &Address)> {
         self.0.iter().map(|(name, address)| (name, address))
     }

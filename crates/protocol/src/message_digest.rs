@@ -13,35 +13,35 @@ use raft_log::batch::Batch;
 use records::digest_text::{Text, tuple};
 use records::{OffsetAndEpoch, Uuid};
 
-/// Size of the batch header in bytes. It contains a CRC, which represents the records.
-const BATCH_HEADER: usize = 61;
+/// Only the header of a batch is hashed, because its CRC covers the records.
+const BATCH_HEADER_BYTES: usize = 61;
 
-pub(crate) fn of_request(request: &Request, digest: &mut Digest) {
+pub(crate) fn hash_request(request: &Request, digest: &mut Digest) {
     match request {
-        Request::Vote(vote) => of_vote(vote, digest),
-        Request::Fetch(fetch) => of_fetch(fetch, digest),
-        Request::FetchSnapshot(fetch) => of_fetch_snapshot(fetch, digest),
+        Request::Vote(vote) => hash_vote(vote, digest),
+        Request::Fetch(fetch) => hash_fetch(fetch, digest),
+        Request::FetchSnapshot(fetch) => hash_fetch_snapshot(fetch, digest),
         Request::BeginQuorumEpoch(begin) => {
-            pair(begin.leader_id, begin.leader_epoch, digest);
+            hash_pair(begin.leader_id, begin.leader_epoch, digest);
             digest.write_i64(i64::from(begin.voter_id));
-            uuid(begin.voter_directory_id, digest);
+            hash_uuid(begin.voter_directory_id, digest);
         }
         Request::EndQuorumEpoch(end) => {
-            pair(end.leader_id, end.leader_epoch, digest);
+            hash_pair(end.leader_id, end.leader_epoch, digest);
             for candidate in &end.preferred_candidates {
                 digest.write_i64(i64::from(candidate.id.0));
-                uuid(candidate.directory_id_or_zero(), digest);
+                hash_uuid(candidate.directory_id_or_zero(), digest);
             }
         }
         Request::ApiVersions => digest.write_bytes(b"ApiVersions"),
         Request::DescribeQuorum => digest.write_bytes(b"DescribeQuorum"),
-        Request::AddRaftVoter(body) => text("AddRaftVoter", body, digest),
-        Request::RemoveRaftVoter(body) => text("RemoveRaftVoter", body, digest),
-        Request::UpdateRaftVoter(body) => text("UpdateRaftVoter", body, digest),
+        Request::AddRaftVoter(body) => hash_text("AddRaftVoter", body, digest),
+        Request::RemoveRaftVoter(body) => hash_text("RemoveRaftVoter", body, digest),
+        Request::UpdateRaftVoter(body) => hash_text("UpdateRaftVoter", body, digest),
     }
 }
 
-pub(crate) fn of_response(response: &Response, digest: &mut Digest) {
+pub(crate) fn hash_response(response: &Response, digest: &mut Digest) {
     digest.write_i64(i64::from(response.top_level_error().0));
     match response {
         Response::Vote(vote) => {
@@ -49,52 +49,52 @@ pub(crate) fn of_response(response: &Response, digest: &mut Digest) {
                 digest.write_i64(
                     i64::from(partition.error_code.0) << 1 | i64::from(partition.vote_granted),
                 );
-                pair(partition.leader_id, partition.leader_epoch, digest);
+                hash_pair(partition.leader_id, partition.leader_epoch, digest);
             }
         }
-        Response::BeginQuorumEpoch(answer) | Response::EndQuorumEpoch(answer) => {
-            if let Some(partition) = &answer.partition {
+        Response::BeginQuorumEpoch(body) | Response::EndQuorumEpoch(body) => {
+            if let Some(partition) = &body.partition {
                 digest.write_i64(i64::from(partition.error_code.0));
-                pair(partition.leader_id, partition.leader_epoch, digest);
+                hash_pair(partition.leader_id, partition.leader_epoch, digest);
             }
         }
         Response::Fetch(fetch) => {
             if let Some(partition) = &fetch.partition {
-                of_fetched(partition, digest);
+                hash_fetch_partition(partition, digest);
             }
         }
         Response::FetchSnapshot(fetch) => {
             if let Some(partition) = &fetch.partition {
-                of_snapshot_chunk(partition, digest);
+                hash_snapshot_chunk(partition, digest);
             }
         }
-        Response::ApiVersions(body) => text("ApiVersions", body, digest),
-        Response::AddRaftVoter(body) => text("AddRaftVoter", body, digest),
-        Response::RemoveRaftVoter(body) => text("RemoveRaftVoter", body, digest),
-        Response::UpdateRaftVoter(body) => text("UpdateRaftVoter", body, digest),
-        Response::DescribeQuorum(body) => text("DescribeQuorum", body, digest),
+        Response::ApiVersions(body) => hash_text("ApiVersions", body, digest),
+        Response::AddRaftVoter(body) => hash_text("AddRaftVoter", body, digest),
+        Response::RemoveRaftVoter(body) => hash_text("RemoveRaftVoter", body, digest),
+        Response::UpdateRaftVoter(body) => hash_text("UpdateRaftVoter", body, digest),
+        Response::DescribeQuorum(body) => hash_text("DescribeQuorum", body, digest),
     }
 }
 
-fn of_vote(vote: &VoteRequest, digest: &mut Digest) {
-    pair(vote.voter_id, vote.replica_epoch, digest);
-    pair(vote.replica_id, vote.last_offset_epoch, digest);
+fn hash_vote(vote: &VoteRequest, digest: &mut Digest) {
+    hash_pair(vote.voter_id, vote.replica_epoch, digest);
+    hash_pair(vote.replica_id, vote.last_offset_epoch, digest);
     digest.write_i64(vote.last_offset << 1 | i64::from(vote.pre_vote));
-    uuid(vote.replica_directory_id, digest);
-    uuid(vote.voter_directory_id, digest);
+    hash_uuid(vote.replica_directory_id, digest);
+    hash_uuid(vote.voter_directory_id, digest);
 }
 
-fn of_fetch(fetch: &FetchRequest, digest: &mut Digest) {
-    pair(fetch.replica_id, fetch.current_leader_epoch, digest);
-    pair(fetch.max_wait_ms, fetch.last_fetched_epoch, digest);
+fn hash_fetch(fetch: &FetchRequest, digest: &mut Digest) {
+    hash_pair(fetch.replica_id, fetch.current_leader_epoch, digest);
+    hash_pair(fetch.max_wait_ms, fetch.last_fetched_epoch, digest);
     digest.write_i64(fetch.fetch_offset);
     digest.write_i64(fetch.high_watermark);
     digest.write_i64(i64::from(fetch.max_bytes));
-    uuid(fetch.replica_directory_id, digest);
+    hash_uuid(fetch.replica_directory_id, digest);
 }
 
-fn of_fetched(partition: &FetchPartitionResponse, digest: &mut Digest) {
-    pair(partition.leader_id, partition.leader_epoch, digest);
+fn hash_fetch_partition(partition: &FetchPartitionResponse, digest: &mut Digest) {
+    hash_pair(partition.leader_id, partition.leader_epoch, digest);
     digest.write_i64(i64::from(partition.error_code.0));
     digest.write_i64(partition.high_watermark);
     digest.write_i64(partition.log_start_offset);
@@ -102,24 +102,24 @@ fn of_fetched(partition: &FetchPartitionResponse, digest: &mut Digest) {
         digest.write_i64(diverging.end_offset);
         digest.write_i64(i64::from(diverging.epoch));
     }
-    snapshot_id(partition.snapshot_id, digest);
+    hash_snapshot_id(partition.snapshot_id, digest);
     for batch in &partition.records {
         digest.write_bytes(header(batch));
     }
 }
 
-fn of_fetch_snapshot(fetch: &FetchSnapshotRequest, digest: &mut Digest) {
-    pair(fetch.replica_id, fetch.current_leader_epoch, digest);
-    snapshot_id(Some(fetch.snapshot_id), digest);
+fn hash_fetch_snapshot(fetch: &FetchSnapshotRequest, digest: &mut Digest) {
+    hash_pair(fetch.replica_id, fetch.current_leader_epoch, digest);
+    hash_snapshot_id(Some(fetch.snapshot_id), digest);
     digest.write_i64(fetch.position);
     digest.write_i64(i64::from(fetch.max_bytes));
-    uuid(fetch.replica_directory_id, digest);
+    hash_uuid(fetch.replica_directory_id, digest);
 }
 
-fn of_snapshot_chunk(partition: &FetchSnapshotPartitionResponse, digest: &mut Digest) {
-    pair(partition.leader_id, partition.leader_epoch, digest);
+fn hash_snapshot_chunk(partition: &FetchSnapshotPartitionResponse, digest: &mut Digest) {
+    hash_pair(partition.leader_id, partition.leader_epoch, digest);
     digest.write_i64(i64::from(partition.error_code.0));
-    snapshot_id(Some(partition.snapshot_id), digest);
+    hash_snapshot_id(Some(partition.snapshot_id), digest);
     digest.write_i64(partition.size);
     digest.write_i64(partition.position);
     digest.write_bytes(&partition.unaligned_records);
@@ -127,25 +127,25 @@ fn of_snapshot_chunk(partition: &FetchSnapshotPartitionResponse, digest: &mut Di
 
 fn header(batch: &Batch) -> &[u8] {
     let bytes = batch.bytes();
-    &bytes[..BATCH_HEADER.min(bytes.len())]
+    &bytes[..BATCH_HEADER_BYTES.min(bytes.len())]
 }
 
-fn pair(high: i32, low: i32, digest: &mut Digest) {
+fn hash_pair(high: i32, low: i32, digest: &mut Digest) {
     digest.write_i64(i64::from(high) << 32 | i64::from(low.cast_unsigned()));
 }
 
-fn uuid(id: Uuid, digest: &mut Digest) {
+fn hash_uuid(id: Uuid, digest: &mut Digest) {
     digest.write_bytes(id.as_bytes());
 }
 
-fn snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
+fn hash_snapshot_id(id: Option<OffsetAndEpoch>, digest: &mut Digest) {
     let id = id.unwrap_or(OffsetAndEpoch::new(-1, -1));
     digest.write_i64(id.offset);
     digest.write_i64(i64::from(id.epoch));
 }
 
 /// Hashes a rare message in its text form.
-fn text(name: &str, body: &dyn Text, digest: &mut Digest) {
+fn hash_text(name: &str, body: &dyn Text, digest: &mut Digest) {
     tuple(name, body, &mut |token| {
         digest.write_bytes(token.as_bytes());
     });

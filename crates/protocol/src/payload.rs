@@ -16,16 +16,15 @@ use crate::message_digest;
 #[doc(hidden)]
 pub use crate::compat::ToldFeatures;
 
-/// Identifies a request among all requests of one process.
+/// Identifies a request of one process by its kind and correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum RequestId {
-    /// A request of raft, with its correlation id.
     Raft(i32),
-    /// A registration, with its own number.
+    /// A controller registration.
     Registration(u32),
-    /// A feature change of an administrator, with the administrator's number.
+    /// An admin request that reads or updates features.
     Features(u32),
-    /// Any other request of an administrator, with the administrator's number.
+    /// Any other admin request.
     Controller(u32),
 }
 
@@ -37,7 +36,6 @@ pub struct Connection(pub u64);
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Sender<'a> {
     pub node: NodeId,
-    /// The versions that the sender uses.
     pub versions: Versions<'a>,
     /// The connection for the response.
     pub connection: Connection,
@@ -65,70 +63,51 @@ pub enum Destination {
     /// The node that listens at an address. `expected` is the node that should listen there, if it is known.
     Address {
         address: Address,
-        /// The node that the sender expects.
         expected: Option<NodeId>,
     },
 }
 
-/// A message between processes.
+/// A message between processes. `number` is a correlation id: the sender of a request chooses it, and the reply repeats
+/// it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Payload {
     RaftRequest {
-        /// The sender's number for the request.
         correlation_id: i32,
         /// The request in the newest version.
         request: Request,
     },
-    /// A response to a raft request.
     RaftResponse {
-        /// The number from the request.
         correlation_id: i32,
         response: Response,
     },
     /// A controller registers.
     Registration {
-        /// The sender's number for the request.
         number: u32,
-        /// The registration data.
         registration: Box<ControllerRegistration>,
     },
     RegistrationReply {
-        /// The number from the request.
         number: u32,
         outcome: Result<ControllerResponse, RequestError>,
     },
     /// An administrator changes finalized features.
-    UpdateFeatures {
-        /// The sender's number for the request.
-        number: u32,
-        update: UpdateFeatures,
-    },
-    /// The reply to a feature change.
+    UpdateFeatures { number: u32, update: UpdateFeatures },
     UpdateFeaturesReply {
-        /// The number from the request.
         number: u32,
         outcome: Result<ControllerResponse, RequestError>,
     },
     /// A client asks for the finalized features.
-    AskForFeatures {
-        /// The sender's number for the request.
-        number: u32,
-    },
+    AskForFeatures { number: u32 },
     /// The finalized features for a client.
     Features {
-        /// The number from the request.
         number: u32,
         features: FinalizedFeatures,
     },
     /// An administrator sends any other request to the controller.
     Controller {
-        /// The sender's number for the request.
         number: u32,
         request: Box<ControllerRequest>,
     },
-    /// The reply to such a request.
     ControllerReply {
-        /// The number from the request.
         number: u32,
         outcome: Result<ControllerResponse, RequestError>,
     },
@@ -206,14 +185,14 @@ impl Payload {
                 request,
             } => {
                 digest.write_i64(i64::from(*correlation_id));
-                message_digest::of_request(request, digest);
+                message_digest::hash_request(request, digest);
             }
             Payload::RaftResponse {
                 correlation_id,
                 response,
             } => {
                 digest.write_i64(i64::from(*correlation_id));
-                message_digest::of_response(response, digest);
+                message_digest::hash_response(response, digest);
             }
             Payload::Registration {
                 number,

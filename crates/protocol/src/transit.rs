@@ -22,18 +22,16 @@ pub use reply::reply;
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[non_exhaustive]
 pub enum WireFault {
-    /// It could not be written.
     #[error("cannot be written: {0}")]
     Encode(#[from] EncodeError),
-    /// It could not be read again.
     #[error("cannot be read: {0}")]
     Decode(#[from] DecodeError),
     #[error(transparent)]
     Unmodelled(#[from] Unmodelled),
 }
 
-/// The size of a message that is not encoded.
-const SMALL_MESSAGE: u64 = 100;
+/// The size assumed for a message that is not encoded.
+const DEFAULT_SIZE_BYTES: u64 = 100;
 
 /// Encodes and decodes a message.
 ///
@@ -53,12 +51,12 @@ pub fn through_bytes(
         return Ok(payload);
     };
     let is_request = payload.request_id().is_some();
-    let carried = if is_request {
-        carry_request(api, version, number, message)
+    let converted = if is_request {
+        round_trip_request(api, version, number, message)
     } else {
-        carry_response(api, version, number, message)
+        round_trip_response(api, version, number, message)
     };
-    match carried {
+    match converted {
         Ok((number, message)) => Ok(typed(number, message)?),
         Err(WireFault::Encode(EncodeError::Unsupported(_))) if is_request => Ok(payload),
         Err(fault) => Err(fault),
@@ -77,7 +75,7 @@ fn controller_request_through_bytes(
         Payload::Controller { number, request } => (*number, (**request).clone()),
         _ => return Ok(payload),
     };
-    let carried = ControllerApi::of(&request).and_then(|api| {
+    let converted = ControllerApi::of(&request).and_then(|api| {
         let version = version_between(api.into(), sender, receiver)?;
         Some((
             api,
@@ -85,28 +83,30 @@ fn controller_request_through_bytes(
             ControllerMessage::of_request(&request, version)?,
         ))
     });
-    let Some((api, version, message)) = carried else {
+    let Some((api, version, message)) = converted else {
         return Ok(payload);
     };
-    let (_, read) = carry_request(
+    let (_, decoded) = round_trip_request(
         api.into(),
         version,
         number.cast_signed(),
         Message::Controller(message),
     )?;
-    Ok(match (payload, typed(number.cast_signed(), read)?) {
+    Ok(match (payload, typed(number.cast_signed(), decoded)?) {
         (Payload::UpdateFeatures { .. }, Payload::Controller { number, request }) => match *request
         {
             ControllerRequest::UpdateFeatures(update) => Payload::UpdateFeatures { number, update },
             _ => Payload::Controller { number, request },
         },
-        // A short form has the bytes of the general one, but its sender expects its own kind of response.
-        (sent, Payload::Controller { request: read, .. })
-            if request.general_form().as_ref() == Some(&*read) =>
-        {
-            sent
-        }
-        (_, read) => read,
+        // `CreateTopics` and `SetConfigs` decode as their general variants. Keep the original variant, since it
+        // determines the type of the response.
+        (
+            sent,
+            Payload::Controller {
+                request: decoded, ..
+            },
+        ) if request.general_form().as_ref() == Some(&*decoded) => sent,
+        (_, decoded) => decoded,
     })
 }
 
@@ -122,10 +122,10 @@ pub fn size(payload: &Payload, sender: &Rules, receiver: &Rules) -> u64 {
         };
         frame.ok()
     });
-    encoded.map_or(SMALL_MESSAGE, |frame| frame.len() as u64)
+    encoded.map_or(DEFAULT_SIZE_BYTES, |frame| frame.len() as u64)
 }
 
-/// The message in the form in which it is encoded; `None` if it does not belong to raft.
+/// The correlation id and wire message of a Raft or controller registration payload; `None` for other payloads.
 pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
     match payload {
         Payload::RaftRequest {
@@ -152,15 +152,15 @@ pub fn untyped(payload: &Payload) -> Option<(i32, Message)> {
     }
 }
 
-fn carry_request(
+fn round_trip_request(
     api: Api,
     version: i16,
     correlation_id: i32,
     message: Message,
 ) -> Result<(i32, Message), WireFault> {
     let bytes = request_frame(api, version, correlation_id, message)?.slice(SIZE_BYTES..);
-    let read = Frame::<RequestHeader>::decode(&bytes)?;
-    Ok((read.header.correlation_id, read.message))
+    let decoded = Frame::<RequestHeader>::decode(&bytes)?;
+    Ok((decoded.header.correlation_id, decoded.message))
 }
 
 /// The frame of a request of raft's client, with its size.
@@ -185,15 +185,15 @@ pub fn request_frame(
     frame.encode()
 }
 
-fn carry_response(
+fn round_trip_response(
     api: Api,
     version: i16,
     correlation_id: i32,
     message: Message,
 ) -> Result<(i32, Message), WireFault> {
     let bytes = response_frame(version, correlation_id, message)?.slice(SIZE_BYTES..);
-    let read = Frame::<ResponseHeader>::decode(api, version, &bytes)?;
-    Ok((read.header.correlation_id, read.message))
+    let decoded = Frame::<ResponseHeader>::decode(api, version, &bytes)?;
+    Ok((decoded.header.correlation_id, decoded.message))
 }
 
 /// The frame of a response in the version of its request, with its size.
@@ -214,7 +214,7 @@ pub fn response_frame(
     frame.encode(version)
 }
 
-/// Converts a decoded message for the process.
+/// Converts a wire message with the correlation id `number` to a payload.
 pub fn typed(number: i32, message: Message) -> Result<Payload, Unmodelled> {
     Ok(match message {
         Message::Controller(message) => Payload::Controller {
@@ -274,11 +274,11 @@ fn registration_response(outcome: &Result<ControllerResponse, RequestError>) -> 
 }
 
 fn outcome(response: ControllerRegistrationResponse) -> Result<ControllerResponse, RequestError> {
-    let words = response.error_message.unwrap_or_default();
+    let message = response.error_message.unwrap_or_default();
     match response.error_code {
         Errors::NONE => Ok(ControllerResponse::Done),
         Errors::NOT_CONTROLLER => Err(RequestError::NotController { active: None }),
         Errors::REQUEST_TIMED_OUT => Err(RequestError::TimedOut),
-        code => Err(RequestError::Unknown(format!("{code}: {words}"))),
+        code => Err(RequestError::Unknown(format!("{code}: {message}"))),
     }
 }

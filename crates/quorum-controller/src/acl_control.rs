@@ -15,7 +15,7 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::config::ControllerConfig;
 use crate::control_state::acl_content;
 use crate::request::{Acl, AclBinding, AclFilter, ControllerResponse};
-use crate::result::{ControllerResult, WriteFailure, bounded, refused};
+use crate::result::{ControllerResult, WriteFailure, check_record_limit, refused};
 use crate::rng::Ids;
 use crate::view::View;
 
@@ -53,7 +53,7 @@ pub(crate) fn create_acls(
                 record.id = ids.next_id(view.rules.release);
             }
             records.push(VersionedRecord::new(0, record));
-            records = bounded(records)?;
+            records = check_record_limit(records)?;
         }
         results.push(outcome);
     }
@@ -63,8 +63,8 @@ pub(crate) fn create_acls(
     ))
 }
 
-/// Replaces the codes that this release does not know.
-fn as_read<Text>(view: View<'_>, mut acl: Acl<Text>) -> Acl<Text> {
+/// Replaces each code that this release does not know with `UNKNOWN`.
+fn normalize_codes<Text>(view: View<'_>, mut acl: Acl<Text>) -> Acl<Text> {
     for (code, highest) in [
         (&mut acl.resource_type, HIGHEST_RESOURCE_TYPE),
         (&mut acl.pattern_type, PREFIXED),
@@ -93,7 +93,7 @@ fn codes<Text>(acl: &Acl<Text>) -> [i8; 4] {
 fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidRequest, text));
     let rules = AdminRules::of(view.rules.release);
-    let acl = as_read(view, acl.clone());
+    let acl = normalize_codes(view, acl.clone());
     if codes(&acl).iter().any(|code| *code <= ANY) || acl.pattern_type == MATCH {
         return invalid(
             "an ACL needs a specific resource type, pattern type, operation and permission type",
@@ -110,7 +110,7 @@ fn check_new_acl(view: View<'_>, acl: &AclBinding) -> Result<(), ApiError> {
     }
     match acl.host.split_once('/') {
         None if acl.host.is_empty() => invalid("the host is empty; `*` means all hosts"),
-        Some(_) if !view.can(Capability::CidrAcl) => Err(ApiError::new(
+        Some(_) if !view.supports(Capability::CidrAcl) => Err(ApiError::new(
             ErrorCode::UnsupportedVersion,
             "the metadata.version is too old for a CIDR block as host",
         )),
@@ -147,7 +147,7 @@ pub(crate) fn delete_acls(
     let existing = existing_acls(view);
     let (mut ids, mut seen, mut results) = (Vec::new(), BTreeSet::new(), Vec::new());
     for filter in filters {
-        let filter = as_read(view, filter.clone());
+        let filter = normalize_codes(view, filter.clone());
         if codes(&filter).contains(&UNKNOWN) {
             results.push(Err(ApiError::new(
                 ErrorCode::InvalidRequest,
@@ -205,27 +205,29 @@ fn existing_acls(view: View<'_>) -> Vec<(Uuid, AclBinding)> {
                 record.permission_type,
             ),
         );
-        (record.id, as_read(view, acl))
+        (record.id, normalize_codes(view, acl))
     })
     .collect()
 }
 
 /// `matches` in `4.4:clients/…/common/resource/ResourcePatternFilter.java` and `acl/AccessControlEntryFilter.java`.
 fn matches(filter: &AclFilter, acl: &AclBinding) -> bool {
-    let code = |wanted: i8, found: i8| wanted == ANY || wanted == found;
-    let text =
+    let code_matches = |wanted: i8, found: i8| wanted == ANY || wanted == found;
+    let text_matches =
         |wanted: &Option<String>, found: &str| wanted.as_ref().is_none_or(|wanted| wanted == found);
     let name = acl.resource_name.as_str();
     let has_pattern = match (filter.pattern_type, &filter.resource_name) {
         (MATCH, None) => true,
         (MATCH, Some(wanted)) if acl.pattern_type == LITERAL => wanted == name || name == "*",
         (MATCH, Some(wanted)) => acl.pattern_type == PREFIXED && wanted.starts_with(name),
-        (pattern_type, wanted) => code(pattern_type, acl.pattern_type) && text(wanted, name),
+        (pattern_type, wanted) => {
+            code_matches(pattern_type, acl.pattern_type) && text_matches(wanted, name)
+        }
     };
     has_pattern
-        && code(filter.resource_type, acl.resource_type)
-        && text(&filter.principal, &acl.principal)
-        && text(&filter.host, &acl.host)
-        && code(filter.operation, acl.operation)
-        && code(filter.permission_type, acl.permission_type)
+        && code_matches(filter.resource_type, acl.resource_type)
+        && text_matches(&filter.principal, &acl.principal)
+        && text_matches(&filter.host, &acl.host)
+        && code_matches(filter.operation, acl.operation)
+        && code_matches(filter.permission_type, acl.permission_type)
 }

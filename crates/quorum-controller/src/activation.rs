@@ -21,12 +21,11 @@ use crate::config::{ControllerConfig, ZkMigrationConfig};
 use crate::result::{ControllerResult, Shape};
 use crate::zk_migration;
 
-/// Whether the log counted as empty.
+/// Whether the activation considers the log empty. The test depends on the release.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LogContent {
     /// The log counted as empty, so the bootstrap records are written.
     Empty,
-    /// The log did not count as empty.
     NotEmpty,
 }
 
@@ -36,13 +35,11 @@ pub struct Activation {
     pub at: Time,
     /// The epoch in which the controller became active.
     pub epoch: i32,
-    /// Whether the log counted as empty.
     pub log: LogContent,
     /// The source of the bootstrap records; `None` if none were written.
     pub source: Option<BootstrapSource>,
     /// Number of bootstrap records that were written.
     pub bootstrap_records: usize,
-    /// All records, in order.
     pub records: Vec<VersionedRecord>,
     /// Whether all records had to be in one batch.
     pub shape: Shape,
@@ -54,7 +51,7 @@ pub struct Activation {
     pub message: String,
 }
 
-/// Why an activation fails. The process then ends.
+/// Why an activation fails. The failure is fatal.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ActivationRefusal {
     /// A transaction is open, but the current metadata.version does not support transactions.
@@ -75,7 +72,7 @@ pub enum ActivationRefusal {
     ZkMigration(String),
 }
 
-/// The input of the generator.
+/// The input of [`generate`].
 pub(crate) struct ActivationInput<'a> {
     pub(crate) now: Time,
     pub(crate) epoch: i32,
@@ -109,7 +106,7 @@ impl ActivationInput<'_> {
 pub(crate) fn generate(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
     match input.log {
         LogContent::Empty => for_empty_log(input),
-        LogContent::NotEmpty => for_log_with_content(input),
+        LogContent::NotEmpty => for_non_empty_log(input),
     }
 }
 
@@ -149,18 +146,18 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     let bootstrap = input.allowed_bootstrap()?;
     let version = bootstrap.metadata_version(input.features)?;
     let name = version_name(input.features, version);
-    let transactions = input
+    let supports_transactions = input
         .features
         .supports(version, Capability::MetadataTransactions);
     let mutants = input.mutants;
     let continues_transaction =
         input.transaction_start.is_some() && mutant!(mutants, OpenTransactionGoesOn);
-    let marked = transactions && !mutant!(mutants, BootstrapWithoutTransaction);
+    let writes_markers = supports_transactions && !mutant!(mutants, BootstrapWithoutTransaction);
     let count = bootstrap.records().len();
     let content = format!(
         "{count} bootstrap record(s) at metadata.version {name} from {}, {}",
         bootstrap.source().described(),
-        if transactions {
+        if supports_transactions {
             "in a metadata transaction"
         } else {
             "in one atomic batch"
@@ -169,7 +166,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     let mut records = Vec::with_capacity(count + 4);
     let mut message = Vec::new();
     if let Some(start) = input.transaction_start {
-        if !transactions {
+        if !supports_transactions {
             return Err(ActivationRefusal::TransactionUnsupported {
                 start,
                 version: name,
@@ -184,24 +181,24 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     } else {
         message.push(format!("the log is empty: {content}"));
     }
-    if marked && !continues_transaction {
+    if writes_markers && !continues_transaction {
         records.push(begin_record());
     }
-    let begins_at = records.len();
+    let bootstrap_start = records.len();
     records.extend_from_slice(bootstrap.records());
     if mutant!(mutants, BootstrapLacksARecord) {
         records.pop();
     }
     if mutant!(mutants, MetadataVersionIsLast) {
-        records[begins_at..].reverse();
+        records[bootstrap_start..].reverse();
     }
-    if let Some(text) = push_zk_state(input, transactions, &name, &mut records)? {
+    if let Some(text) = push_zk_state(input, supports_transactions, &name, &mut records)? {
         message.push(text);
     }
     if !mutant!(mutants, MinIsrNotWritten) {
         push_elr_config(input, &mut records);
     }
-    if marked && !mutant!(mutants, BootstrapWithoutEnd) {
+    if writes_markers && !mutant!(mutants, BootstrapWithoutEnd) {
         records.push(VersionedRecord::new(0, EndTransactionRecord::default()));
     }
     Ok(Activation {
@@ -211,7 +208,7 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
         source: Some(bootstrap.source().clone()),
         bootstrap_records: count,
         records,
-        shape: if transactions {
+        shape: if supports_transactions {
             Shape::MayBeSplit
         } else {
             Shape::Atomic
@@ -222,17 +219,17 @@ fn for_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRe
     })
 }
 
-/// 3.9 writes the state of the migration if there are transactions. Without transactions, it refuses a migration.
+/// Adds the initial ZK migration state (3.9), and returns its log message. A migration requires transactions.
 fn push_zk_state(
     input: &ActivationInput<'_>,
-    transactions: bool,
+    supports_transactions: bool,
     version: &str,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<Option<String>, ActivationRefusal> {
     match input.rules.zk_state_record {
         ZkStateRecord::Never => Ok(None),
-        ZkStateRecord::InTransaction if transactions => {
-            let (zk_migration_state, text) = zk_migration::first_state(input.config.zk_migration);
+        ZkStateRecord::InTransaction if supports_transactions => {
+            let (zk_migration_state, text) = zk_migration::initial_state(input.config.zk_migration);
             let record = ZkMigrationStateRecord {
                 zk_migration_state,
                 ..Default::default()
@@ -252,24 +249,22 @@ fn push_zk_state(
 
 /// If eligible leader replicas are enabled, `min.insync.replicas` must have the same value in the whole cluster.
 fn push_elr_config(input: &ActivationInput<'_>, records: &mut Vec<VersionedRecord>) {
+    let is_elr_enabled = input
+        .bootstrap
+        .feature_level(ELIGIBLE_LEADER_REPLICAS_VERSION)
+        > 0;
     match input.rules.elr_config_record {
-        ElrConfigRecord::Never => {}
-        ElrConfigRecord::WhenElrEnabled => {
-            if input
-                .bootstrap
-                .feature_level(ELIGIBLE_LEADER_REPLICAS_VERSION)
-                > 0
-            {
-                let record = ConfigRecord {
-                    resource_type: BROKER,
-                    resource_name: String::new(),
-                    name: "min.insync.replicas".to_owned(),
-                    value: Some(input.config.min_insync_replicas.to_string()),
-                    ..Default::default()
-                };
-                records.push(VersionedRecord::new(0, record));
-            }
+        ElrConfigRecord::WhenElrEnabled if is_elr_enabled => {
+            let record = ConfigRecord {
+                resource_type: BROKER,
+                resource_name: String::new(),
+                name: "min.insync.replicas".to_owned(),
+                value: Some(input.config.min_insync_replicas.to_string()),
+                ..Default::default()
+            };
+            records.push(VersionedRecord::new(0, record));
         }
+        ElrConfigRecord::WhenElrEnabled | ElrConfigRecord::Never => {}
     }
 }
 
@@ -283,7 +278,7 @@ fn enables_feature(record: &VersionedRecord, image: &MetadataImage) -> bool {
         && image.features().level(&feature.name) == 0
 }
 
-fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
+fn for_non_empty_log(input: &ActivationInput<'_>) -> Result<Activation, ActivationRefusal> {
     let supports = |capability| {
         input
             .current_version
@@ -328,10 +323,10 @@ fn for_log_with_content(input: &ActivationInput<'_>) -> Result<Activation, Activ
                     .unwrap_or(input.features.minimum_supported),
                 state: input.image.features().zk_migration_state(),
             };
-            let (record, words) = zk_migration::continue_migration(&context)
+            let (record, migration_message) = zk_migration::continue_migration(&context)
                 .map_err(ActivationRefusal::ZkMigration)?;
             records.extend(record);
-            message.extend(words);
+            message.extend(migration_message);
         }
     }
     Ok(Activation {

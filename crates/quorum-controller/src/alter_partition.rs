@@ -12,7 +12,7 @@ use crate::api_error::{ApiError, ErrorCode};
 use crate::bootstrap::version_name;
 use crate::broker_control::current_registration;
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::{Election, RECOVERING};
+use crate::partition_change::{Election, NO_LEADER_CHANGE, RECOVERING};
 use crate::replication_control::BrokerTransition;
 use crate::replication_control::{apply_broker_transition, change_partition};
 use crate::request::{
@@ -23,12 +23,10 @@ use crate::result::{ControllerResult, WriteFailure};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
-/// Value of `leader` in a record that does not change the leader.
-const NO_LEADER_CHANGE: i32 = -2;
-
+/// The outer error fails the whole request; the inner error fails only this partition.
 type PartitionResult<T> = Result<Result<T, ApiError>, WriteFailure>;
 
-fn refusal<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
+fn refuse<T>(error: ErrorCode, text: &str) -> Result<T, ApiError> {
     Err(ApiError::new(error, text))
 }
 
@@ -59,11 +57,11 @@ fn alter_one(
     view: View<'_>,
     request: &AlterPartition,
     topic: &AlteredTopic,
-    wanted: &IsrChange,
+    requested: &IsrChange,
     records: &mut Vec<VersionedRecord>,
 ) -> PartitionResult<PartitionState> {
     let topics = view.image().topics();
-    let (found, unknown) = match request.form {
+    let (found, unknown_topic_error) = match request.form {
         AlterPartitionForm::ByName => (
             topics.named(&topic.name),
             ErrorCode::UnknownTopicOrPartition,
@@ -71,27 +69,32 @@ fn alter_one(
         AlterPartitionForm::ById => (topics.with_id(topic.id), ErrorCode::UnknownTopicId),
     };
     let Some(topic) = found else {
-        return Ok(refusal(unknown, "there is no such topic"));
+        return Ok(refuse(unknown_topic_error, "there is no such topic"));
     };
-    let Some(partition) = topic.partition(wanted.partition) else {
+    let Some(partition) = topic.partition(requested.partition) else {
         let text = "the topic has no such partition";
-        return Ok(refusal(ErrorCode::UnknownTopicOrPartition, text));
+        return Ok(refuse(ErrorCode::UnknownTopicOrPartition, text));
     };
-    if let Err(error) = check_in_sync(view, request, partition, wanted) {
+    if let Err(error) = validate_isr_change(view, request, partition, requested) {
         return Ok(Err(error));
     }
     let tp = TopicPartition {
         topic: topic.id(),
-        partition: wanted.partition,
+        partition: requested.partition,
     };
     let is_unclean = allows_unclean_elections(view, topic.name());
-    let record = change_partition(view, tp, &|broker| view.is_in_service(broker), |change| {
-        if is_unclean {
-            change.election = Election::Unclean;
-        }
-        change.isr = wanted.isr.iter().map(|(broker, _)| *broker).collect();
-        change.recovery_state = wanted.recovery_state;
-    })?;
+    let record = change_partition(
+        view,
+        tp,
+        &|broker| view.is_broker_active(broker),
+        |change| {
+            if is_unclean {
+                change.election = Election::Unclean;
+            }
+            change.isr = requested.isr.iter().map(|(broker, _)| *broker).collect();
+            change.recovery_state = requested.recovery_state;
+        },
+    )?;
     let mut after = partition.clone();
     if let Some(record) = record {
         if let MetadataRecord::PartitionChange(change) = &record.record {
@@ -102,7 +105,7 @@ fn alter_one(
                     AlterPartitionForm::ById => ErrorCode::NewLeaderElected,
                 };
                 records.push(record);
-                return Ok(refusal(
+                return Ok(refuse(
                     error,
                     "the end of a reassignment brought another leader",
                 ));
@@ -119,38 +122,37 @@ fn alter_one(
     }))
 }
 
-fn check_in_sync(
+fn validate_isr_change(
     view: View<'_>,
     request: &AlterPartition,
     partition: &PartitionRecord,
-    wanted: &IsrChange,
+    requested: &IsrChange,
 ) -> Result<(), ApiError> {
-    let refuse = |error, text: &str| Err(ApiError::new(error, text));
-    let isr: Vec<i32> = wanted.isr.iter().map(|(broker, _)| *broker).collect();
-    let mut different = isr.clone();
-    different.sort_unstable();
-    different.dedup();
-    let is_valid_config = !isr.is_empty()
-        && different.len() == isr.len()
+    let isr: Vec<i32> = requested.isr.iter().map(|(broker, _)| *broker).collect();
+    let mut distinct = isr.clone();
+    distinct.sort_unstable();
+    distinct.dedup();
+    let is_valid_isr = !isr.is_empty()
+        && distinct.len() == isr.len()
         && isr.iter().all(|broker| partition.replicas.contains(broker));
-    let is_recovering = wanted.recovery_state == RECOVERING;
-    if wanted.leader_epoch > partition.leader_epoch
-        || wanted.partition_epoch > partition.partition_epoch
+    let is_recovering = requested.recovery_state == RECOVERING;
+    if requested.leader_epoch > partition.leader_epoch
+        || requested.partition_epoch > partition.partition_epoch
     {
         let text = "the leader knows more than this controller";
         return refuse(ErrorCode::NotController, text);
     }
-    if wanted.leader_epoch < partition.leader_epoch {
+    if requested.leader_epoch < partition.leader_epoch {
         return refuse(ErrorCode::FencedLeaderEpoch, "the leader epoch is over");
     }
     if request.broker != partition.leader {
         return refuse(ErrorCode::InvalidRequest, "another broker leads");
     }
-    if wanted.partition_epoch < partition.partition_epoch {
+    if requested.partition_epoch < partition.partition_epoch {
         let text = "the partition has changed since";
         return refuse(ErrorCode::InvalidUpdateVersion, text);
     }
-    if !is_valid_config || !isr.contains(&partition.leader) {
+    if !is_valid_isr || !isr.contains(&partition.leader) {
         let text = "these cannot be the replicas in sync";
         return refuse(ErrorCode::InvalidRequest, text);
     }
@@ -158,10 +160,10 @@ fn check_in_sync(
         let text = "a leader that recovers is alone, and has begun with it before";
         return refuse(ErrorCode::InvalidRequest, text);
     }
-    if wanted
+    if requested
         .isr
         .iter()
-        .any(|member| !can_be_in_sync(view, *member))
+        .any(|member| !is_eligible_for_isr(view, *member))
     {
         let error = match request.form {
             AlterPartitionForm::ByName => ErrorCode::OperationNotAttempted,
@@ -175,18 +177,20 @@ fn check_in_sync(
     Ok(())
 }
 
-fn can_be_in_sync(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
-    let known = view.image().cluster().broker(NodeId(broker));
-    view.is_in_service(broker)
-        && known.is_some_and(|known| epoch == -1 || known.broker_epoch == epoch)
+/// An `epoch` of -1 means that the leader did not send the broker epoch.
+fn is_eligible_for_isr(view: View<'_>, (broker, epoch): (i32, i64)) -> bool {
+    let registration = view.image().cluster().broker(NodeId(broker));
+    view.is_broker_active(broker)
+        && registration
+            .is_some_and(|registration| epoch == -1 || registration.broker_epoch == epoch)
 }
 
 pub(crate) fn assign_replicas(
     view: View<'_>,
     request: &AssignReplicas,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    if !view.can(Capability::DirectoryAssignment) {
-        let version = version_name(view.rules.features, view.known_version()?);
+    if !view.supports(Capability::DirectoryAssignment) {
+        let version = version_name(view.rules.features, view.require_metadata_version()?);
         return Err(WriteFailure::Refused(RequestError::UnsupportedVersion {
             version,
             what: "assign replicas to directories",
@@ -199,7 +203,7 @@ pub(crate) fn assign_replicas(
     let mut results = Vec::new();
     for (directory, topics) in &request.directories {
         let is_online = view.has_online_directory(request.broker, *directory);
-        let mut of_topics = Vec::new();
+        let mut topic_results = Vec::new();
         for (topic, partitions) in topics {
             let mut outcomes = Vec::new();
             for partition in partitions {
@@ -216,9 +220,9 @@ pub(crate) fn assign_replicas(
                     outcome,
                 });
             }
-            of_topics.push((*topic, outcomes));
+            topic_results.push((*topic, outcomes));
         }
-        results.push((*directory, of_topics));
+        results.push((*directory, topic_results));
     }
     HashTable::new().sort(&mut offline, |tp| view.state.hash_of(tp));
     apply_broker_transition(
@@ -241,19 +245,19 @@ fn assign_one(
     records: &mut Vec<VersionedRecord>,
 ) -> PartitionResult<()> {
     if view.image().topics().with_id(tp.topic).is_none() {
-        return Ok(refusal(ErrorCode::UnknownTopicId, "there is no such topic"));
+        return Ok(refuse(ErrorCode::UnknownTopicId, "there is no such topic"));
     }
     match view.state.partition(tp) {
-        None => Ok(refusal(
+        None => Ok(refuse(
             ErrorCode::UnknownTopicOrPartition,
             "the topic has no such partition",
         )),
-        Some(partition) if !partition.replicas.contains(&broker) => Ok(refusal(
+        Some(partition) if !partition.replicas.contains(&broker) => Ok(refuse(
             ErrorCode::NotLeaderOrFollower,
             "the broker has no replica of it",
         )),
         Some(_) => {
-            let may_lead = |id| view.is_in_service(id);
+            let may_lead = |id| view.is_broker_active(id);
             let record = change_partition(view, tp, &may_lead, |change| {
                 match view.rules.replication.eligible_leaders_at_assignment {
                     EligibleLeadersAtAssignment::Cleared => change.disable_eligible_leaders(),

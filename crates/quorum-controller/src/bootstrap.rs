@@ -25,7 +25,7 @@ pub enum BootstrapSource {
 }
 
 impl BootstrapSource {
-    /// The source as text.
+    /// Describes the source for log messages.
     pub fn described(&self) -> String {
         match self {
             BootstrapSource::LegacyFile(path) => {
@@ -77,7 +77,7 @@ pub enum BootstrapRefusal {
     #[error("no metadata.version record among the {records} bootstrap records of {source_name}")]
     NoMetadataVersion {
         source_name: String,
-        /// Number of records.
+        /// The record count.
         records: usize,
     },
     /// The release does not know the level.
@@ -100,7 +100,7 @@ pub enum BootstrapRefusal {
     },
     #[error("`inter.broker.protocol.version` is {0}, which this release does not know")]
     UnknownConfigured(String),
-    /// The rules refuse state 4 of KIP-1170. The text is the path of the legacy file.
+    /// Both checkpoints hold bootstrap records (state 4 of KIP-1170), which the rules forbid. Holds the legacy path.
     #[error("both the zero checkpoint and {0} hold bootstrap records")]
     BothFiles(String),
     /// The rules refuse to bootstrap from a default.
@@ -109,7 +109,7 @@ pub enum BootstrapRefusal {
 }
 
 impl BootstrapMetadata {
-    /// The bootstrap records of a node at its start: those of the legacy file, or a replacement. `configured` is the
+    /// The bootstrap records of a node at its start: read from the legacy file, or else a default. `configured` is the
     /// value of `inter.broker.protocol.version`, in releases that still have this setting.
     pub fn at_start(
         rules: &Rules,
@@ -176,7 +176,7 @@ impl BootstrapMetadata {
         records: Vec<VersionedRecord>,
         source: BootstrapSource,
     ) -> Result<Self, BootstrapRefusal> {
-        match level_in(&records, METADATA_VERSION) {
+        match last_feature_level(&records, METADATA_VERSION) {
             Some(level) => Ok(BootstrapMetadata {
                 records: records.into(),
                 level,
@@ -213,7 +213,6 @@ impl BootstrapMetadata {
         })
     }
 
-    /// The records, in order.
     pub fn records(&self) -> &[VersionedRecord] {
         &self.records
     }
@@ -224,11 +223,11 @@ impl BootstrapMetadata {
 
     /// The level of a feature; 0 if no record contains it.
     pub fn feature_level(&self, name: &str) -> i16 {
-        level_in(&self.records, name).unwrap_or(0)
+        last_feature_level(&self.records, name).unwrap_or(0)
     }
 }
 
-fn level_in(records: &[VersionedRecord], name: &str) -> Option<i16> {
+fn last_feature_level(records: &[VersionedRecord], name: &str) -> Option<i16> {
     records
         .iter()
         .rev()

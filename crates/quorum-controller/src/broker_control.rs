@@ -14,17 +14,17 @@ use releases::mutant;
 use releases::replication::BrokerRegistration as RegistrationRule;
 
 use crate::api_error::ErrorCode;
-use crate::heartbeats::{BrokerState, Heartbeats, Report};
+use crate::heartbeats::{BrokerState, HeartbeatFlags, Heartbeats};
 use crate::replication_control::registration_change;
 use crate::replication_control::{
-    begin_controlled_shutdown, end_old_incarnation, fence_broker, lose_directories,
-    remove_from_isrs, unfence_broker,
+    begin_controlled_shutdown, fence_broker, handle_broker_restart, handle_offline_directories,
+    unfence_broker, unregistration_records,
 };
 use crate::request::{
     BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,
     RequestedBrokerState,
 };
-use crate::result::{ControllerResult, MoreWork, WriteFailure, bounded, refused};
+use crate::result::{ControllerResult, MoreWork, WriteFailure, check_record_limit, refused};
 use crate::sessions::BrokerIdAndEpoch;
 use crate::view::View;
 
@@ -39,42 +39,43 @@ pub(crate) fn register_broker(
     kraft_version: i16,
     next_offset: Option<i64>,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-    let version = view.known_version()?;
+    let version = view.require_metadata_version()?;
     let id = registration.broker_id;
     let existing = view.image().cluster().broker(id).cloned();
-    if let Some(known) = &existing {
-        check_no_other_process(heartbeats, now, known, registration.incarnation_id)?;
+    if let Some(registered) = &existing {
+        check_duplicate_registration(heartbeats, now, registered, registration.incarnation_id)?;
     }
-    let has_directories = view.can(Capability::DirectoryAssignment);
+    let has_directories = view.supports(Capability::DirectoryAssignment);
     if has_directories {
         check_directories(view, registration).map_err(WriteFailure::Refused)?;
     }
     check_features(view, registration, version.0, kraft_version).map_err(WriteFailure::Refused)?;
-    let mut record = record_of(registration);
+    let mut record = registration_record(registration);
     if has_directories {
         record.log_dirs.clone_from(&registration.log_dirs);
     }
-    let same = existing
+    let same_incarnation = existing
         .as_ref()
-        .filter(|known| known.incarnation_id == registration.incarnation_id);
-    let is_new = same.is_none();
+        .filter(|registered| registered.incarnation_id == registration.incarnation_id);
+    let is_new = same_incarnation.is_none();
     let mut records = Vec::new();
-    if let Some(known) = same {
-        record.fenced = known.fenced;
-        record.in_controlled_shutdown = known.in_controlled_shutdown;
-        record.broker_epoch = known.broker_epoch;
+    if let Some(registered) = same_incarnation {
+        record.fenced = registered.fenced;
+        record.in_controlled_shutdown = registered.in_controlled_shutdown;
+        record.broker_epoch = registered.broker_epoch;
     }
     let rule = view.rules.replication.broker_registration;
     if is_new || rule != RegistrationRule::FinalizedFeatures {
-        let known_epoch = existing.as_ref().map(|known| known.broker_epoch);
-        let was_clean = known_epoch.is_some() && known_epoch == registration.previous_epoch;
-        let ends_old = match rule {
+        let registered_epoch = existing.as_ref().map(|registered| registered.broker_epoch);
+        let was_clean =
+            registered_epoch.is_some() && registered_epoch == registration.previous_epoch;
+        let is_restart = match rule {
             RegistrationRule::NamedFinalizedFeatures => false,
             RegistrationRule::NamedFeatures => !was_clean,
             RegistrationRule::FinalizedFeatures => true,
         };
-        if ends_old {
-            end_old_incarnation(view, id, was_clean, &mut records)?;
+        if is_restart {
+            handle_broker_restart(view, id, was_clean, &mut records)?;
         }
         record.broker_epoch = next_offset
             .ok_or_else(|| WriteFailure::Unexpected("the next offset is not known".to_owned()))?;
@@ -93,21 +94,21 @@ pub(crate) fn register_broker(
 }
 
 /// As long as a broker sends heartbeats, another process cannot register with its id.
-fn check_no_other_process(
+fn check_duplicate_registration(
     heartbeats: &Heartbeats,
     now: Time,
-    known: &RegisterBrokerRecord,
+    registered: &RegisterBrokerRecord,
     incarnation: Uuid,
 ) -> Result<(), WriteFailure> {
     let session = BrokerIdAndEpoch {
-        id: NodeId(known.broker_id),
-        epoch: known.broker_epoch,
+        id: NodeId(registered.broker_id),
+        epoch: registered.broker_epoch,
     };
     let has_session = heartbeats.has_valid_session(now, session);
-    if has_session && known.incarnation_id != incarnation {
+    if has_session && registered.incarnation_id != incarnation {
         let text = format!(
             "another process is registered as broker {}",
-            known.broker_id
+            registered.broker_id
         );
         return Err(refused(ErrorCode::DuplicateBrokerRegistration, text));
     }
@@ -145,24 +146,24 @@ fn check_features(
     kraft_version: i16,
 ) -> Result<(), RequestError> {
     let levels = view.image().features().levels();
-    let own = [
+    let core_features = [
         (METADATA_VERSION, metadata_version),
         (KRAFT_VERSION, kraft_version),
     ];
     let rule = view.rules.replication.broker_registration;
-    let named = registration.features.iter().map(|(name, _)| name.as_str());
+    let feature_names = registration.features.iter().map(|(name, _)| name.as_str());
     if mutant!(view.rules, NewerBrokerRefused)
-        && let Some(name) = named
+        && let Some(name) = feature_names
             .clone()
             .find(|name| *name != METADATA_VERSION && view.rules.features.feature(name).is_none())
     {
         let reason = format!("the feature {name} is not known");
         return Err(RequestError::InvalidRegistration { reason });
     }
-    let unfinalized = named
+    let unfinalized = feature_names
         .filter(|name| rule == RegistrationRule::NamedFeatures && *name != METADATA_VERSION)
         .map(|name| (name, view.image().features().level(name)));
-    for (name, level) in levels.chain(own).chain(unfinalized) {
+    for (name, level) in levels.chain(core_features).chain(unfinalized) {
         let supported = registration
             .features
             .iter()
@@ -191,12 +192,12 @@ pub(crate) fn unregister_broker(
     view: View<'_>,
     broker: NodeId,
 ) -> Result<ControllerResult, WriteFailure> {
-    let Some(known) = view.image().cluster().broker(broker) else {
+    let Some(registered) = view.image().cluster().broker(broker) else {
         let text = format!("broker {broker} is not registered");
         return Err(refused(ErrorCode::BrokerIdNotRegistered, text));
     };
-    let records = remove_from_isrs(view, broker, known.broker_epoch)?;
-    Ok(ControllerResult::splittable(bounded(records)?))
+    let records = unregistration_records(view, broker, registered.broker_epoch)?;
+    Ok(ControllerResult::splittable(check_record_limit(records)?))
 }
 
 /// The registration to which a request of a broker refers.
@@ -208,11 +209,11 @@ pub(crate) fn current_registration(
     let stale = |text| refused(ErrorCode::StaleBrokerEpoch, text);
     match view.image().cluster().broker(broker) {
         None => Err(stale(format!("broker {broker} is not registered"))),
-        Some(known) if known.broker_epoch != epoch => Err(stale(format!(
+        Some(registered) if registered.broker_epoch != epoch => Err(stale(format!(
             "broker {broker} is at epoch {}, not {epoch}",
-            known.broker_epoch
+            registered.broker_epoch
         ))),
-        Some(known) => Ok(known),
+        Some(registered) => Ok(registered),
     }
 }
 
@@ -223,7 +224,7 @@ pub(crate) fn process_heartbeat(
     heartbeat: &BrokerHeartbeat,
 ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
     let id = heartbeat.broker_id;
-    let known = current_registration(view, id, heartbeat.broker_epoch)?.clone();
+    let registered = current_registration(view, id, heartbeat.broker_epoch)?.clone();
     let registered_at = view.state.registration_offsets.get(&id);
     let is_caught_up = registered_at.is_some_and(|at| heartbeat.metadata_offset >= *at);
     let (wants_fence, wants_shutdown) = match heartbeat.wish {
@@ -232,14 +233,14 @@ pub(crate) fn process_heartbeat(
         RequestedBrokerState::ShutDown => (false, true),
         RequestedBrokerState::FenceAndShutDown => (true, true),
     };
-    let report = Report {
+    let flags = HeartbeatFlags {
         wants_fence,
         wants_shutdown,
         is_caught_up,
     };
     let leads = view.state.in_sync.leads(id.0);
     let (current, next) = heartbeats
-        .next_state(id, report, leads)
+        .next_state(id, flags, leads)
         .ok_or_else(|| WriteFailure::Unexpected(format!("broker {id} has no heartbeats")))?;
     let mut records = Vec::new();
     if current != next {
@@ -248,19 +249,22 @@ pub(crate) fn process_heartbeat(
                 fence_broker(view, id, &mut records)?;
             }
             BrokerState::Unfenced => {
-                unfence_broker(view, id, known.broker_epoch, &mut records)?;
+                unfence_broker(view, id, registered.broker_epoch, &mut records)?;
             }
             BrokerState::ControlledShutdown => {
-                begin_controlled_shutdown(view, &known, &mut records)?;
+                begin_controlled_shutdown(view, &registered, &mut records)?;
             }
         }
     }
     heartbeats.touch(now, id, next.is_fenced(), heartbeat.metadata_offset);
-    if view.can(Capability::DirectoryAssignment) {
-        lose_directories(view, &known, &heartbeat.offline_log_dirs, &mut records)?;
+    if view.supports(Capability::DirectoryAssignment) {
+        handle_offline_directories(view, &registered, &heartbeat.offline_log_dirs, &mut records)?;
     }
-    if view.can(Capability::CordonedLogDirs) {
-        records.extend(cordon(&known, heartbeat.cordoned_log_dirs.as_deref()));
+    if view.supports(Capability::CordonedLogDirs) {
+        records.extend(cordon_record(
+            &registered,
+            heartbeat.cordoned_log_dirs.as_deref(),
+        ));
     }
     let reply = HeartbeatReply {
         is_caught_up,
@@ -284,8 +288,8 @@ pub(crate) fn fence_one_stale_broker(
     let Some((id, epoch)) = heartbeats.take_expired(now) else {
         return Ok((records, MoreWork::No));
     };
-    let known = view.image().cluster().broker(id);
-    let current = known.map(|known| known.broker_epoch);
+    let registered = view.image().cluster().broker(id);
+    let current = registered.map(|registered| registered.broker_epoch);
     match (current, epoch) {
         (None, Some(_)) => {
             heartbeats.remove(id);
@@ -326,20 +330,23 @@ pub(crate) fn allocate_producer_ids(
 }
 
 /// The record for the cordoned log directories of a broker, if they changed.
-fn cordon(known: &RegisterBrokerRecord, cordoned: Option<&[Uuid]>) -> Option<VersionedRecord> {
+fn cordon_record(
+    registered: &RegisterBrokerRecord,
+    cordoned: Option<&[Uuid]>,
+) -> Option<VersionedRecord> {
     let cordoned = cordoned?;
     let set = |ids: &[Uuid]| ids.iter().copied().collect::<BTreeSet<_>>();
-    let is_known = known.cordoned_log_dirs.as_deref().map(set) == Some(set(cordoned));
-    (!is_known).then(|| {
+    let is_unchanged = registered.cordoned_log_dirs.as_deref().map(set) == Some(set(cordoned));
+    (!is_unchanged).then(|| {
         let record = BrokerRegistrationChangeRecord {
             cordoned_log_dirs: Some(cordoned.to_vec()),
-            ..registration_change(NodeId(known.broker_id), known.broker_epoch)
+            ..registration_change(NodeId(registered.broker_id), registered.broker_epoch)
         };
         VersionedRecord::new(3, record)
     })
 }
 
-fn record_of(registration: &BrokerRegistration) -> RegisterBrokerRecord {
+fn registration_record(registration: &BrokerRegistration) -> RegisterBrokerRecord {
     RegisterBrokerRecord {
         broker_id: registration.broker_id.0,
         incarnation_id: registration.incarnation_id,

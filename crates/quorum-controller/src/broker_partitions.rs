@@ -24,7 +24,7 @@ records::digest_text! { TopicPartition { topic, partition } }
 /// This bit is set in the number of a partition that the broker leads (`BrokersToIsrs.LEADER_FLAG`).
 const LEADER_FLAG: i32 = i32::MIN;
 
-/// Numbers of partitions, possibly with [`LEADER_FLAG`].
+/// Partition indexes, each possibly with [`LEADER_FLAG`].
 type Partitions = Arc<[i32]>;
 
 /// The partitions of each broker, grouped by topic. Within a topic they are in the order of insertion.
@@ -75,8 +75,8 @@ impl IndexedReplicas<'_> {
         replicas
     }
 
-    /// The number of the partition in the list of this replica.
-    fn number(self, partition: i32, replica: i32) -> i32 {
+    /// The partition index, with [`LEADER_FLAG`] set if `replica` is the leader.
+    fn encode(self, partition: i32, replica: i32) -> i32 {
         if self.leader == Leader::Is(replica) {
             partition | LEADER_FLAG
         } else {
@@ -86,18 +86,18 @@ impl IndexedReplicas<'_> {
 }
 
 impl BrokerPartitions {
-    /// The index after an [`update`](Self::update) for each of these new partitions, without the data for a revert to a state in between.
-    pub(crate) fn of_new<'a>(
+    /// Builds the index in bulk, as repeated calls of [`update`](Self::update) would, but without undo history.
+    pub(crate) fn from_partitions<'a>(
         partitions: impl Iterator<Item = (TopicPartition, IndexedReplicas<'a>)>,
     ) -> Self {
         // Filling one table at a time avoids a cache miss for each replica.
         let mut brokers: BTreeMap<i32, Vec<(TopicPartition, i32)>> = BTreeMap::new();
-        for (tp, holders) in partitions {
-            for broker in holders.sorted() {
+        for (tp, replicas) in partitions {
+            for broker in replicas.sorted() {
                 brokers
                     .entry(broker)
                     .or_default()
-                    .push((tp, holders.number(tp.partition, broker)));
+                    .push((tp, replicas.encode(tp.partition, broker)));
             }
         }
         let mut index = BrokerPartitions::default();
@@ -122,24 +122,25 @@ impl BrokerPartitions {
         }
         let (old, new) = (before.sorted(), after.sorted());
         let (mut old, mut new) = (old.into_iter().peekable(), new.into_iter().peekable());
-        let number = |holders: IndexedReplicas<'_>, replica| holders.number(tp.partition, replica);
+        let encode =
+            |replicas: IndexedReplicas<'_>, replica| replicas.encode(tp.partition, replica);
         loop {
             match (old.peek().copied(), new.peek().copied()) {
                 (None, None) => return Ok(()),
                 (Some(removed), added) if added.is_none_or(|added| removed < added) => {
-                    self.remove(removed, tp, number(before, removed))?;
+                    self.remove(removed, tp, encode(before, removed))?;
                     old.next();
                 }
                 (Some(kept), Some(added)) if kept == added => {
-                    let (old_number, new_number) = (number(before, kept), number(after, kept));
-                    if old_number != new_number {
-                        self.change(kept, tp, old_number, new_number)?;
+                    let (old_entry, new_entry) = (encode(before, kept), encode(after, kept));
+                    if old_entry != new_entry {
+                        self.change(kept, tp, old_entry, new_entry)?;
                     }
                     old.next();
                     new.next();
                 }
                 (_, Some(added)) => {
-                    self.add(added, tp, number(after, added));
+                    self.add(added, tp, encode(after, added));
                     new.next();
                 }
                 (Some(_), None) => unreachable!("what goes while nothing comes is removed above"),
@@ -171,15 +172,15 @@ impl BrokerPartitions {
         &mut self,
         broker: i32,
         tp: TopicPartition,
-        old_number: i32,
-        new_number: i32,
+        old_entry: i32,
+        new_entry: i32,
     ) -> Result<(), MissingEntry> {
         let missing = MissingEntry { broker, tp };
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let indexed = topics.get(&tp.topic).ok_or(missing)?;
         let changed = indexed.iter().map(|indexed| {
-            if *indexed == old_number {
-                new_number
+            if *indexed == old_entry {
+                new_entry
             } else {
                 *indexed
             }
@@ -194,19 +195,19 @@ impl BrokerPartitions {
         let topics = self.by_broker.get_mut(&broker).ok_or(missing)?;
         let indexed = topics.get(&tp.topic).ok_or(missing)?;
         let length = indexed.len();
-        let mut left: Vec<i32> = indexed
+        let mut remaining: Vec<i32> = indexed
             .iter()
             .copied()
             .filter(|entry| *entry != number)
             .collect();
-        if left.len() == length {
+        if remaining.len() == length {
             return Err(missing);
         }
         if length > 1 {
             // Kafka fills an array that is shorter by one. If a number is in the old array twice, the last element of
             // the new array stays 0.
-            left.resize(length - 1, 0);
-            topics.insert(tp.topic, left.into());
+            remaining.resize(length - 1, 0);
+            topics.insert(tp.topic, remaining.into());
             return Ok(());
         }
         topics.remove(&tp.topic);
@@ -224,31 +225,30 @@ impl BrokerPartitions {
     }
 
     /// The partitions of a broker, in Kafka's order.
-    pub(crate) fn of(&self, broker: i32) -> Vec<TopicPartition> {
+    pub(crate) fn partitions(&self, broker: i32) -> Vec<TopicPartition> {
         let Some(topics) = self.by_broker.get(&broker) else {
             return Vec::new();
         };
-        let mut all = Vec::new();
+        let mut partitions = Vec::new();
         for (topic, indexed) in topics.in_order() {
-            all.extend(indexed.iter().map(|number| TopicPartition {
+            partitions.extend(indexed.iter().map(|number| TopicPartition {
                 topic: *topic,
                 partition: number & !LEADER_FLAG,
             }));
         }
-        all
+        partitions
     }
 
     /// The partitions without a leader, in Kafka's order.
-    pub(crate) fn without_leader(&self) -> Vec<TopicPartition> {
-        self.of(NO_LEADER)
+    pub(crate) fn leaderless_partitions(&self) -> Vec<TopicPartition> {
+        self.partitions(NO_LEADER)
     }
 
-    /// Whether there are partitions without a leader.
-    pub(crate) fn some_are_without_leader(&self) -> bool {
+    pub(crate) fn has_leaderless_partitions(&self) -> bool {
         self.leads(NO_LEADER)
     }
 
-    /// Whether a broker leads a partition.
+    /// Whether the broker leads any partition.
     pub(crate) fn leads(&self, broker: i32) -> bool {
         let topics = self.by_broker.get(&broker);
         topics.is_some_and(|topics| {
@@ -278,22 +278,22 @@ mod tests {
     }
 
     #[test]
-    fn a_partition_without_a_leader_is_held_under_none() {
+    fn a_leaderless_partition_is_indexed_under_no_leader() {
         let mut index = BrokerPartitions::default();
         let led = IndexedReplicas {
             replicas: &[12, 11],
             leader: Leader::Is(12),
         };
-        let lost = IndexedReplicas {
+        let leaderless = IndexedReplicas {
             replicas: &[11],
             leader: Leader::Is(NO_LEADER),
         };
         index.update(tp(1, 0), IndexedReplicas::NONE, led).unwrap();
-        assert!(index.leads(12) && !index.leads(11) && !index.some_are_without_leader());
-        index.update(tp(1, 0), led, lost).unwrap();
-        assert!(!index.leads(12) && index.of(12).is_empty());
-        assert_eq!(index.without_leader(), [tp(1, 0)]);
-        assert_eq!(index.of(11), [tp(1, 0)]);
+        assert!(index.leads(12) && !index.leads(11) && !index.has_leaderless_partitions());
+        index.update(tp(1, 0), led, leaderless).unwrap();
+        assert!(!index.leads(12) && index.partitions(12).is_empty());
+        assert_eq!(index.leaderless_partitions(), [tp(1, 0)]);
+        assert_eq!(index.partitions(11), [tp(1, 0)]);
     }
 
     /// The array `newPartitions` in `BrokersToIsrs.remove` (4.4) has one element less than the old array.
@@ -307,7 +307,7 @@ mod tests {
         index
             .update(tp(1, 5), IndexedReplicas::NONE, twice)
             .unwrap();
-        assert_eq!(index.of(11), [tp(1, 5), tp(1, 5)]);
+        assert_eq!(index.partitions(11), [tp(1, 5), tp(1, 5)]);
         let missing = MissingEntry {
             broker: 11,
             tp: tp(1, 5),
@@ -317,24 +317,24 @@ mod tests {
             Err(missing),
             "the second time, partition 0 stands there"
         );
-        assert_eq!(index.of(11), [tp(1, 0)]);
+        assert_eq!(index.partitions(11), [tp(1, 0)]);
     }
 
     type Model = BTreeMap<(u8, i32), (Vec<i32>, i32)>;
 
     fn check(index: &BrokerPartitions, model: &Model) {
         for broker in -1..4 {
-            let mut wanted: Vec<TopicPartition> = model
+            let mut expected: Vec<TopicPartition> = model
                 .iter()
                 .filter(|(_, (isr, leader))| {
                     isr.contains(&broker) || (broker == *leader && broker == NO_LEADER)
                 })
                 .map(|((number, partition), _)| tp(*number, *partition))
                 .collect();
-            let mut found = index.of(broker);
+            let mut found = index.partitions(broker);
             found.sort_unstable();
-            wanted.sort_unstable();
-            assert_eq!(found, wanted);
+            expected.sort_unstable();
+            assert_eq!(found, expected);
             let leads = model.values().any(|(_, leader)| *leader == broker);
             assert_eq!(index.leads(broker), leads);
         }

@@ -20,9 +20,7 @@ pub(crate) fn register_controller(
     registration: &ControllerRegistration,
 ) -> Result<ControllerResult, WriteFailure> {
     let features = view.rules.features;
-    let version = view
-        .metadata_version()
-        .ok_or_else(|| WriteFailure::Unexpected("the metadata.version is not known".to_owned()))?;
+    let version = view.require_metadata_version()?;
     if !features.supports(version, Capability::ControllerRegistration) {
         return Err(WriteFailure::Refused(RequestError::UnsupportedVersion {
             version: version_name(features, version),
@@ -68,12 +66,11 @@ pub(crate) fn register_controller(
     {
         record.features.clone_from(&previous.features);
     }
-    Ok(ControllerResult::atomic(vec![VersionedRecord::new(
-        0, record,
-    )]))
+    let record = VersionedRecord::new(0, record);
+    Ok(ControllerResult::atomic(vec![record]))
 }
 
-/// The active controller first checks whether the request means itself (`4.4:…/controller/QuorumController.java`).
+/// The active controller refuses to unregister itself (`4.4:…/controller/QuorumController.java`).
 pub(crate) fn unregister_controller(
     view: View<'_>,
     controller: NodeId,
@@ -84,9 +81,7 @@ pub(crate) fn unregister_controller(
         let reason = "the active controller cannot unregister itself".to_owned();
         return refused(RequestError::InvalidRequest { reason });
     }
-    let version = view
-        .metadata_version()
-        .ok_or_else(|| WriteFailure::Unexpected("the metadata.version is not known".to_owned()))?;
+    let version = view.require_metadata_version()?;
     if !features.supports(version, Capability::ControllerUnregistration) {
         return refused(RequestError::UnsupportedVersion {
             version: version_name(features, version),
@@ -100,7 +95,6 @@ pub(crate) fn unregister_controller(
         controller_id: controller.0,
         ..Default::default()
     };
-    Ok(ControllerResult::atomic(vec![VersionedRecord::new(
-        0, record,
-    )]))
+    let record = VersionedRecord::new(0, record);
+    Ok(ControllerResult::atomic(vec![record]))
 }

@@ -1,4 +1,4 @@
-//! Names of earlier releases.
+//! Aliases for names that earlier kraftsim releases exported.
 
 use crate::{Controller, ControllerRng, FatalFault};
 

@@ -31,7 +31,7 @@ pub enum BackgroundWork {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerConfig {
     pub node_id: NodeId,
-    /// The listener id of the controller.
+    /// Identifies the controller among the listeners of the Raft client.
     pub listener: ListenerId,
     /// The controllers in `controller.quorum.voters` or in the bootstrap servers.
     pub quorum_node_ids: Vec<NodeId>,
@@ -48,7 +48,6 @@ pub struct ControllerConfig {
     pub unstable_feature_versions: UnstableFeatureVersions,
     /// `zookeeper.metadata.migration.enable`.
     pub zk_migration: ZkMigrationConfig,
-    /// The periodic work that the controller does.
     pub background_work: BackgroundWork,
     /// The effect of a [`crate::FatalFault`]. In a server, the process ends. In Kafka's own tests, the fault handler
     /// only records the fault, and the controller's thread continues.
@@ -61,7 +60,7 @@ pub struct ControllerConfig {
     pub default_replication_factor: i32,
     /// `num.partitions`.
     pub default_partitions: i32,
-    /// The lines of the server's configuration. Topics inherit some of them.
+    /// The static server properties, some of which provide topic defaults.
     pub static_config: BTreeMap<String, String>,
 }
 
@@ -69,7 +68,7 @@ impl ControllerConfig {
     /// Maximum number of records in one append (`QuorumController.DEFAULT_MAX_RECORDS_PER_BATCH`).
     pub const MAX_RECORDS_PER_BATCH: usize = 10_000;
 
-    /// Kafka's defaults for the other fields.
+    /// Creates a configuration with Kafka's defaults.
     pub fn new(node_id: NodeId, listener: ListenerId, quorum_node_ids: Vec<NodeId>) -> Self {
         ControllerConfig {
             node_id,

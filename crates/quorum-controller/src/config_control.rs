@@ -17,7 +17,7 @@ use crate::request::{
     AlterConfigs, ConfigChange, ConfigOperation, ConfigResource, ControllerResponse, ResourceKind,
     SetConfigs,
 };
-use crate::result::{ControllerResult, WriteFailure, bounded, without_duplicates};
+use crate::result::{ControllerResult, WriteFailure, check_record_limit, without_duplicates};
 use crate::topic_config::{check_topic_name, file_config, is_valid_config};
 use crate::view::View;
 
@@ -35,12 +35,11 @@ pub(crate) fn set_configs(
     let values = values
         .map(|(key, value)| (key.as_str(), Some(value.clone())))
         .collect();
-    let (records, outcome) = match existing_resource_records(view, &resource, &values) {
+    let (mut records, outcome) = match existing_resource_records(view, &resource, &values) {
         Ok(records) => (records, Ok(())),
         Err(error) => (Vec::new(), Err(error)),
     };
-    let mut records = records;
-    records.extend(elr_to_clear(view, &records));
+    records.extend(clear_elr_records(view, &records));
     (
         ControllerResult::atomic(records),
         ControllerResponse::Configs { resource, outcome },
@@ -61,9 +60,9 @@ pub(crate) fn alter_configs(
             .and_then(|values| existing_resource_records(view, resource, &values));
         results.push((resource.clone(), outcome.map(|new| records.extend(new))));
     }
-    records.extend(elr_to_clear(view, &records));
+    records.extend(clear_elr_records(view, &records));
     Ok((
-        ControllerResult::executed(bounded(records)?, request.execution),
+        ControllerResult::for_execution(check_record_limit(records)?, request.execution),
         ControllerResponse::ConfigsAltered(results),
     ))
 }
@@ -126,15 +125,15 @@ fn list_default(view: View<'_>, kind: ResourceKind, key: &str) -> Option<&'stati
     }
 }
 
-/// Appends or subtracts items. As in Kafka, blanks are part of an item.
+/// Appends or subtracts items. As in Kafka, whitespace is part of an item.
 fn changed_list(current: &str, operation: ConfigOperation, operand: &str) -> String {
     let mut items: Vec<&str> = current.split(',').filter(|item| !item.is_empty()).collect();
     // Java's `split` drops empty items at the end, unless the whole text is empty.
     let trimmed = operand.trim_end_matches(',');
-    let given = trimmed
+    let operands = trimmed
         .split(',')
         .filter(|_| operand.is_empty() || !trimmed.is_empty());
-    for item in given {
+    for item in operands {
         match (
             operation,
             items.iter().position(|existing| *existing == item),
@@ -171,7 +170,7 @@ pub(crate) fn new_topic_records(
         .map(|(key, value)| (key.as_str(), value.clone()));
     let values = JavaMap::of(HashTable::new(), values).into_ordered();
     let mut records = config_records(view, &resource, &values)?;
-    records.extend(elr_to_clear(view, &records));
+    records.extend(clear_elr_records(view, &records));
     Ok(records)
 }
 
@@ -196,18 +195,18 @@ fn config_records(
     let ConfigResource { kind, name } = resource;
     let resource_type = *kind as i8;
     let configs = view.image().configs();
-    let mut wanted: BTreeMap<&str, &str> = configs.of(resource_type, name).collect();
+    let mut new_configs: BTreeMap<&str, &str> = configs.of(resource_type, name).collect();
     let mut records = Vec::new();
     for (key, value) in values {
         // For a node, even an unchanged value is written, so that the node reads it again (KAFKA-14136).
-        let is_same = configs.get(resource_type, name, key) == value.as_deref();
-        if is_same && *kind != ResourceKind::Broker {
+        let is_unchanged = configs.get(resource_type, name, key) == value.as_deref();
+        if is_unchanged && *kind != ResourceKind::Broker {
             continue;
         }
         check_value(view, resource, key, value.as_deref())?;
         match value {
-            Some(value) => wanted.insert(key, value),
-            None => wanted.remove(key),
+            Some(value) => new_configs.insert(key, value),
+            None => new_configs.remove(key),
         };
         let record = ConfigRecord {
             resource_type,
@@ -218,7 +217,7 @@ fn config_records(
         };
         records.push(VersionedRecord::new(0, record));
     }
-    check_resource(view, resource, &wanted)?;
+    check_resource(view, resource, &new_configs)?;
     Ok(records)
 }
 
@@ -230,18 +229,18 @@ fn check_value(
 ) -> Result<(), ApiError> {
     let invalid = |text: &str| Err(ApiError::new(ErrorCode::InvalidConfig, text));
     let is_node = resource.kind == ResourceKind::Broker;
-    if is_node && key == MIN_ISR && !resource.name.is_empty() && view.has_eligible_leaders() {
+    if is_node && key == MIN_ISR && !resource.name.is_empty() && view.is_elr_enabled() {
         return invalid("one node cannot have its own while eligible leaders are enabled");
     }
-    if is_node && key == MIN_ISR && value.is_none() && view.has_eligible_leaders() {
+    if is_node && key == MIN_ISR && value.is_none() && view.is_elr_enabled() {
         return invalid("the cluster needs it while eligible leaders are enabled");
     }
     let safeguards = &view.rules.safeguards;
-    let is_no_count = |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
+    let is_invalid_count = |value| !is_valid_config(ConfigKind::Number(1, i32::MAX.into()), value);
     if is_node
         && key == MIN_ISR
         && safeguards.min_isr_of_brokers_is_validated.is_present()
-        && value.is_some_and(is_no_count)
+        && value.is_some_and(is_invalid_count)
     {
         return invalid("it must be a positive number");
     }
@@ -252,7 +251,7 @@ fn check_value(
     if is_node && key == CORDONED_LOG_DIRS {
         match view.rules.replication.cordoned_log_dirs {
             CordonedLogDirs::Unknown => {}
-            CordonedLogDirs::Checked if !view.can(Capability::CordonedLogDirs) => {
+            CordonedLogDirs::Checked if !view.supports(Capability::CordonedLogDirs) => {
                 return invalid("the metadata.version is too old for it");
             }
             CordonedLogDirs::Checked => {
@@ -275,7 +274,7 @@ fn check_value(
 fn check_resource(
     view: View<'_>,
     resource: &ConfigResource,
-    wanted: &BTreeMap<&str, &str>,
+    new_configs: &BTreeMap<&str, &str>,
 ) -> Result<(), ApiError> {
     let refuse = |error, text: String| Err(ApiError::new(error, text));
     let name = &resource.name;
@@ -290,7 +289,7 @@ fn check_resource(
         ),
         ResourceKind::Topic => {
             check_topic_name(name)?;
-            check_topic_configs(view, wanted)
+            check_topic_configs(view, new_configs)
         }
         ResourceKind::Broker if name.is_empty() => Ok(()),
         ResourceKind::Broker => match name.parse() {
@@ -308,10 +307,10 @@ fn check_resource(
 }
 
 /// Checks the names and the values of topic configurations.
-fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<(), ApiError> {
+fn check_topic_configs(view: View<'_>, new_configs: &BTreeMap<&str, &str>) -> Result<(), ApiError> {
     let release = view.rules.release;
     let invalid = |text: String| Err(ApiError::new(ErrorCode::InvalidConfig, text));
-    for (name, value) in wanted {
+    for (name, value) in new_configs {
         let Some(config) = TopicConfig::named_in(release, name) else {
             return invalid(format!("topics have no configuration {name}"));
         };
@@ -320,8 +319,8 @@ fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<
         }
     }
     let number = |name: &str| -> i64 {
-        let own = wanted.get(name).map(|value| (*value).to_owned());
-        let value = own.or_else(|| {
+        let explicit = new_configs.get(name).map(|value| (*value).to_owned());
+        let value = explicit.or_else(|| {
             let config = TopicConfig::named_in(release, name)?;
             file_config(view, config)
         });
@@ -332,7 +331,7 @@ fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<
     if number("min.compaction.lag.ms") > number("max.compaction.lag.ms") {
         return invalid("min.compaction.lag.ms is above max.compaction.lag.ms".to_owned());
     }
-    let is_remote = wanted.get("remote.storage.enable");
+    let is_remote = new_configs.get("remote.storage.enable");
     if is_remote.is_some_and(|value| value.trim().eq_ignore_ascii_case("true")) {
         return invalid("tiered storage is disabled".to_owned());
     }
@@ -340,8 +339,8 @@ fn check_topic_configs(view: View<'_>, wanted: &BTreeMap<&str, &str>) -> Result<
 }
 
 /// If eligible leader replicas are enabled, a change of `min.insync.replicas` clears all of them.
-fn elr_to_clear(view: View<'_>, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
-    if !view.has_eligible_leaders() {
+fn clear_elr_records(view: View<'_>, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
+    if !view.is_elr_enabled() {
         return Vec::new();
     }
     let configs = records.iter().filter_map(|record| match &record.record {
@@ -383,10 +382,10 @@ fn is_registered_controller(view: View<'_>, id: NodeId) -> bool {
 /// The first records when eligible leader replicas are enabled: they set `min.insync.replicas` for the whole cluster,
 /// and remove the values of single nodes.
 pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>, WriteFailure> {
-    let node = ResourceKind::Broker as i8;
+    let broker_type = ResourceKind::Broker as i8;
     let config = |name: &str, value: Option<String>| {
         let record = ConfigRecord {
-            resource_type: node,
+            resource_type: broker_type,
             resource_name: name.to_owned(),
             name: MIN_ISR.to_owned(),
             value,
@@ -396,9 +395,8 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
     };
     let configs = view.image().configs();
     let mut records = Vec::new();
-    let overwrites =
-        releases::mutant!(view.rules, UpgradeResetsMinIsr) && !view.has_eligible_leaders();
-    if (overwrites || configs.get(node, "", MIN_ISR).is_none())
+    let overwrites = releases::mutant!(view.rules, UpgradeResetsMinIsr) && !view.is_elr_enabled();
+    if (overwrites || configs.get(broker_type, "", MIN_ISR).is_none())
         && !releases::mutant!(view.rules, UpgradeWithoutMinIsr)
     {
         records.push(config(
@@ -408,13 +406,13 @@ pub(crate) fn elr_safety_records(view: View<'_>) -> Result<Vec<VersionedRecord>,
     }
     for (id, ()) in view.state.configured_nodes.in_order() {
         let name = id.to_string();
-        let mut own = configs.of(node, &name).peekable();
-        if own.peek().is_none() {
+        let mut explicit = configs.of(broker_type, &name).peekable();
+        if explicit.peek().is_none() {
             // The node was configured with another spelling of its number, such as 007. Kafka finds a null there.
             let text = format!("node {id} has no configuration under the name {name}");
             return Err(WriteFailure::Unexpected(text));
         }
-        if own.any(|(config, _)| config == MIN_ISR) {
+        if explicit.any(|(config, _)| config == MIN_ISR) {
             records.push(config(&name, None));
         }
     }
@@ -435,7 +433,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_are_only_taken_out() {
+    fn cordoned_directories_can_only_be_removed() {
         assert!(only_removes_directories(Some("/a, /b"), "/b"));
         assert!(!only_removes_directories(Some("/a"), "/b"));
         assert!(only_removes_directories(None, " "));

@@ -23,7 +23,7 @@ use crate::timeline_tables::TimelineTables;
 
 type Partitions = TimelineSet<TopicPartition>;
 
-/// The state of a controller. It is a persistent value, like the image in it.
+/// The state of a controller. Like the image, it uses structural sharing, so clones are cheap.
 #[derive(Clone, Debug)]
 pub struct ControlState {
     pub(crate) image: MetadataImage,
@@ -33,10 +33,10 @@ pub struct ControlState {
     pub(crate) in_sync: BrokerPartitions,
     /// The partitions for which a broker is an eligible leader without being in sync.
     pub(crate) eligible: BrokerPartitions,
-    /// Topic names, grouped by their name in metrics, if this name is different.
-    pub(crate) ambiguous_names: OrdMap<String, OrdSet<String>>,
+    /// Topic names that contain `.` or `_`, grouped by their normalized name. Such names can collide in metrics.
+    pub(crate) colliding_names: OrdMap<String, OrdSet<String>>,
     /// Topic names whose id was later used with another name. Kafka's table of names keeps them.
-    pub(crate) left_names: OrdSet<String>,
+    pub(crate) orphaned_names: OrdSet<String>,
     /// Brokers and controllers with their own configuration (`brokersWithConfigs`).
     pub(crate) configured_nodes: TimelineSet<i32>,
     /// The contents of access control entries without their ids (`existingAcls`).
@@ -63,8 +63,8 @@ impl ControlState {
             registration_offsets: TimelineTable::new(|id| id.0),
             in_sync: BrokerPartitions::default(),
             eligible: BrokerPartitions::default(),
-            ambiguous_names: OrdMap::new(),
-            left_names: OrdSet::new(),
+            colliding_names: OrdMap::new(),
+            orphaned_names: OrdSet::new(),
             configured_nodes: TimelineTable::new(|id| *id),
             acls: OrdSet::new(),
             acl_ids: TimelineTable::new(Uuid::hash_code),
@@ -76,11 +76,11 @@ impl ControlState {
     }
 
     /// The state after the topics and ACLs of a checkpoint. [`Self::with_partition_tables`] completes it.
-    pub(crate) fn of_bulk(checkpoint: &DecodedCheckpoint) -> Self {
+    pub(crate) fn from_topics_and_acls(checkpoint: &DecodedCheckpoint) -> Self {
         let image = &checkpoint.bulk;
-        let index = |holders: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
-            BrokerPartitions::of_new(
-                partitions_in(checkpoint).map(|(tp, record)| (tp, holders(record))),
+        let index = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
+            BrokerPartitions::from_partitions(
+                partitions_in(checkpoint).map(|(tp, record)| (tp, replicas_of(record))),
             )
         };
         let mut state = ControlState {
@@ -97,7 +97,7 @@ impl ControlState {
             state.acl_ids.insert(id, ());
         }
         for topic in image.topics().iter() {
-            state.note_ambiguous_name(topic.name());
+            state.add_colliding_name(topic.name());
         }
         state
     }
@@ -182,9 +182,9 @@ impl ControlState {
             MetadataRecord::RemoveTopic(record) => self.partitions_of(record),
             _ => Vec::new(),
         };
-        self.note_name(&record.record);
+        self.update_name_indexes(&record.record);
         match &record.record {
-            MetadataRecord::Config(record) => self.note_configured_node(record),
+            MetadataRecord::Config(record) => self.update_configured_nodes(record),
             MetadataRecord::RemoveAccessControlEntry(record) => {
                 self.acl_ids.remove(&record.id);
                 if let Some(entry) = self.image.acls().get(record.id) {
@@ -202,7 +202,7 @@ impl ControlState {
             MetadataRecord::UnregisterBroker(record) => {
                 self.registration_offsets.remove(&NodeId(record.broker_id));
             }
-            MetadataRecord::RemoveTopic(record) => self.forget_topic(record.topic_id, &removed),
+            MetadataRecord::RemoveTopic(record) => self.unindex_topic(record.topic_id, &removed),
             MetadataRecord::AccessControlEntry(record) => {
                 self.acls.insert(acl_content(record));
                 self.acl_ids.insert(record.id, ());
@@ -213,27 +213,27 @@ impl ControlState {
             _ => {}
         }
         if let Some(tp) = touched {
-            self.index(tp, before.as_ref())?;
+            self.reindex_partition(tp, before.as_ref())?;
         }
         Ok(())
     }
 
     /// Takes the partitions of a topic out of the index of ELRs. The empty name means all topics.
-    pub(crate) fn forget_eligible(&mut self, name: &str) {
+    pub(crate) fn unindex_elrs(&mut self, name: &str) {
         for topic in self
             .image
             .topics()
             .iter()
             .filter(|topic| name.is_empty() || topic.name() == name)
         {
-            for broker in topic.partitions().flat_map(eligible_of) {
+            for broker in topic.partitions().flat_map(elr) {
                 self.eligible.remove_topic(*broker, topic.id());
             }
         }
     }
 
-    /// Takes the partitions that [`Self::forget_topic`] leaves out of the index by directory.
-    pub(crate) fn forget_directories(&mut self, removed: &RemoveTopicRecord) {
+    /// Removes the partitions with an empty ISR from the directory index; [`Self::unindex_topic`] skips them.
+    pub(crate) fn unindex_empty_isr_partitions(&mut self, removed: &RemoveTopicRecord) {
         for record in self
             .partitions_of(removed)
             .iter()
@@ -247,40 +247,35 @@ impl ControlState {
         }
     }
 
-    fn note_ambiguous_name(&mut self, name: &str) {
-        if let Some(plain) = unified_name(name) {
-            self.ambiguous_names
-                .entry(plain)
+    fn add_colliding_name(&mut self, name: &str) {
+        if let Some(normalized) = normalized_name(name) {
+            self.colliding_names
+                .entry(normalized)
                 .or_default()
                 .insert(name.to_owned());
         }
     }
 
-    fn note_name(&mut self, record: &MetadataRecord) {
+    fn update_name_indexes(&mut self, record: &MetadataRecord) {
         match record {
             MetadataRecord::Topic(record) => {
                 if let Some(older) = self.image.topics().with_id(record.topic_id) {
-                    self.left_names.insert(older.name().to_owned());
+                    self.orphaned_names.insert(older.name().to_owned());
                 }
-                self.note_ambiguous_name(&record.name);
+                self.add_colliding_name(&record.name);
             }
             MetadataRecord::RemoveTopic(record) => {
                 let topic = self.image.topics().with_id(record.topic_id);
                 let Some(name) = topic.map(|topic| topic.name().to_owned()) else {
                     return;
                 };
-                let plain = unified_name(&name);
-                if let Some(names) = plain
-                    .as_ref()
-                    .and_then(|key| self.ambiguous_names.get_mut(key))
+                if let Some(normalized) = normalized_name(&name)
+                    && let Some(names) = self.colliding_names.get_mut(&normalized)
                 {
                     names.remove(&name);
-                }
-                if let Some(plain) = plain.filter(|key| {
-                    let names = self.ambiguous_names.get(key);
-                    names.is_some_and(OrdSet::is_empty)
-                }) {
-                    self.ambiguous_names.remove(&plain);
+                    if names.is_empty() {
+                        self.colliding_names.remove(&normalized);
+                    }
                 }
             }
             _ => {}
@@ -289,7 +284,7 @@ impl ControlState {
 
     /// Must be called before the image is updated. A node is added with its first configuration, and removed with its
     /// last.
-    fn note_configured_node(&mut self, record: &ConfigRecord) {
+    fn update_configured_nodes(&mut self, record: &ConfigRecord) {
         let (kind, name) = (record.resource_type, &record.resource_name);
         let Some(node) = name.parse().ok().filter(|_| kind == BROKER) else {
             return;
@@ -308,7 +303,7 @@ impl ControlState {
         topic.map_or_else(Vec::new, |topic| topic.partitions().cloned().collect())
     }
 
-    fn index(
+    fn reindex_partition(
         &mut self,
         tp: TopicPartition,
         before: Option<&PartitionRecord>,
@@ -316,14 +311,14 @@ impl ControlState {
         let Some(after) = self.partition(tp).cloned() else {
             return Ok(());
         };
-        let indexed = |part: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
-            before.map_or(IndexedReplicas::NONE, part)
+        let indexed = |replicas_of: fn(&PartitionRecord) -> IndexedReplicas<'_>| {
+            before.map_or(IndexedReplicas::NONE, replicas_of)
         };
         self.in_sync.update(tp, indexed(in_sync), in_sync(&after))?;
         self.eligible
             .update(tp, indexed(eligible), eligible(&after))?;
-        let left = before.map_or(&[][..], |partition| &partition.directories);
-        self.move_between_directories(tp, left, &after.directories);
+        let old_directories = before.map_or(&[][..], |partition| &partition.directories);
+        self.move_between_directories(tp, old_directories, &after.directories);
         if has_preferred_leader(&after) {
             self.imbalanced.remove(&tp);
         } else {
@@ -351,7 +346,7 @@ impl ControlState {
 
     /// As in Kafka, log directories keep the partitions of a removed topic if these had no in-sync replicas
     /// (`4.4:…/ReplicationControlManager.java`, replay of a `RemoveTopicRecord`).
-    fn forget_topic(&mut self, topic: Uuid, partitions: &[PartitionRecord]) {
+    fn unindex_topic(&mut self, topic: Uuid, partitions: &[PartitionRecord]) {
         for record in partitions {
             let tp = TopicPartition {
                 topic,
@@ -363,7 +358,7 @@ impl ControlState {
             if !record.isr.is_empty() {
                 self.move_between_directories(tp, &record.directories, &[]);
             }
-            for broker in eligible_of(record) {
+            for broker in elr(record) {
                 self.eligible.remove_topic(*broker, topic);
             }
             self.imbalanced.remove(&tp);
@@ -436,13 +431,13 @@ fn in_sync(partition: &PartitionRecord) -> IndexedReplicas<'_> {
 
 fn eligible(partition: &PartitionRecord) -> IndexedReplicas<'_> {
     IndexedReplicas {
-        replicas: eligible_of(partition),
+        replicas: elr(partition),
         leader: Leader::Irrelevant,
     }
 }
 
 /// The eligible leader replicas of a partition.
-pub(crate) fn eligible_of(partition: &PartitionRecord) -> &[i32] {
+pub(crate) fn elr(partition: &PartitionRecord) -> &[i32] {
     partition
         .eligible_leader_replicas
         .as_deref()
@@ -455,7 +450,7 @@ pub(crate) fn has_preferred_leader(partition: &PartitionRecord) -> bool {
 }
 
 /// The name in metrics, where periods and underscores are not distinguished. `None` if the name contains neither.
-pub(crate) fn unified_name(name: &str) -> Option<String> {
+pub(crate) fn normalized_name(name: &str) -> Option<String> {
     name.contains(['.', '_']).then(|| name.replace('.', "_"))
 }
 

@@ -9,7 +9,7 @@ use crate::control_state::has_preferred_leader;
 use crate::partition_change::Election;
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, ElectLeaders, ElectionKind, PartitionOutcome};
-use crate::result::{ControllerResult, MoreWork, WriteFailure, bounded};
+use crate::result::{ControllerResult, MoreWork, WriteFailure, check_record_limit};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
@@ -27,16 +27,16 @@ pub(crate) fn balance_leaders(
         }
         records.extend(elect(view, *tp, Election::Preferred)?);
     }
-    let more = more(&records);
+    let more = more_work(&records);
     Ok((records, more))
 }
 
-/// Elects leaders for partitions without one, if their topics allow the loss of data.
+/// Elects leaders for leaderless partitions whose topics allow unclean elections.
 pub(crate) fn elect_unclean_leaders(
     view: View<'_>,
 ) -> Result<(Vec<VersionedRecord>, MoreWork), WriteFailure> {
     let mut records = Vec::new();
-    for tp in view.state.in_sync.without_leader() {
+    for tp in view.state.in_sync.leaderless_partitions() {
         if records.len() >= MAX_ELECTIONS {
             break;
         }
@@ -47,7 +47,7 @@ pub(crate) fn elect_unclean_leaders(
             records.extend(elect(view, tp, Election::Unclean)?);
         }
     }
-    let more = more(&records);
+    let more = more_work(&records);
     Ok((records, more))
 }
 
@@ -69,7 +69,7 @@ pub(crate) fn elect_leaders(
         results.push((topic.clone(), outcomes));
     }
     Ok((
-        ControllerResult::splittable(bounded(records)?),
+        ControllerResult::splittable(check_record_limit(records)?),
         ControllerResponse::LeadersElected(results),
     ))
 }
@@ -82,19 +82,20 @@ fn elect_leader(
 ) -> Result<Result<VersionedRecord, ApiError>, WriteFailure> {
     let refuse = |error, text: String| Ok(Err(ApiError::new(error, text)));
     let found = view.image().topics().named(topic);
-    let Some((id, known)) = found.and_then(|topic| Some((topic.id(), topic.partition(partition)?)))
+    let Some((id, current)) =
+        found.and_then(|topic| Some((topic.id(), topic.partition(partition)?)))
     else {
         let text = format!("there is no partition {partition} of a topic {topic}");
         return refuse(ErrorCode::UnknownTopicOrPartition, text);
     };
-    let (is_needed, election, otherwise) = match kind {
+    let (is_needed, election, unavailable_error) = match kind {
         ElectionKind::Preferred => (
-            !has_preferred_leader(known),
+            !has_preferred_leader(current),
             Election::Preferred,
             ErrorCode::PreferredLeaderNotAvailable,
         ),
         ElectionKind::Unclean => (
-            !has_leader(known),
+            !has_leader(current),
             Election::Unclean,
             ErrorCode::EligibleLeadersNotAvailable,
         ),
@@ -111,7 +112,7 @@ fn elect_leader(
     };
     match elect(view, tp, election)? {
         Some(record) => Ok(Ok(record)),
-        None => refuse(otherwise, "nobody can be elected".to_owned()),
+        None => refuse(unavailable_error, "nobody can be elected".to_owned()),
     }
 }
 
@@ -121,7 +122,7 @@ pub(crate) fn elect(
     tp: TopicPartition,
     election: Election,
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
-    let may_lead = |broker| view.is_in_service(broker);
+    let may_lead = |broker| view.is_broker_active(broker);
     change_partition(view, tp, &may_lead, |change| change.election = election)
 }
 
@@ -129,7 +130,7 @@ pub(crate) fn has_leader(partition: &PartitionRecord) -> bool {
     partition.leader >= 0
 }
 
-fn more(records: &[VersionedRecord]) -> MoreWork {
+fn more_work(records: &[VersionedRecord]) -> MoreWork {
     if records.len() >= MAX_ELECTIONS {
         MoreWork::Maybe
     } else {

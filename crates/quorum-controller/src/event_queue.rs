@@ -12,7 +12,7 @@ use determinism::Time;
 /// event gets the next nanosecond, so it is not due at exactly the same time.
 #[derive(Clone, Debug)]
 pub struct EventQueue<T, E> {
-    line: VecDeque<(Time, E)>,
+    waiting: VecDeque<(Time, E)>,
     deferred: BTreeMap<Deadline, (T, E)>,
     deadlines: BTreeMap<T, Deadline>,
     closed: bool,
@@ -24,7 +24,7 @@ type Deadline = (Time, u32);
 impl<T, E> Default for EventQueue<T, E> {
     fn default() -> Self {
         EventQueue {
-            line: VecDeque::new(),
+            waiting: VecDeque::new(),
             deferred: BTreeMap::new(),
             deadlines: BTreeMap::new(),
             closed: false,
@@ -42,13 +42,13 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         if self.closed {
             return Err(Rejected(event));
         }
-        self.line.push_back((now, event));
+        self.waiting.push_back((now, event));
         Ok(())
     }
 
     /// The events that wait for their turn, in order, without those that are scheduled for later.
     pub fn waiting(&self) -> impl Iterator<Item = &E> {
-        self.line.iter().map(|(_, event)| event)
+        self.waiting.iter().map(|(_, event)| event)
     }
 
     /// Adds an event at the front, so that it runs before all waiting events.
@@ -56,7 +56,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
         if self.closed {
             return Err(Rejected(event));
         }
-        self.line.push_front((now, event));
+        self.waiting.push_front((now, event));
         Ok(())
     }
 
@@ -94,13 +94,13 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
 
     /// The time of the next event: the time at which the first waiting event was added, or the earliest deadline.
     pub fn next_at(&self) -> Option<Time> {
-        let line = self.line.front().map(|(at, _)| *at);
+        let waiting = self.waiting.front().map(|(at, _)| *at);
         let deferred = self.deferred.first_key_value();
         let deferred = deferred.map(|((deadline, extra_nanos), _)| match extra_nanos {
             0 => *deadline,
             _ => *deadline + Time::from_micros(1),
         });
-        line.into_iter().chain(deferred).min()
+        waiting.into_iter().chain(deferred).min()
     }
 
     /// Removes and returns the next event, if one is due.
@@ -112,7 +112,7 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
             self.deadlines.remove(&tag);
             return Some(event);
         }
-        self.line.pop_front().map(|(_, event)| event)
+        self.waiting.pop_front().map(|(_, event)| event)
     }
 
     /// Begins the shutdown. The queue accepts no new events and removes the deferred events. Waiting events still
@@ -125,12 +125,12 @@ impl<T: Ord + Copy, E> EventQueue<T, E> {
 
     /// Number of waiting events, without deferred ones.
     pub fn len(&self) -> usize {
-        self.line.len()
+        self.waiting.len()
     }
 
     /// Whether there are no waiting events.
     pub fn is_empty(&self) -> bool {
-        self.line.is_empty()
+        self.waiting.is_empty()
     }
 }
 
@@ -167,7 +167,7 @@ mod tests {
     }
 
     #[test]
-    fn of_two_events_of_one_deadline_the_second_is_due_a_moment_later() {
+    fn equal_deadlines_are_staggered() {
         let mut queue = EventQueue::<u8, &str>::default();
         queue.schedule(0, at(5), "first");
         queue.schedule(1, at(5), "second");

@@ -20,7 +20,6 @@ pub enum FatalFault {
     OwnRecord {
         record: &'static str,
         offset: i64,
-        /// Base offset of the append.
         base_offset: i64,
         reason: ReplayError,
     },
@@ -31,7 +30,6 @@ pub enum FatalFault {
     CommittedRecord {
         record: &'static str,
         offset: i64,
-        /// Base offset of the batch.
         base_offset: i64,
         reason: ReplayError,
     },
@@ -46,7 +44,6 @@ pub enum FatalFault {
         index: usize,
         /// Number of records in the batch.
         count: usize,
-        /// Base offset of the batch.
         base_offset: i64,
         reason: ReplayError,
     },
@@ -54,7 +51,6 @@ pub enum FatalFault {
     #[error("cannot load checkpoint {snapshot}: {reason}")]
     Checkpoint {
         snapshot: OffsetAndEpoch,
-        /// What is wrong with it.
         reason: CheckpointError,
     },
     /// The active controller received a checkpoint.
@@ -66,10 +62,8 @@ pub enum FatalFault {
         /// The epoch in which the controller is active.
         epoch: i32,
     },
-    /// The controller could not claim leadership.
     #[error("cannot claim leadership: {0}")]
     Claim(OffsetError),
-    /// The controller could not renounce leadership.
     #[error("cannot renounce leadership: {0}")]
     Renounce(String),
 }
@@ -83,12 +77,12 @@ pub enum CheckpointError {
     /// Its bootstrap records are not valid.
     #[error(transparent)]
     Bootstrap(#[from] BootstrapRefusal),
-    /// It arrived at a wrong time.
+    /// The offset state does not allow the load, for example during another load.
     #[error(transparent)]
     Offsets(#[from] OffsetError),
 }
 
-/// A fault that is counted. After some of these faults, the controller renounces.
+/// A non-fatal fault, which Kafka logs and counts in a metric. The controller may renounce leadership as a result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CountedFault {
     /// The event that was running.

@@ -27,16 +27,16 @@ use crate::view::{DISABLED, View};
 use crate::zk_migration;
 
 /// Why a feature was not changed.
-enum NotChanged {
+enum UpdateError {
     /// The response contains this error for the feature.
     Refused(RequestError),
     /// The whole update fails.
     Failed(WriteFailure),
 }
 
-impl From<RequestError> for NotChanged {
+impl From<RequestError> for UpdateError {
     fn from(error: RequestError) -> Self {
-        NotChanged::Refused(error)
+        UpdateError::Refused(error)
     }
 }
 
@@ -55,9 +55,7 @@ pub(crate) fn update_features(
     update: &UpdateFeatures,
     raft: &mut impl RaftClient,
 ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
-    let version = view
-        .metadata_version()
-        .ok_or_else(|| WriteFailure::Unexpected("the metadata.version is not known".to_owned()))?;
+    let version = view.require_metadata_version()?;
     let mut proposed: BTreeMap<String, i16> = view
         .image()
         .features()
@@ -85,23 +83,14 @@ pub(crate) fn update_features(
     let mut records = Vec::new();
     let mut results = BTreeMap::new();
     for change in &updates {
-        let outcome = update_feature(
-            view,
-            now,
-            epoch,
-            change,
-            &proposed,
-            update.execution,
-            version,
-            raft,
-        );
+        let outcome = update_feature(view, now, epoch, change, &proposed, update.execution, raft);
         let result = match outcome {
             Ok(record) => {
                 records.extend(record);
                 Ok(())
             }
-            Err(NotChanged::Refused(error)) => Err(error),
-            Err(NotChanged::Failed(failure)) => return Err(failure),
+            Err(UpdateError::Refused(error)) => Err(error),
+            Err(UpdateError::Failed(failure)) => return Err(failure),
         };
         match (view.rules.controller.feature_updates, result) {
             (FeatureUpdates::AllOrNothing, Err(error)) => {
@@ -114,13 +103,12 @@ pub(crate) fn update_features(
         }
     }
     let mutants = view.rules.mutants;
-    let is_checked_only = update.execution == Execution::ValidateOnly;
-    if mutant!(mutants, UpdateIsNotWritten) || is_checked_only && !mutant!(mutants, DryRunIsWritten)
-    {
+    let is_dry_run = update.execution == Execution::ValidateOnly;
+    if mutant!(mutants, UpdateIsNotWritten) || is_dry_run && !mutant!(mutants, DryRunIsWritten) {
         records.clear();
     } else if enables_eligible_leaders(view, &updates) {
-        let first = elr_safety_records(view)?;
-        records.splice(0..0, first);
+        let safety_records = elr_safety_records(view)?;
+        records.splice(0..0, safety_records);
     }
     let response = match view.rules.controller.feature_updates {
         FeatureUpdates::AllOrNothing => ControllerResponse::FeaturesUpdated,
@@ -138,10 +126,6 @@ fn enables_eligible_leaders(view: View<'_>, updates: &[&FeatureUpdate]) -> bool 
     }
 }
 
-#[expect(
-    clippy::too_many_arguments,
-    reason = "what Kafka's updateFeature looks at, too"
-)]
 fn update_feature(
     view: View<'_>,
     now: Time,
@@ -149,17 +133,19 @@ fn update_feature(
     change: &FeatureUpdate,
     proposed: &BTreeMap<String, i16>,
     execution: Execution,
-    version: MetadataVersion,
     raft: &mut impl RaftClient,
-) -> Result<Option<VersionedRecord>, NotChanged> {
+) -> Result<Option<VersionedRecord>, UpdateError> {
+    let version = view
+        .require_metadata_version()
+        .map_err(UpdateError::Failed)?;
     if change.upgrade_type == UpgradeType::Unknown {
         return Err(refuse(change, "there is no such upgrade type").into());
     }
-    let by_raft = change.feature == KRAFT_VERSION
+    let is_raft_managed = change.feature == KRAFT_VERSION
         && view.rules.controller.kraft_version_update == KRaftVersionUpdate::ByRaft;
     let current = if change.feature == METADATA_VERSION {
         version.0
-    } else if by_raft {
+    } else if is_raft_managed {
         raft.kraft_version()
     } else {
         view.image().features().level(&change.feature)
@@ -167,7 +153,7 @@ fn update_feature(
     if change.level < 0 {
         return Err(refuse(change, "a level cannot be negative").into());
     }
-    check_all_nodes_support(view, change, version)?;
+    check_all_nodes_support(view, change)?;
     if change.level < current && change.upgrade_type == UpgradeType::Upgrade {
         return Err(refuse(change, "a downgrade has to be asked for as one").into());
     }
@@ -177,7 +163,7 @@ fn update_feature(
     if change.feature == METADATA_VERSION {
         return Ok(Some(update_metadata_version(view, change, version)?));
     }
-    if by_raft {
+    if is_raft_managed {
         return update_kraft_version(now, epoch, change, current, execution, raft);
     }
     if view.rules.controller.feature_updates == FeatureUpdates::AllOrNothing {
@@ -187,29 +173,20 @@ fn update_feature(
 }
 
 /// Before a level can be finalized, every registered broker and controller must support it.
-fn check_all_nodes_support(
-    view: View<'_>,
-    change: &FeatureUpdate,
-    version: MetadataVersion,
-) -> Result<(), RequestError> {
+fn check_all_nodes_support(view: View<'_>, change: &FeatureUpdate) -> Result<(), RequestError> {
     let check = |node: String, range: VersionRange| {
         if range.contains(change.level) {
             return Ok(());
         }
-        if range.max == 0 {
-            return Err(refuse(
-                change,
-                format!("{node} does not support this feature"),
-            ));
-        }
-        Err(refuse(
-            change,
-            format!("{node} supports levels {} to {} only", range.min, range.max),
-        ))
+        let reason = match range.max {
+            0 => format!("{node} does not support this feature"),
+            _ => format!("{node} supports levels {} to {} only", range.min, range.max),
+        };
+        Err(refuse(change, reason))
     };
-    let own = view.config.node_id;
+    let local_id = view.config.node_id;
     check(
-        format!("the local controller {own}"),
+        format!("the local controller {local_id}"),
         view.supported_range(&change.feature),
     )?;
     let cluster = view.image().cluster();
@@ -227,17 +204,13 @@ fn check_all_nodes_support(
         });
         check(format!("broker {}", broker.broker_id), range)?;
     }
-    if !view
-        .rules
-        .features
-        .supports(version, Capability::ControllerRegistration)
-    {
+    if !view.supports(Capability::ControllerRegistration) {
         return Ok(());
     }
-    let mut found_controllers = BTreeSet::from([own]);
+    let mut found_controllers = BTreeSet::from([local_id]);
     for controller in cluster
         .controllers()
-        .filter(|controller| controller.controller_id != own.0)
+        .filter(|controller| controller.controller_id != local_id.0)
     {
         let found = controller
             .features
@@ -270,7 +243,7 @@ fn update_metadata_version(
     current: MetadataVersion,
 ) -> Result<VersionedRecord, RequestError> {
     let features = view.rules.features;
-    let wanted =
+    let target =
         known_version(features, change.level).map_err(|error| refuse(change, error.to_string()))?;
     if zk_migration::is_in_progress(view.image().features().zk_migration_state()) {
         return Err(refuse(
@@ -279,7 +252,7 @@ fn update_metadata_version(
         ));
     }
     let minimum = features.minimum_bootstrap;
-    if wanted < minimum {
+    if target < minimum {
         let reason = format!(
             "the oldest metadata.version that may be set is {}",
             version_name(features, minimum)
@@ -289,7 +262,7 @@ fn update_metadata_version(
     let loses_metadata = features
         .metadata_versions
         .iter()
-        .filter(|info| info.version > wanted && info.version <= current)
+        .filter(|info| info.version > target && info.version <= current)
         .filter(|info| !(mutant!(view.rules, LossyDowngradeAllowed) && info.version == current))
         .any(|info| info.changes_metadata == MetadataChange::Changed);
     if loses_metadata {
@@ -299,7 +272,7 @@ fn update_metadata_version(
         };
         return Err(refuse(change, reason));
     }
-    Ok(feature_record(METADATA_VERSION, wanted.0))
+    Ok(feature_record(METADATA_VERSION, target.0))
 }
 
 fn check_dependencies(
@@ -339,18 +312,18 @@ fn check_dependencies(
 /// error is found first. It is the iteration order of a hash map into which the updates are inserted one by one
 /// (`updateFeatures` in `4.4:…/QuorumController.java`, the same on all branches).
 fn in_map_order(updates: &[FeatureUpdate]) -> Vec<&FeatureUpdate> {
-    let mut kept: Vec<&FeatureUpdate> = Vec::with_capacity(updates.len());
+    let mut unique: Vec<&FeatureUpdate> = Vec::with_capacity(updates.len());
     for update in updates {
-        match kept
+        match unique
             .iter_mut()
             .find(|earlier| earlier.feature == update.feature)
         {
             Some(earlier) => *earlier = update,
-            None => kept.push(update),
+            None => unique.push(update),
         }
     }
-    HashTable::new().sort(&mut kept, |update| hash_string(&update.feature));
-    kept
+    HashTable::new().sort(&mut unique, |update| hash_string(&update.feature));
+    unique
 }
 
 /// Control records change kraft.version. The `NoOpRecord` gives the caller an offset for which it can wait.
@@ -361,7 +334,7 @@ fn update_kraft_version(
     current: i16,
     execution: Execution,
     raft: &mut impl RaftClient,
-) -> Result<Option<VersionedRecord>, NotChanged> {
+) -> Result<Option<VersionedRecord>, UpdateError> {
     if change.upgrade_type == UpgradeType::Upgrade {
         let mode = match execution {
             Execution::Apply => UpgradeMode::Apply,
@@ -370,9 +343,9 @@ fn update_kraft_version(
         let upgraded = raft.upgrade_kraft_version(now, epoch, change.level, mode);
         upgraded.map_err(|error| match error {
             // These two errors are not returned to the caller. Instead, the controller renounces.
-            UpgradeError::NotLeader { .. } => NotChanged::Failed(WriteFailure::NotLeader),
+            UpgradeError::NotLeader { .. } => UpdateError::Failed(WriteFailure::NotLeader),
             UpgradeError::IllegalState { .. } => {
-                NotChanged::Failed(WriteFailure::Unexpected(error.to_string()))
+                UpdateError::Failed(WriteFailure::Unexpected(error.to_string()))
             }
             UpgradeError::Unsupported
             | UpgradeError::FutureEpoch { .. }

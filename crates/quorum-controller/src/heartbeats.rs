@@ -30,9 +30,9 @@ impl BrokerState {
     }
 }
 
-/// The content of a heartbeat.
+/// The inputs that a heartbeat gives to the broker state machine.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Report {
+pub(crate) struct HeartbeatFlags {
     pub(crate) wants_fence: bool,
     pub(crate) wants_shutdown: bool,
     /// Whether the broker has read its own registration.
@@ -102,21 +102,20 @@ impl Heartbeats {
     }
 
     /// Adds a broker that was already registered when this controller became active.
-    pub(crate) fn begin(&mut self, now: Time, broker: BrokerIdAndEpoch, fenced: bool) {
+    pub(crate) fn add_existing(&mut self, now: Time, broker: BrokerIdAndEpoch, fenced: bool) {
         self.register(now, broker.id, fenced);
         let has_session = match self.sessions_at_activation {
             SessionsAtActivation::AllBrokers => true,
             SessionsAtActivation::UnfencedBrokers => !fenced,
         };
         if has_session {
-            self.note(now, broker);
+            self.update_contact_time(now, broker);
         }
     }
 
-    /// Handles a heartbeat.
-    pub(crate) fn note(&mut self, now: Time, broker: BrokerIdAndEpoch) {
+    pub(crate) fn update_contact_time(&mut self, now: Time, broker: BrokerIdAndEpoch) {
         if let Sessions::Heartbeats(times) = &mut self.sessions {
-            times.note(now, broker);
+            times.update_contact_time(now, broker);
         }
     }
 
@@ -203,24 +202,24 @@ impl Heartbeats {
     pub(crate) fn next_state(
         &self,
         id: NodeId,
-        report: Report,
-        leads: bool,
+        flags: HeartbeatFlags,
+        has_leaderships: bool,
     ) -> Option<(BrokerState, BrokerState)> {
         let broker = self.brokers.get(&id)?;
         let current = broker.state();
         let next = match current {
-            BrokerState::Fenced if report.wants_shutdown => BrokerState::ShutdownNow,
-            BrokerState::Fenced if !report.wants_fence && report.is_caught_up => {
+            BrokerState::Fenced if flags.wants_shutdown => BrokerState::ShutdownNow,
+            BrokerState::Fenced if !flags.wants_fence && flags.is_caught_up => {
                 BrokerState::Unfenced
             }
             BrokerState::Fenced => BrokerState::Fenced,
-            BrokerState::Unfenced => match (report.wants_fence, report.wants_shutdown) {
-                (false, true) if leads => BrokerState::ControlledShutdown,
+            BrokerState::Unfenced => match (flags.wants_fence, flags.wants_shutdown) {
+                (false, true) if has_leaderships => BrokerState::ControlledShutdown,
                 (_, true) => BrokerState::ShutdownNow,
                 (true, false) => BrokerState::Fenced,
                 (false, false) => BrokerState::Unfenced,
             },
-            BrokerState::ControlledShutdown if leads => BrokerState::ControlledShutdown,
+            BrokerState::ControlledShutdown if has_leaderships => BrokerState::ControlledShutdown,
             BrokerState::ControlledShutdown => {
                 let lowest = self.active.first().map_or(i64::MAX, |(offset, _)| *offset);
                 if broker.shutdown_offset <= lowest {
@@ -248,8 +247,8 @@ impl Heartbeats {
         match &mut self.sessions {
             Sessions::Unfenced(list) => list.first_expired(now).map(|id| (id, None)),
             Sessions::Heartbeats(times) => {
-                let ended = times.take_expired(now)?;
-                Some((ended.id, Some(ended.epoch)))
+                let expired = times.take_expired(now)?;
+                Some((expired.id, Some(expired.epoch)))
             }
         }
     }
@@ -262,7 +261,7 @@ mod tests {
     use super::*;
 
     const TIMEOUT: Time = Time::from_millis(9000);
-    const A: BrokerIdAndEpoch = BrokerIdAndEpoch {
+    const BROKER: BrokerIdAndEpoch = BrokerIdAndEpoch {
         id: NodeId(11),
         epoch: 5,
     };
@@ -282,18 +281,20 @@ mod tests {
             heartbeats.register(ms(0), NodeId(id), false);
             heartbeats.touch(ms(0), NodeId(id), false, 7);
         }
-        let wants_shutdown = Report {
+        let wants_shutdown = HeartbeatFlags {
             wants_fence: false,
             wants_shutdown: true,
             is_caught_up: true,
         };
-        let next = |heartbeats: &Heartbeats, leads| {
-            let (_, next) = heartbeats.next_state(A.id, wants_shutdown, leads).unwrap();
+        let next = |heartbeats: &Heartbeats, has_leaderships| {
+            let (_, next) = heartbeats
+                .next_state(BROKER.id, wants_shutdown, has_leaderships)
+                .unwrap();
             next
         };
         assert_eq!(next(&heartbeats, true), BrokerState::ControlledShutdown);
         assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
-        heartbeats.begin_controlled_shutdown(A.id, 9);
+        heartbeats.begin_controlled_shutdown(BROKER.id, 9);
         assert_eq!(next(&heartbeats, false), BrokerState::ControlledShutdown);
         heartbeats.touch(ms(1), NodeId(12), false, 9);
         assert_eq!(next(&heartbeats, false), BrokerState::ShutdownNow);
@@ -301,13 +302,13 @@ mod tests {
 
     #[test]
     fn sessions_at_activation_depend_on_the_release() {
-        let ended = |release| {
+        let expired = |release| {
             let mut heartbeats = heartbeats_of(release);
-            heartbeats.begin(ms(0), A, true);
+            heartbeats.add_existing(ms(0), BROKER, true);
             heartbeats.take_expired(ms(10_000)).is_some()
         };
-        assert!(!ended(Release::V3_9_2));
-        assert!(ended(Release::V4_0_2));
-        assert!(!ended(Release::V4_1_2));
+        assert!(!expired(Release::V3_9_2));
+        assert!(expired(Release::V4_0_2));
+        assert!(!expired(Release::V4_1_2));
     }
 }

@@ -7,7 +7,7 @@ use determinism::java::{HashTable, hash_string};
 /// A `HashMap` with strings as keys.
 pub(crate) struct JavaMap<'a, V> {
     table: HashTable,
-    /// Each value with the time at which its key was inserted.
+    /// Each value with the sequence number at which its key was inserted.
     entries: BTreeMap<&'a str, (usize, V)>,
     insertions: usize,
 }
@@ -31,12 +31,12 @@ impl<'a, V> JavaMap<'a, V> {
     }
 
     pub(crate) fn insert(&mut self, key: &'a str, value: V) {
-        let since = self
+        let sequence = self
             .entries
             .get(key)
             .map_or(self.insertions, |entry| entry.0);
         self.insertions += 1;
-        self.entries.insert(key, (since, value));
+        self.entries.insert(key, (sequence, value));
         self.table = self.table.holding(self.entries.len());
     }
 
@@ -52,7 +52,7 @@ impl<'a, V> JavaMap<'a, V> {
     /// The entries in Java's iteration order.
     pub(crate) fn into_ordered(self) -> Vec<(&'a str, V)> {
         let mut entries: Vec<_> = self.entries.into_iter().collect();
-        entries.sort_by_key(|(_, (since, _))| *since);
+        entries.sort_by_key(|(_, (sequence, _))| *sequence);
         self.table.sort(&mut entries, |(key, _)| hash_string(key));
         entries
             .into_iter()

@@ -15,13 +15,11 @@ pub enum OffsetError {
     /// The controller was deactivated without being active.
     #[error("the offsets are not active")]
     NotActive,
-    /// The end offset of the log is negative.
     #[error("the next write offset {0} is negative")]
     NegativeNextWriteOffset(i64),
     /// A snapshot begins while another one is being loaded.
     #[error("snapshot {new} begins while {current} is being read")]
     NestedSnapshot {
-        /// Id of the new snapshot.
         new: OffsetAndEpoch,
         /// Id of the snapshot that is being loaded.
         current: OffsetAndEpoch,
@@ -35,7 +33,6 @@ pub enum OffsetError {
     /// A transaction begins inside another transaction.
     #[error("a transaction begins at {offset} while the one at {open} is open")]
     NestedTransaction {
-        /// The offset of the record.
         offset: i64,
         /// Start offset of the open transaction.
         open: i64,
@@ -60,8 +57,8 @@ pub struct OffsetControl<S> {
     last_committed_epoch: i32,
     last_stable_offset: i64,
     transaction_start_offset: Option<i64>,
-    /// The offsets of the records that began or closed a transaction, with the start offset of the transaction that was open after
-    /// them. The first one can be committed, and all others are not.
+    /// For each transaction marker: its offset, and the start offset of the transaction that is open after it. Only the
+    /// first entry can be committed.
     transactions: Vec<(i64, Option<i64>)>,
     next_write_offset: Option<i64>,
 }
@@ -82,12 +79,10 @@ impl<S: Revert> OffsetControl<S> {
         }
     }
 
-    /// The current state.
     pub fn state(&self) -> &S {
         self.timeline.current()
     }
 
-    /// The state, to apply a record to it.
     pub fn state_mut(&mut self) -> &mut S {
         self.timeline.current_mut()
     }
@@ -146,7 +141,8 @@ impl<S: Revert> OffsetControl<S> {
             self.transactions.retain(|(at, _)| *at <= committed);
         }
         let mut offset = self.standby_offset();
-        // Its own abort has dropped the states inside the transaction. The next controller aborts it, too.
+        // If this controller aborted the transaction, the states inside it are gone. Reverting further is safe, because
+        // the next controller also aborts it.
         if self.timeline.state_at(offset).is_none() {
             offset = self.last_stable_offset;
         }

@@ -8,11 +8,11 @@ use releases::ReplicationRules;
 use releases::replication::{IsrShrinkEpoch, LastKnownLeader, LastKnownLeaderNote};
 
 use crate::broker_partitions::{NO_LEADER, TopicPartition};
-use crate::control_state::eligible_of;
+use crate::control_state::elr;
 use crate::reassignment::Reassignment;
 
 /// Value of `leader` in a record that does not change the leader.
-const NO_LEADER_CHANGE: i32 = -2;
+pub(crate) const NO_LEADER_CHANGE: i32 = -2;
 /// Value of `leaderRecoveryState` in a record that does not change this state.
 const NO_RECOVERY_STATE_CHANGE: i8 = -1;
 /// The leader was elected uncleanly and has not recovered yet.
@@ -29,41 +29,16 @@ pub(crate) enum Election {
     Unclean,
 }
 
-/// Whether the cluster supports something.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Support {
-    Yes,
-    No,
-}
-
-impl Support {
-    fn is_supported(self) -> bool {
-        self == Support::Yes
-    }
-}
-
-impl From<bool> for Support {
-    fn from(is_supported: bool) -> Self {
-        if is_supported {
-            Support::Yes
-        } else {
-            Support::No
-        }
-    }
-}
-
 /// The facts, besides the partition itself, on which a change depends.
 #[derive(Clone, Copy)]
+#[allow(clippy::struct_excessive_bools, reason = "independent capabilities")]
 pub(crate) struct ChangeContext<'a> {
     pub(crate) rules: &'a ReplicationRules,
-    /// Whether eligible leader replicas are enabled.
-    pub(crate) eligible_leaders: Support,
+    pub(crate) is_elr_enabled: bool,
     /// Whether the metadata.version requires a new leader epoch when the ISR shrinks.
-    pub(crate) bump_on_isr_shrink: Support,
-    /// Whether the metadata.version supports the recovery state of leaders.
-    pub(crate) leader_recovery: Support,
-    /// Whether the metadata.version supports log directories.
-    pub(crate) directories: Support,
+    pub(crate) bump_on_isr_shrink: bool,
+    pub(crate) supports_leader_recovery: bool,
+    pub(crate) supports_directories: bool,
     pub(crate) record_version: i16,
     /// `min.insync.replicas` of the topic, but at most its number of replicas.
     pub(crate) min_isr: i32,
@@ -77,7 +52,7 @@ pub(crate) struct ChangeContext<'a> {
 pub(crate) struct PartitionChange<'a> {
     tp: TopicPartition,
     partition: &'a PartitionRecord,
-    setting: ChangeContext<'a>,
+    context: ChangeContext<'a>,
     pub(crate) election: Election,
     pub(crate) isr: Vec<i32>,
     pub(crate) replicas: Vec<i32>,
@@ -87,7 +62,7 @@ pub(crate) struct PartitionChange<'a> {
     /// A replica that may have lost its data.
     pub(crate) unclean_shutdown: Option<i32>,
     directories: Vec<(i32, Uuid)>,
-    eligible: Vec<i32>,
+    elr: Vec<i32>,
 }
 
 struct Elected {
@@ -113,13 +88,13 @@ impl<'a> PartitionChange<'a> {
     pub(crate) fn new(
         tp: TopicPartition,
         partition: &'a PartitionRecord,
-        setting: ChangeContext<'a>,
+        context: ChangeContext<'a>,
     ) -> Self {
         let replicas = partition.replicas.iter().copied();
         PartitionChange {
             tp,
             partition,
-            setting,
+            context,
             election: Election::Online,
             isr: partition.isr.clone(),
             replicas: partition.replicas.clone(),
@@ -130,13 +105,13 @@ impl<'a> PartitionChange<'a> {
             directories: replicas
                 .zip(partition.directories.iter().copied())
                 .collect(),
-            eligible: eligible_of(partition).to_vec(),
+            elr: elr(partition).to_vec(),
         }
     }
 
     /// Builds the change as if eligible leader replicas were disabled.
     pub(crate) fn disable_eligible_leaders(&mut self) {
-        self.setting.eligible_leaders = Support::No;
+        self.context.is_elr_enabled = false;
     }
 
     /// Sets the log directory of a replica.
@@ -155,7 +130,7 @@ impl<'a> PartitionChange<'a> {
             ..Default::default()
         };
         self.complete_reassignment();
-        self.collect_eligible();
+        self.populate_elr();
         self.elect(&mut record);
         let lost_replica = self
             .partition
@@ -165,10 +140,10 @@ impl<'a> PartitionChange<'a> {
         if record.leader == NO_LEADER_CHANGE && lost_replica {
             record.leader = self.partition.leader;
         }
-        self.write_eligible(&mut record);
-        let may_empty = self.setting.eligible_leaders.is_supported();
+        self.write_elr(&mut record);
+        let allows_empty_isr = self.context.is_elr_enabled;
         if record.isr.is_none()
-            && (!self.isr.is_empty() || may_empty)
+            && (!self.isr.is_empty() || allows_empty_isr)
             && self.isr != self.partition.isr
         {
             record.isr = Some(self.isr.clone());
@@ -179,7 +154,7 @@ impl<'a> PartitionChange<'a> {
         if self.recovery_state != self.partition.leader_recovery_state {
             record.leader_recovery_state = self.recovery_state;
         }
-        (!is_no_change(&record)).then(|| VersionedRecord::new(self.setting.record_version, record))
+        (!is_no_change(&record)).then(|| VersionedRecord::new(self.context.record_version, record))
     }
 
     fn complete_reassignment(&mut self) {
@@ -188,7 +163,7 @@ impl<'a> PartitionChange<'a> {
             removing: &self.removing,
             adding: &self.adding,
         };
-        let end = self.setting.rules.reassignment_end;
+        let end = self.context.rules.reassignment_end;
         if let Some((replicas, isr)) = reassignment.completed(&self.isr, end) {
             (self.replicas, self.isr) = (replicas, isr);
             self.removing.clear();
@@ -197,23 +172,23 @@ impl<'a> PartitionChange<'a> {
     }
 
     /// If the ISR falls below its minimum, the replicas that leave it become eligible leaders.
-    fn collect_eligible(&mut self) {
-        if !self.setting.eligible_leaders.is_supported() {
+    fn populate_elr(&mut self) {
+        if !self.context.is_elr_enabled {
             return;
         }
-        if self.isr.len() as i64 >= i64::from(self.setting.min_isr) {
-            self.eligible.clear();
+        if self.isr.len() as i64 >= i64::from(self.context.min_isr) {
+            self.elr.clear();
             return;
         }
-        let mut candidates = self.eligible.clone();
+        let mut candidates = self.elr.clone();
         for replica in &self.partition.isr {
             if !candidates.contains(replica) {
                 candidates.push(*replica);
             }
         }
-        let table = HashTable::copy_of_collection(self.eligible.len());
+        let table = HashTable::copy_of_collection(self.elr.len());
         table.sort(&mut candidates, |replica| *replica);
-        self.eligible = candidates
+        self.elr = candidates
             .into_iter()
             .filter(|replica| !self.isr.contains(replica))
             .filter(|replica| self.unclean_shutdown != Some(*replica))
@@ -221,21 +196,20 @@ impl<'a> PartitionChange<'a> {
     }
 
     fn may_lead(&self, replica: i32) -> bool {
-        let is_in_sync = self.isr.contains(&replica)
-            || (self.isr.is_empty() && self.eligible.contains(&replica));
-        is_in_sync && (self.setting.may_lead)(replica)
+        let is_in_sync =
+            self.isr.contains(&replica) || (self.isr.is_empty() && self.elr.contains(&replica));
+        is_in_sync && (self.context.may_lead)(replica)
     }
 
     fn last_known_leader(&self) -> Option<i32> {
         let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
-        let is_asked = self.setting.eligible_leaders.is_supported()
-            && self.eligible.is_empty()
-            && self.isr.is_empty();
+        let is_last_resort =
+            self.context.is_elr_enabled && self.elr.is_empty() && self.isr.is_empty();
         match known {
-            [leader] if is_asked => match self.setting.rules.last_known_leader {
+            [leader] if is_last_resort => match self.context.rules.last_known_leader {
                 LastKnownLeader::EvenIfFenced => Some(*leader),
                 LastKnownLeader::WhenAlive => {
-                    Some(*leader).filter(|leader| (self.setting.may_lead)(*leader))
+                    Some(*leader).filter(|leader| (self.context.may_lead)(*leader))
                 }
             },
             _ => None,
@@ -263,7 +237,7 @@ impl<'a> PartitionChange<'a> {
         }
         if self.election == Election::Unclean {
             let alive = self.replicas.iter();
-            let mut alive = alive.filter(|replica| (self.setting.may_lead)(**replica));
+            let mut alive = alive.filter(|replica| (self.context.may_lead)(**replica));
             if let Some(leader) = alive.next() {
                 return unclean(*leader);
             }
@@ -276,33 +250,33 @@ impl<'a> PartitionChange<'a> {
         if elected.leader == self.partition.leader {
             return;
         }
-        if self.eligible.contains(&elected.leader) {
+        if self.elr.contains(&elected.leader) {
             self.isr = vec![elected.leader];
-            self.eligible.retain(|replica| *replica != elected.leader);
+            self.elr.retain(|replica| *replica != elected.leader);
         }
         record.leader = elected.leader;
         if elected.is_unclean {
             record.isr = Some(vec![elected.leader]);
             if self.partition.leader_recovery_state != RECOVERING
-                && self.setting.leader_recovery.is_supported()
+                && self.context.supports_leader_recovery
             {
                 record.leader_recovery_state = RECOVERING;
             }
         }
     }
 
-    fn write_eligible(&mut self, record: &mut PartitionChangeRecord) {
+    fn write_elr(&mut self, record: &mut PartitionChangeRecord) {
         let is_clean = record.isr.is_none();
-        if !is_clean || !self.setting.eligible_leaders.is_supported() {
-            self.eligible.clear();
+        if !is_clean || !self.context.is_elr_enabled {
+            self.elr.clear();
         }
-        if self.eligible != eligible_of(self.partition) {
-            record.eligible_leader_replicas = Some(self.eligible.clone());
+        if self.elr != elr(self.partition) {
+            record.eligible_leader_replicas = Some(self.elr.clone());
         }
     }
 
     fn bump_for_isr_shrink(&self, record: &mut PartitionChangeRecord) {
-        let isr = match (&record.isr, self.setting.rules.isr_shrink_epoch) {
+        let isr = match (&record.isr, self.context.rules.isr_shrink_epoch) {
             (_, IsrShrinkEpoch::WhenWanted) => &self.isr,
             (Some(isr), IsrShrinkEpoch::WhenWritten) => isr,
             (None, IsrShrinkEpoch::WhenWritten) => return,
@@ -312,46 +286,43 @@ impl<'a> PartitionChange<'a> {
             .isr
             .iter()
             .any(|replica| !isr.contains(replica));
-        if self.setting.bump_on_isr_shrink.is_supported()
-            && record.leader == NO_LEADER_CHANGE
-            && shrinks
-        {
+        if self.context.bump_on_isr_shrink && record.leader == NO_LEADER_CHANGE && shrinks {
             record.leader = self.partition.leader;
         }
     }
 
     fn write_last_known_leader(&self, record: &mut PartitionChangeRecord) {
-        if !self.setting.eligible_leaders.is_supported() {
+        if !self.context.is_elr_enabled {
             return;
         }
         let known = self.partition.last_known_elr.as_deref().unwrap_or_default();
         let current = self.partition.leader;
-        let (is_noted, is_forgotten) = match self.setting.rules.last_known_leader_note {
+        let (should_set, should_clear) = match self.context.rules.last_known_leader_note {
             LastKnownLeaderNote::WithInSyncReplicas => {
-                let empties = record.isr.as_ref().is_some_and(Vec::is_empty);
+                let empties_isr = record.isr.as_ref().is_some_and(Vec::is_empty);
                 let has_leader =
                     record.leader >= 0 || (current != NO_LEADER && record.leader != NO_LEADER);
-                (empties && known != [current], has_leader)
+                (empties_isr && known != [current], has_leader)
             }
             LastKnownLeaderNote::WithLeader => (
                 record.leader == NO_LEADER && known.is_empty(),
                 record.leader >= 0,
             ),
         };
-        if is_noted {
+        if should_set {
             record.last_known_elr = Some(vec![current]);
-        } else if is_forgotten && !known.is_empty() {
+        } else if should_clear && !known.is_empty() {
             record.last_known_elr = Some(Vec::new());
         }
     }
 
     fn write_assignment(&self, record: &mut PartitionChangeRecord) {
         if !self.replicas.is_empty() {
-            if self.setting.directories.is_supported() {
+            if self.context.supports_directories {
                 let directory_of = |replica: &i32| {
                     let known = self.directories.iter().find(|(id, _)| id == replica);
                     known.map_or_else(
-                        || (self.setting.default_directory)(*replica),
+                        || (self.context.default_directory)(*replica),
                         |(_, directory)| *directory,
                     )
                 };

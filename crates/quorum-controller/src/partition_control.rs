@@ -47,7 +47,7 @@ pub(crate) fn create_partitions(
         results.push((name.to_owned(), outcome));
     }
     Ok((
-        ControllerResult::executed(records, request.execution),
+        ControllerResult::for_execution(records, request.execution),
         ControllerResponse::PartitionsCreated(results),
     ))
 }

@@ -17,7 +17,7 @@ pub enum PeriodicTask {
     ElectUnclean,
     /// Removes expired delegation tokens.
     ExpireDelegationTokens,
-    /// Writes the duration of events to the log.
+    /// Logs statistics about event processing times.
     GeneratePeriodicPerformanceMessage,
 }
 
@@ -32,7 +32,7 @@ pub(crate) enum TaskSchedule {
     Immediately,
 }
 
-/// Default of `QuorumController` for elections that may lose data.
+/// `QuorumController`'s default interval between checks for unclean elections.
 const UNCLEAN_ELECTION_INTERVAL: Time = Time::from_millis(300_000);
 /// `delegation.token.expiry.check.interval.ms`
 const TOKEN_EXPIRY_INTERVAL: Time = Time::from_millis(3_600_000);
@@ -66,7 +66,7 @@ impl PeriodicTask {
     /// The interval of the task; `None` if the task is disabled.
     pub(crate) fn period(self, config: &ControllerConfig) -> Option<Time> {
         match self {
-            _ if !self.is_wanted(config) => None,
+            _ if !self.is_enabled(config) => None,
             PeriodicTask::WriteNoOpRecord => config.max_idle_interval,
             PeriodicTask::MaybeFenceStaleBroker => {
                 let eighth = Time::from_micros(config.session_timeout.as_micros() / 8);
@@ -79,7 +79,7 @@ impl PeriodicTask {
         }
     }
 
-    pub(crate) fn is_wanted(self, config: &ControllerConfig) -> bool {
+    pub(crate) fn is_enabled(self, config: &ControllerConfig) -> bool {
         match config.background_work {
             BackgroundWork::Everything => true,
             BackgroundWork::NoOpRecords => self == PeriodicTask::WriteNoOpRecord,

@@ -10,7 +10,7 @@ use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::java_map::JavaMap;
 use crate::request::{AlterClientQuotas, ControllerResponse, Outcomes, QuotaChanges, QuotaEntity};
-use crate::result::{ControllerResult, WriteFailure, bounded};
+use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::view::View;
 
 /// A key, with its maximum if its values are whole numbers (`4.4:server-common/…/config/QuotaConfig.java`).
@@ -43,7 +43,7 @@ pub(crate) fn alter_quotas(
         results.push((entity.clone(), outcome));
     }
     Ok((
-        ControllerResult::executed(bounded(records)?, request.execution),
+        ControllerResult::for_execution(check_record_limit(records)?, request.execution),
         ControllerResponse::ClientQuotasAltered(results),
     ))
 }
@@ -58,15 +58,15 @@ fn quota_records(
     changes: &QuotaChanges,
 ) -> Result<Vec<VersionedRecord>, ApiError> {
     let table = HashTable::with_capacity(changes.len());
-    let wanted = JavaMap::of(
+    let requested = JavaMap::of(
         table,
         changes.iter().map(|(key, value)| (key.as_str(), *value)),
     )
     .into_ordered();
-    if wanted.len() < changes.len() {
+    if requested.len() < changes.len() {
         return invalid("the entry names a key twice");
     }
-    let keys = keys_of(entity)?;
+    let keys = allowed_keys(entity)?;
     let parts = entity.iter().map(|(kind, name)| (kind.as_str(), name));
     let parts = JavaMap::of(HashTable::with_capacity(3), parts).into_ordered();
     let quotas = view.image().client_quotas().iter();
@@ -75,7 +75,7 @@ fn quota_records(
         .map(|(_, key, value)| (key, value))
         .collect();
     let mut records = Vec::new();
-    for (key, value) in wanted {
+    for (key, value) in requested {
         if let Some(value) = value {
             check_value(keys, key, value.get())?;
         }
@@ -99,7 +99,7 @@ fn quota_records(
 }
 
 /// Checks an entity, and returns the quotas that it can have.
-fn keys_of(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
+fn allowed_keys(entity: &QuotaEntity) -> Result<&'static [QuotaKey], ApiError> {
     for (kind, name) in entity {
         if !["user", "client-id", "ip"].contains(&kind.as_str()) {
             return invalid(format!(

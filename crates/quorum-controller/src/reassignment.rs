@@ -24,8 +24,8 @@ fn without(replicas: &[i32], removed: &[i32]) -> Vec<i32> {
     kept.copied().collect()
 }
 
-fn all_in(wanted: &[i32], among: &[i32]) -> bool {
-    wanted.iter().all(|replica| among.contains(replica))
+fn is_subset(replicas: &[i32], superset: &[i32]) -> bool {
+    replicas.iter().all(|replica| superset.contains(replica))
 }
 
 impl Reassignment<'_> {
@@ -33,7 +33,7 @@ impl Reassignment<'_> {
     pub(crate) fn completed(
         &self,
         isr: &[i32],
-        end: ReassignmentEnd,
+        rule: ReassignmentEnd,
     ) -> Option<(Vec<i32>, Vec<i32>)> {
         if self.removing.is_empty() && self.adding.is_empty() {
             return None;
@@ -43,12 +43,12 @@ impl Reassignment<'_> {
         if !self.removing.is_empty() && (isr.is_empty() || replicas.is_empty()) {
             return None;
         }
-        let is_complete = match end {
-            ReassignmentEnd::AllInSync => all_in(&replicas, &isr),
-            ReassignmentEnd::OnlyAddedInSync => all_in(self.adding, &isr),
+        let is_complete = match rule {
+            ReassignmentEnd::AllInSync => is_subset(&replicas, &isr),
+            ReassignmentEnd::OnlyAddedInSync => is_subset(self.adding, &isr),
             ReassignmentEnd::AddedInSync => {
                 let shrinks = self.adding.len() < self.removing.len();
-                all_in(self.adding, &isr) && (!shrinks || all_in(&replicas, &isr))
+                is_subset(self.adding, &isr) && (!shrinks || is_subset(&replicas, &isr))
             }
         };
         is_complete.then_some((replicas, isr))
@@ -119,12 +119,12 @@ mod tests {
             removing: &[0, 1],
             adding: &[5],
         };
-        let end = |isr: &[i32], end| reassignment.completed(isr, end);
-        assert_eq!(end(&[0, 1, 5], ReassignmentEnd::AddedInSync), None);
+        let complete = |isr: &[i32], rule| reassignment.completed(isr, rule);
+        assert_eq!(complete(&[0, 1, 5], ReassignmentEnd::AddedInSync), None);
         let done = Some((vec![2, 3, 4, 5], vec![2, 3, 4, 5]));
         let isr = [0, 1, 2, 3, 4, 5];
-        assert_eq!(end(&isr, ReassignmentEnd::AddedInSync), done);
-        assert_eq!(end(&isr, ReassignmentEnd::AllInSync), done);
+        assert_eq!(complete(&isr, ReassignmentEnd::AddedInSync), done);
+        assert_eq!(complete(&isr, ReassignmentEnd::AllInSync), done);
         let same_factor = Reassignment {
             replicas: &[2, 3, 1],
             removing: &[1],
@@ -143,9 +143,9 @@ mod tests {
 
     #[test]
     fn a_reassignment_is_planned_and_reverted() {
-        let steps = ReassignmentPlan::between(&[1, 2, 3], &[4, 3]);
+        let plan = ReassignmentPlan::between(&[1, 2, 3], &[4, 3]);
         assert_eq!(
-            (steps.replicas, steps.removing, steps.adding),
+            (plan.replicas, plan.removing, plan.adding),
             (vec![4, 3, 1, 2], vec![1, 2], vec![4])
         );
         let partition = PartitionRecord {

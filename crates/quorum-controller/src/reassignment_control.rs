@@ -14,12 +14,12 @@ use crate::partition_change::Election;
 use crate::reassignment::{ReassignmentPlan, RevertedReassignment, is_in_progress};
 use crate::replication_control::change_partition;
 use crate::request::{ControllerResponse, FactorChange, PartitionOutcome, Reassign};
-use crate::result::{ControllerResult, WriteFailure, bounded};
+use crate::result::{ControllerResult, WriteFailure, check_record_limit};
 use crate::topic_config::allows_unclean_elections;
 use crate::view::View;
 
 /// The record for a reassignment, `None` if nothing changes, or the error.
-type Reassigned = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure>;
+type ReassignResult = Result<Result<Option<VersionedRecord>, ApiError>, WriteFailure>;
 
 pub(crate) fn reassign(
     view: View<'_>,
@@ -45,7 +45,7 @@ pub(crate) fn reassign(
         results.push((topic.clone(), outcomes));
     }
     Ok((
-        ControllerResult::atomic(bounded(records)?),
+        ControllerResult::atomic(check_record_limit(records)?),
         ControllerResponse::Reassigned {
             replication_factor: requested.replication_factor,
             topics: results,
@@ -56,20 +56,20 @@ pub(crate) fn reassign(
 fn reassign_one(
     view: View<'_>,
     topic: &str,
-    number: i32,
+    index: i32,
     replicas: Option<&[i32]>,
     factor: FactorChange,
-) -> Reassigned {
+) -> ReassignResult {
     let found = view.image().topics().named(topic);
-    let found = found.and_then(|topic| Some((topic.id(), topic.partition(number)?)));
+    let found = found.and_then(|topic| Some((topic.id(), topic.partition(index)?)));
     let Some((id, partition)) = found else {
-        let text = format!("there is no partition {number} of a topic {topic}");
+        let text = format!("there is no partition {index} of a topic {topic}");
         let error = ApiError::new(ErrorCode::UnknownTopicOrPartition, text);
         return Ok(Err(error));
     };
     let tp = TopicPartition {
         topic: id,
-        partition: number,
+        partition: index,
     };
     match replicas {
         None => cancel_reassignment(view, topic, tp, partition),
@@ -89,7 +89,7 @@ fn cancel_reassignment(
     topic: &str,
     tp: TopicPartition,
     partition: &PartitionRecord,
-) -> Reassigned {
+) -> ReassignResult {
     let refuse = |error, text: &str| Ok(Err(ApiError::new(error, text)));
     if !is_in_progress(partition) {
         let text = "the partition is not being reassigned";
@@ -98,7 +98,7 @@ fn cancel_reassignment(
     let is_unclean = allows_unclean_elections(view, topic);
     match RevertedReassignment::of(partition) {
         Some(revert) if !revert.is_unclean || is_unclean => {
-            let may_lead = |broker| view.is_in_service(broker);
+            let may_lead = |broker| view.is_broker_active(broker);
             let record = change_partition(view, tp, &may_lead, |change| {
                 if is_unclean {
                     change.election = Election::Unclean;
@@ -123,15 +123,15 @@ fn begin_reassignment(
     partition: &PartitionRecord,
     replicas: &[i32],
 ) -> Result<Option<VersionedRecord>, WriteFailure> {
-    let steps = ReassignmentPlan::between(&partition.replicas, replicas);
-    let may_lead = |broker| view.is_in_service(broker);
+    let plan = ReassignmentPlan::between(&partition.replicas, replicas);
+    let may_lead = |broker| view.is_broker_active(broker);
     change_partition(view, tp, &may_lead, |change| {
-        change.replicas = steps.replicas;
-        if !steps.removing.is_empty() {
-            change.removing = steps.removing;
+        change.replicas = plan.replicas;
+        if !plan.removing.is_empty() {
+            change.removing = plan.removing;
         }
-        if !steps.adding.is_empty() {
-            change.adding = steps.adding;
+        if !plan.adding.is_empty() {
+            change.adding = plan.adding;
         }
     })
 }
@@ -142,7 +142,7 @@ pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), Api
     if replicas.is_empty() {
         return refuse("no replicas are named".to_owned());
     }
-    let mut known = BTreeSet::new();
+    let mut seen = BTreeSet::new();
     for broker in replicas {
         let Some(registration) = view.image().cluster().broker(NodeId(*broker)) else {
             return refuse(format!("broker {broker} is not registered"));
@@ -160,7 +160,7 @@ pub(crate) fn check_replicas(view: View<'_>, replicas: &[i32]) -> Result<(), Api
                 "all log directories of broker {broker} are cordoned"
             ));
         }
-        if !known.insert(*broker) {
+        if !seen.insert(*broker) {
             return refuse(format!("broker {broker} is named twice"));
         }
     }

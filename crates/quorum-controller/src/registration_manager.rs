@@ -39,7 +39,7 @@ pub struct RegistrationManager {
     retry_at: Option<Time>,
     features: &'static FeatureTable,
     missing_version: MissingMetadataVersion,
-    /// KAFKA-20247
+    /// Without this fix, a timed-out request stays pending forever (KAFKA-20247).
     retries_after_timeout: Safeguard,
     rng: Rng,
 }
@@ -49,7 +49,7 @@ pub struct RegistrationManager {
 enum PublishedVersion {
     Unknown,
     TooOld,
-    KnowsRegistrations,
+    SupportsRegistration,
 }
 
 /// Whether a registration is waiting or was sent.
@@ -57,7 +57,6 @@ enum PublishedVersion {
 enum RequestState {
     /// Requests cannot be sent yet.
     NotStarted,
-    /// There is no request.
     Idle,
     /// A request waits to be sent.
     Outgoing,
@@ -70,7 +69,7 @@ const FIRST_BACKOFF_MS: u64 = 100;
 const MAX_BACKOFF_MS: u64 = 120_000;
 
 impl RegistrationManager {
-    /// A manager without any metadata. `rng` provides the random part of the delays.
+    /// Creates a manager. `rng` provides the backoff jitter.
     pub fn new(config: RegistrationConfig, rules: &Rules, rng: Rng) -> Self {
         RegistrationManager {
             registration: ControllerRegistration {
@@ -100,11 +99,11 @@ impl RegistrationManager {
         self.maybe_send();
     }
 
-    /// Checks published metadata.
+    /// Handles newly published metadata, and queues a registration if one is needed.
     pub fn on_publication(&mut self, publication: &Publication) {
-        let own = self.registration.controller_id;
-        let touched = publication.delta.controllers.contains(&own);
-        if !publication.delta.has(Part::Features) && !touched {
+        let local_id = self.registration.controller_id;
+        let registration_changed = publication.delta.controllers.contains(&local_id);
+        if !publication.delta.has(Part::Features) && !registration_changed {
             return;
         }
         if publication.delta.has(Part::Features) {
@@ -119,13 +118,13 @@ impl RegistrationManager {
             self.version = match version {
                 None => PublishedVersion::Unknown,
                 Some(v) if features.supports(v, Capability::ControllerRegistration) => {
-                    PublishedVersion::KnowsRegistrations
+                    PublishedVersion::SupportsRegistration
                 }
                 Some(_) => PublishedVersion::TooOld,
             };
         }
-        if touched {
-            let current = publication.image.cluster().controller(own);
+        if registration_changed {
+            let current = publication.image.cluster().controller(local_id);
             self.registered = current
                 .is_some_and(|found| found.incarnation_id == self.registration.incarnation_id);
         }
@@ -183,7 +182,7 @@ impl RegistrationManager {
     }
 
     fn maybe_send(&mut self) {
-        let may_send = !self.registered && self.version == PublishedVersion::KnowsRegistrations;
+        let may_send = !self.registered && self.version == PublishedVersion::SupportsRegistration;
         if may_send && self.request == RequestState::Idle {
             self.request = RequestState::Outgoing;
         }
@@ -192,8 +191,11 @@ impl RegistrationManager {
     fn schedule_retry(&mut self, now: Time) {
         let delay_ms = (FIRST_BACKOFF_MS << self.failures.min(16)).min(MAX_BACKOFF_MS);
         self.failures += 1;
-        let spread = delay_ms / 50;
-        let delay = Time::from_millis(self.rng.range(delay_ms - spread, delay_ms + spread + 1));
+        let jitter_ms = delay_ms / 50;
+        let delay = Time::from_millis(
+            self.rng
+                .range(delay_ms - jitter_ms, delay_ms + jitter_ms + 1),
+        );
         self.retry_at = Some(now + delay);
     }
 }

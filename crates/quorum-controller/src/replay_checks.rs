@@ -1,5 +1,4 @@
-//! Records that the control managers refuse to replay. Such a record ends the process of any controller: a standby
-//! ends at a committed record, and an active controller at its own record.
+//! Checks that the control managers make during replay. A failure is fatal on both active and standby controllers.
 //!
 //! The image refuses some records too (`image::ApplyError`). The checks here cover only what the image does not
 //! check.
@@ -31,20 +30,20 @@ pub(crate) fn check(view: View<'_>, record: &MetadataRecord) -> Result<(), Repla
                 .map(|endpoint| endpoint.security_protocol);
             check_protocols("RegisterBrokerRecord", protocols)?;
             let id = NodeId(record.broker_id);
-            move_directories(view, id, &record.log_dirs)
+            check_directory_change(view, id, &record.log_dirs)
         }
         MetadataRecord::UnregisterBroker(record) => check_unregister(view, record),
         MetadataRecord::BrokerRegistrationChange(record) => {
-            let known = broker(view, record.broker_id);
-            let current = known.map(|known| known.log_dirs.as_slice());
+            let existing = broker(view, record.broker_id);
+            let current = existing.map(|existing| existing.log_dirs.as_slice());
             let next = match record.log_dirs.as_slice() {
                 [] => current.unwrap_or_default(),
                 changed => changed,
             };
-            move_directories(view, NodeId(record.broker_id), next)
+            check_directory_change(view, NodeId(record.broker_id), next)
         }
-        MetadataRecord::FenceBroker(record) => keep_directories(view, record.id),
-        MetadataRecord::UnfenceBroker(record) => keep_directories(view, record.id),
+        MetadataRecord::FenceBroker(record) => check_current_directories(view, record.id),
+        MetadataRecord::UnfenceBroker(record) => check_current_directories(view, record.id),
         MetadataRecord::UnregisterController(record) => {
             let node = NodeId(record.controller_id);
             match view.image().cluster().controller(node) {
@@ -106,32 +105,36 @@ fn check_supported(view: View<'_>, feature: &FeatureLevelRecord) -> Result<(), R
 
 fn check_unregister(view: View<'_>, record: &UnregisterBrokerRecord) -> Result<(), ReplayError> {
     let node = NodeId(record.broker_id);
-    let Some(known) = broker(view, record.broker_id) else {
+    let Some(existing) = broker(view, record.broker_id) else {
         let kind = "broker";
         return Err(ReplayError::NotRegistered { kind, node });
     };
-    if known.broker_epoch != record.broker_epoch {
+    if existing.broker_epoch != record.broker_epoch {
         return Err(ReplayError::Apply(ApplyError::OtherBrokerEpoch {
             action: "unregister",
             broker: node,
             given: record.broker_epoch,
-            current: known.broker_epoch,
+            current: existing.broker_epoch,
         }));
     }
-    move_directories(view, node, &[])
+    check_directory_change(view, node, &[])
 }
 
-fn keep_directories(view: View<'_>, id: i32) -> Result<(), ReplayError> {
-    let known = broker(view, id);
-    let directories = known.map(|known| known.log_dirs.as_slice());
-    move_directories(view, NodeId(id), directories.unwrap_or_default())
+fn check_current_directories(view: View<'_>, id: i32) -> Result<(), ReplayError> {
+    let existing = broker(view, id);
+    let directories = existing.map(|existing| existing.log_dirs.as_slice());
+    check_directory_change(view, NodeId(id), directories.unwrap_or_default())
 }
 
 /// Checks a change of a broker's log directories (`ClusterControlManager.updateDirectories`, 3.9 to 4.4).
-fn move_directories(view: View<'_>, broker: NodeId, next: &[Uuid]) -> Result<(), ReplayError> {
+fn check_directory_change(
+    view: View<'_>,
+    broker: NodeId,
+    next: &[Uuid],
+) -> Result<(), ReplayError> {
     let cluster = view.image().cluster();
     let mut released = BTreeSet::new();
-    let current = cluster.broker(broker).map(|known| &known.log_dirs);
+    let current = cluster.broker(broker).map(|existing| &existing.log_dirs);
     for directory in current.into_iter().flatten() {
         if !released.insert(*directory) {
             let directory = *directory;
@@ -162,7 +165,7 @@ fn check_topic(view: View<'_>, record: &TopicRecord) -> Result<(), ReplayError> 
     Ok(())
 }
 
-/// The first configuration of a node adds the node by its number.
+/// Some releases parse the resource name as a node id when they store the first config of a node.
 fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError> {
     let name = &record.resource_name;
     match view.rules.replication.configured_node_names {
@@ -170,8 +173,8 @@ fn check_config(view: View<'_>, record: &ConfigRecord) -> Result<(), ReplayError
         ConfiguredNodeNames::NodeIds => {}
     }
     let is_node = record.resource_type == BROKER && !name.is_empty();
-    let mut known = view.image().configs().of(record.resource_type, name);
-    if is_node && name.parse::<i32>().is_err() && known.next().is_none() {
+    let mut existing = view.image().configs().of(record.resource_type, name);
+    if is_node && name.parse::<i32>().is_err() && existing.next().is_none() {
         return Err(ReplayError::NotANodeId { name: name.clone() });
     }
     Ok(())

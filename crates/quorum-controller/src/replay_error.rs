@@ -17,9 +17,7 @@ pub enum ReplayError {
     UnsupportedFeatureLevel {
         name: String,
         level: i16,
-        /// The lowest supported level.
         min: i16,
-        /// The highest supported level.
         max: i16,
     },
     /// The record removes a broker or a controller that is not registered.
@@ -34,7 +32,6 @@ pub enum ReplayError {
     DirectoryTaken {
         broker: NodeId,
         directory: Uuid,
-        /// The broker to which the directory belongs.
         owner: NodeId,
     },
     /// The record removes the same log directory of a broker twice.
@@ -47,13 +44,8 @@ pub enum ReplayError {
     #[error("`{name}` has a configuration as a node, but is no node id")]
     NotANodeId { name: String },
     #[error("the next producer id becomes {given}, which is not above {current}")]
-    ProducerIdsGoBack {
-        given: i64,
-        /// The current id.
-        current: i64,
-    },
-    /// The record removes an access control entry, but the removal of an entry with the same content has already
-    /// removed this content.
+    ProducerIdsGoBack { given: i64, current: i64 },
+    /// The record removes an ACL, but an identical ACL with another id was already removed.
     #[error("an access control entry with the content of {id} was removed before")]
     AclRemovedBefore { id: Uuid },
     /// The record removes a SCRAM credential that does not exist.

@@ -29,7 +29,7 @@ pub(crate) enum PlacementError {
     #[error(
         "the replication factor {wanted} is higher than the number of usable brokers, {usable}"
     )]
-    TooFew { wanted: i32, usable: usize },
+    TooFewBrokers { wanted: i32, usable: usize },
 }
 
 /// The fenced or the unfenced brokers of one rack. The starting position moves with every partition.
@@ -38,6 +38,7 @@ struct BrokerList {
     brokers: Vec<i32>,
     index: usize,
     offset: usize,
+    /// The placement round of the last call, as in Kafka. It is unrelated to broker and leader epochs.
     epoch: usize,
 }
 
@@ -61,9 +62,9 @@ impl BrokerList {
         if self.index >= self.brokers.len() {
             return None;
         }
-        let place = (self.index + self.offset) % self.brokers.len();
+        let position = (self.index + self.offset) % self.brokers.len();
         self.index += 1;
-        Some(self.brokers[place])
+        Some(self.brokers[position])
     }
 }
 
@@ -76,9 +77,9 @@ struct Rack {
 
 struct Racks {
     /// The racks in the iteration order of a Java hash map.
-    in_map: Vec<Rack>,
+    racks_by_hash: Vec<Rack>,
     /// The indexes of the racks in the order in which they are used.
-    turns: Vec<usize>,
+    rotation: Vec<usize>,
     brokers: usize,
     unfenced: usize,
     epoch: usize,
@@ -114,16 +115,16 @@ impl Racks {
             rack.fenced.initialize(draws);
             rack.unfenced.initialize(draws);
         }
-        let mut turns: Vec<usize> = (0..racks.len()).collect();
-        turns.sort_by(|left, right| racks[*left].name.cmp(&racks[*right].name));
-        let offset = if turns.is_empty() {
+        let mut rotation: Vec<usize> = (0..racks.len()).collect();
+        rotation.sort_by(|left, right| racks[*left].name.cmp(&racks[*right].name));
+        let offset = if rotation.is_empty() {
             0
         } else {
-            draw(draws, turns.len())
+            draw(draws, rotation.len())
         };
         Racks {
-            in_map: racks,
-            turns,
+            racks_by_hash: racks,
+            rotation,
             brokers: count,
             unfenced,
             epoch: 0,
@@ -137,35 +138,35 @@ impl Racks {
             self.shuffle(draws);
             self.epoch = 0;
         }
-        let racks = self.turns.len();
-        if self.offset == racks {
+        let rack_count = self.rotation.len();
+        if self.offset == rack_count {
             self.offset = 0;
         }
         let mut placed = Vec::with_capacity(replicas);
         let mut first_rack = None;
-        for turn in (0..racks).map(|step| (self.offset + step) % racks) {
-            let rack = &mut self.in_map[self.turns[turn]];
+        for turn in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
+            let rack = &mut self.racks_by_hash[self.rotation[turn]];
             if let Some(broker) = rack.unfenced.next(self.epoch) {
                 placed.push(broker);
                 first_rack = Some(turn);
                 break;
             }
         }
-        let (mut turn, mut idle) = (self.offset, 0);
-        while placed.len() < replicas && idle <= racks {
+        let (mut turn, mut misses) = (self.offset, 0);
+        while placed.len() < replicas && misses <= rack_count {
             let found = if first_rack == Some(turn) {
                 // This rack has already received its replica.
                 first_rack = None;
                 None
             } else {
                 let epoch = self.epoch;
-                let rack = &mut self.in_map[self.turns[turn]];
+                let rack = &mut self.racks_by_hash[self.rotation[turn]];
                 let unfenced = rack.unfenced.next(epoch);
                 unfenced.or_else(|| rack.fenced.next(epoch))
             };
-            idle = if found.is_some() { 0 } else { idle + 1 };
+            misses = if found.is_some() { 0 } else { misses + 1 };
             placed.extend(found);
-            turn = (turn + 1) % racks;
+            turn = (turn + 1) % rack_count;
         }
         self.epoch += 1;
         self.offset += 1;
@@ -173,8 +174,8 @@ impl Racks {
     }
 
     fn shuffle(&mut self, draws: &mut Draws) {
-        shuffle(&mut self.turns, draws);
-        for rack in &mut self.in_map {
+        shuffle(&mut self.rotation, draws);
+        for rack in &mut self.racks_by_hash {
             shuffle(&mut rack.fenced.brokers, draws);
             shuffle(&mut rack.unfenced.brokers, draws);
         }
@@ -208,7 +209,7 @@ pub(crate) fn place(
     }
     let replicas = replication_factor as usize;
     if replicas > racks.brokers {
-        return Err(PlacementError::TooFew {
+        return Err(PlacementError::TooFewBrokers {
             wanted: replication_factor,
             usable: racks.brokers,
         });
@@ -245,12 +246,12 @@ mod tests {
         assert_eq!(placed, [vec![12, 11], vec![11, 12], vec![11, 12]]);
         let placed = place(1, 1, both(), &mut draws).unwrap();
         assert_eq!(placed, [vec![12]]);
-        let noted: Vec<_> = draws
+        let logged: Vec<_> = draws
             .take_log()
             .iter()
             .map(|d| (d.bound, d.value))
             .collect();
-        assert_eq!(noted, [(2, 1), (1, 0), (2, 0), (2, 1), (1, 0)]);
+        assert_eq!(logged, [(2, 1), (1, 0), (2, 0), (2, 1), (1, 0)]);
     }
 
     proptest! {
@@ -276,8 +277,8 @@ mod tests {
                 prop_assert!(placed.is_err());
             } else {
                 for replicas in placed.unwrap() {
-                    let different: BTreeSet<i32> = replicas.iter().copied().collect();
-                    prop_assert_eq!(different.len(), factor as usize);
+                    let distinct: BTreeSet<i32> = replicas.iter().copied().collect();
+                    prop_assert_eq!(distinct.len(), factor as usize);
                     prop_assert!(unfenced.contains(&replicas[0]));
                 }
             }

@@ -11,7 +11,7 @@ use records::{NodeId, Uuid};
 use releases::replication::NewIncarnation;
 
 use crate::broker_partitions::TopicPartition;
-use crate::partition_change::{ChangeContext, Election, PartitionChange, Support};
+use crate::partition_change::{ChangeContext, Election, PartitionChange};
 use crate::result::WriteFailure;
 use crate::topic_config::{allows_unclean_elections, min_isr};
 use crate::view::View;
@@ -50,29 +50,25 @@ pub(crate) fn change_partition(
         .ok_or_else(missing)?;
     let partition = topic.partition(tp.partition).ok_or_else(missing)?;
     let has_directory = |broker: i32| {
-        let place = partition.replicas.iter().position(|id| *id == broker);
-        let directory = place.and_then(|place| partition.directories.get(place));
+        let index = partition.replicas.iter().position(|id| *id == broker);
+        let directory = index.and_then(|index| partition.directories.get(index));
         directory.is_some_and(|directory| view.has_online_directory(broker, *directory))
     };
-    let version = view.known_version()?;
-    let supports = |capability| Support::from(view.rules.features.supports(version, capability));
+    let version = view.require_metadata_version()?;
     let may_lead = |broker| may_lead(broker) && has_directory(broker);
     let default_directory = |broker| view.default_directory(broker);
-    let setting = ChangeContext {
+    let context = ChangeContext {
         rules: &view.rules.replication,
-        eligible_leaders: view.has_eligible_leaders().into(),
-        bump_on_isr_shrink: match supports(Capability::LeaderEpochKeptOnIsrShrink) {
-            Support::Yes => Support::No,
-            Support::No => Support::Yes,
-        },
-        leader_recovery: (version >= LEADER_RECOVERY).into(),
-        directories: supports(Capability::DirectoryAssignment),
+        is_elr_enabled: view.is_elr_enabled(),
+        bump_on_isr_shrink: !view.supports(Capability::LeaderEpochKeptOnIsrShrink),
+        supports_leader_recovery: version >= LEADER_RECOVERY,
+        supports_directories: view.supports(Capability::DirectoryAssignment),
         record_version: view.record_version(RecordKind::PartitionChange),
         min_isr: min_isr(view, topic.name())?,
         may_lead: &may_lead,
         default_directory: &default_directory,
     };
-    let mut change = PartitionChange::new(tp, partition, setting);
+    let mut change = PartitionChange::new(tp, partition, context);
     configure(&mut change);
     Ok(change.build())
 }
@@ -86,9 +82,9 @@ pub(crate) fn apply_broker_transition(
 ) -> Result<(), WriteFailure> {
     let may_lead = |broker: i32| match transition {
         BrokerTransition::Leaves(NodeId(id)) | BrokerTransition::UncleanShutdown(NodeId(id)) => {
-            broker != id && view.is_in_service(broker)
+            broker != id && view.is_broker_active(broker)
         }
-        BrokerTransition::Joins(NodeId(id)) => broker == id || view.is_in_service(broker),
+        BrokerTransition::Joins(NodeId(id)) => broker == id || view.is_broker_active(broker),
     };
     for tp in partitions {
         let topic = view.image().topics().with_id(tp.topic);
@@ -116,29 +112,31 @@ pub(crate) fn fence_broker(
     broker: NodeId,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
-    let Some(known) = view.image().cluster().broker(broker) else {
+    let Some(registration) = view.image().cluster().broker(broker) else {
         let text = format!("there is no registration of broker {broker}");
         return Err(WriteFailure::Unexpected(text));
     };
     if !releases::mutant!(view.rules, FencedBrokerLeads) {
-        let in_sync = view.state.in_sync.of(broker.0);
+        let in_sync = view.state.in_sync.partitions(broker.0);
         apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)?;
     }
-    let epoch = known.broker_epoch;
-    records.push(if view.can(Capability::BrokerRegistrationChangeRecord) {
-        let record = BrokerRegistrationChangeRecord {
-            fenced: FENCE,
-            ..registration_change(broker, epoch)
-        };
-        VersionedRecord::new(0, record)
-    } else {
-        let record = FenceBrokerRecord {
-            id: broker.0,
-            epoch,
-            ..Default::default()
-        };
-        VersionedRecord::new(0, record)
-    });
+    let epoch = registration.broker_epoch;
+    records.push(
+        if view.supports(Capability::BrokerRegistrationChangeRecord) {
+            let record = BrokerRegistrationChangeRecord {
+                fenced: FENCE,
+                ..registration_change(broker, epoch)
+            };
+            VersionedRecord::new(0, record)
+        } else {
+            let record = FenceBrokerRecord {
+                id: broker.0,
+                epoch,
+                ..Default::default()
+            };
+            VersionedRecord::new(0, record)
+        },
+    );
     Ok(())
 }
 
@@ -148,55 +146,60 @@ pub(crate) fn unfence_broker(
     epoch: i64,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
-    records.push(if view.can(Capability::BrokerRegistrationChangeRecord) {
-        let record = BrokerRegistrationChangeRecord {
-            fenced: UNFENCE,
-            ..registration_change(broker, epoch)
-        };
-        VersionedRecord::new(0, record)
-    } else {
-        let record = UnfenceBrokerRecord {
-            id: broker.0,
-            epoch,
-            ..Default::default()
-        };
-        VersionedRecord::new(0, record)
-    });
-    let without_leader = view.state.in_sync.without_leader();
+    records.push(
+        if view.supports(Capability::BrokerRegistrationChangeRecord) {
+            let record = BrokerRegistrationChangeRecord {
+                fenced: UNFENCE,
+                ..registration_change(broker, epoch)
+            };
+            VersionedRecord::new(0, record)
+        } else {
+            let record = UnfenceBrokerRecord {
+                id: broker.0,
+                epoch,
+                ..Default::default()
+            };
+            VersionedRecord::new(0, record)
+        },
+    );
+    let leaderless_partitions = view.state.in_sync.leaderless_partitions();
     apply_broker_transition(
         view,
         BrokerTransition::Joins(broker),
-        &without_leader,
+        &leaderless_partitions,
         records,
     )
 }
 
 pub(crate) fn begin_controlled_shutdown(
     view: View<'_>,
-    known: &RegisterBrokerRecord,
+    registration: &RegisterBrokerRecord,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
-    let broker = NodeId(known.broker_id);
-    if view.can(Capability::InControlledShutdown) && !known.in_controlled_shutdown {
+    let broker = NodeId(registration.broker_id);
+    if view.supports(Capability::InControlledShutdown) && !registration.in_controlled_shutdown {
         let record = BrokerRegistrationChangeRecord {
             in_controlled_shutdown: IN_CONTROLLED_SHUTDOWN,
-            ..registration_change(broker, known.broker_epoch)
+            ..registration_change(broker, registration.broker_epoch)
         };
         records.push(VersionedRecord::new(1, record));
     }
-    let in_sync = view.state.in_sync.of(broker.0);
+    let in_sync = view.state.in_sync.partitions(broker.0);
     apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records)
 }
 
-/// Removes a broker from the in-sync and eligible replicas.
-pub(crate) fn remove_from_isrs(
+/// The records that remove a broker from all ISRs and ELRs, and then unregister it.
+pub(crate) fn unregistration_records(
     view: View<'_>,
     broker: NodeId,
     epoch: i64,
 ) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let mut records = Vec::new();
     let state = view.state;
-    for partitions in [state.in_sync.of(broker.0), state.eligible.of(broker.0)] {
+    for partitions in [
+        state.in_sync.partitions(broker.0),
+        state.eligible.partitions(broker.0),
+    ] {
         apply_broker_transition(
             view,
             BrokerTransition::Leaves(broker),
@@ -214,49 +217,48 @@ pub(crate) fn remove_from_isrs(
 }
 
 /// Handles the replicas of a broker's old process when the broker returns as a new process.
-pub(crate) fn end_old_incarnation(
+pub(crate) fn handle_broker_restart(
     view: View<'_>,
     broker: NodeId,
     was_clean: bool,
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
     let state = view.state;
-    let is_lost = match view.rules.replication.new_incarnation {
-        NewIncarnation::UncleanWithElrRecords if view.can(Capability::ElrRecords) => true,
+    let is_unclean = match view.rules.replication.new_incarnation {
+        NewIncarnation::UncleanWithElrRecords if view.supports(Capability::ElrRecords) => true,
         NewIncarnation::UncleanWithElrRecords => return Ok(()),
-        NewIncarnation::ByShutdown => view.has_eligible_leaders() && !was_clean,
+        NewIncarnation::ByShutdown => view.is_elr_enabled() && !was_clean,
     };
-    let in_sync = state.in_sync.of(broker.0);
-    if !is_lost {
+    let in_sync = state.in_sync.partitions(broker.0);
+    if !is_unclean {
         return apply_broker_transition(view, BrokerTransition::Leaves(broker), &in_sync, records);
     }
-    let lost = BrokerTransition::UncleanShutdown(broker);
-    apply_broker_transition(view, lost, &in_sync, records)?;
-    apply_broker_transition(view, lost, &state.eligible.of(broker.0), records)
+    let unclean = BrokerTransition::UncleanShutdown(broker);
+    apply_broker_transition(view, unclean, &in_sync, records)?;
+    apply_broker_transition(view, unclean, &state.eligible.partitions(broker.0), records)
 }
 
-/// Handles log directories that have failed.
-pub(crate) fn lose_directories(
+pub(crate) fn handle_offline_directories(
     view: View<'_>,
-    known: &RegisterBrokerRecord,
+    registration: &RegisterBrokerRecord,
     offline: &[Uuid],
     records: &mut Vec<VersionedRecord>,
 ) -> Result<(), WriteFailure> {
-    let mut directories = known.log_dirs.clone();
+    let mut directories = registration.log_dirs.clone();
     directories.sort_unstable();
-    let (lost, left): (Vec<Uuid>, Vec<Uuid>) =
+    let (lost, online): (Vec<Uuid>, Vec<Uuid>) =
         directories.into_iter().partition(|id| offline.contains(id));
     if lost.is_empty() {
         return Ok(());
     }
-    let broker = NodeId(known.broker_id);
+    let broker = NodeId(registration.broker_id);
     for directory in lost {
         let partitions = view.state.in_directory(directory);
         apply_broker_transition(view, BrokerTransition::Leaves(broker), &partitions, records)?;
     }
     let record = BrokerRegistrationChangeRecord {
-        log_dirs: left,
-        ..registration_change(broker, known.broker_epoch)
+        log_dirs: online,
+        ..registration_change(broker, registration.broker_epoch)
     };
     records.push(VersionedRecord::new(2, record));
     Ok(())

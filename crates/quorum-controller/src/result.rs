@@ -21,9 +21,7 @@ pub enum Shape {
 /// The records that an operation wants to write. An operation without records is a read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ControllerResult {
-    /// The records, in order.
     pub records: Vec<VersionedRecord>,
-    /// Whether the records can be split.
     pub shape: Shape,
 }
 
@@ -37,7 +35,7 @@ impl ControllerResult {
     }
 
     /// The atomic records of a request; none if it is only validated.
-    pub(crate) fn executed(records: Vec<VersionedRecord>, execution: Execution) -> Self {
+    pub(crate) fn for_execution(records: Vec<VersionedRecord>, execution: Execution) -> Self {
         Self::atomic(match execution {
             Execution::Apply => records,
             Execution::ValidateOnly => Vec::new(),
@@ -81,9 +79,7 @@ pub(crate) type RequestResult = Result<ControllerResponse, RequestError>;
 /// Whether a task should run again soon.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum MoreWork {
-    /// There may be more work.
     Maybe,
-    /// There is no more work.
     No,
 }
 
@@ -92,8 +88,10 @@ pub(crate) fn refused(error: ErrorCode, reason: impl Into<String>) -> WriteFailu
     WriteFailure::Refused(ApiError::new(error, reason).into())
 }
 
-/// The records of an operation whose number of records is limited.
-pub(crate) fn bounded(records: Vec<VersionedRecord>) -> Result<Vec<VersionedRecord>, WriteFailure> {
+/// Returns the records unchanged, or a policy violation if they exceed the batch limit.
+pub(crate) fn check_record_limit(
+    records: Vec<VersionedRecord>,
+) -> Result<Vec<VersionedRecord>, WriteFailure> {
     let limit = ControllerConfig::MAX_RECORDS_PER_BATCH;
     if records.len() > limit {
         return Err(WriteFailure::Refused(RequestError::PolicyViolation {

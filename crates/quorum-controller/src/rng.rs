@@ -10,7 +10,7 @@ use releases::admin::AdminRules;
 pub struct ControllerRng {
     /// Random numbers for the placement of replicas.
     pub placer: Draws,
-    /// Ids of new topics.
+    /// Ids of new topics and ACLs.
     pub ids: Ids,
 }
 
@@ -19,7 +19,7 @@ pub struct ControllerRng {
 pub enum Ids {
     /// Random ids from the stream of a run.
     Drawn(Rng),
-    /// Consecutive numbers, beginning after this one. The driver of Kafka's own classes does the same.
+    /// Sequential ids, like those of our Java test driver. Holds the last number used.
     Counted(u64),
 }
 
@@ -35,7 +35,8 @@ impl ControllerRng {
 
 impl Ids {
     pub(crate) fn next_id(&mut self, release: Release) -> Uuid {
-        // Only counted ids must equal Kafka's. Skipping a drawn id would change the run of its seed.
+        // Only sequential ids are compared with Kafka's. Skipping random ids would change the results of existing
+        // seeds.
         let skips_dashes =
             matches!(self, Ids::Counted(_)) && AdminRules::of(release).ids_have_no_dash;
         loop {
@@ -62,7 +63,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn counted_ids_are_those_of_the_driver() {
+    fn sequential_ids_match_the_java_driver() {
         let mut ids = Ids::Counted(0);
         assert_eq!(
             ids.next_id(Release::V4_4_0).to_string(),

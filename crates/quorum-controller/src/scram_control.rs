@@ -29,7 +29,7 @@ pub(crate) fn alter_credentials(
     let mut deletions = JavaMap::new(HashTable::new());
     let mut upsertions = JavaMap::new(HashTable::new());
     let mut errors = JavaMap::new(HashTable::new());
-    let twice = || {
+    let duplicate_user = || {
         ApiError::new(
             ErrorCode::DuplicateResource,
             "the request names the user twice",
@@ -38,7 +38,7 @@ pub(crate) fn alter_credentials(
     for (user, mechanism) in &request.deletions {
         match check_deletion(view, user, *mechanism) {
             _ if errors.contains(user) => {}
-            _ if deletions.remove(user) => errors.insert(user, twice()),
+            _ if deletions.remove(user) => errors.insert(user, duplicate_user()),
             Err(error) => errors.insert(user, error),
             Ok(()) => deletions.insert(user, *mechanism),
         }
@@ -47,7 +47,9 @@ pub(crate) fn alter_credentials(
         let user = &upsertion.user;
         match check_upsertion(view, upsertion) {
             _ if errors.contains(user) => {}
-            _ if deletions.remove(user) || upsertions.remove(user) => errors.insert(user, twice()),
+            _ if deletions.remove(user) || upsertions.remove(user) => {
+                errors.insert(user, duplicate_user())
+            }
             Err(error) => errors.insert(user, error),
             Ok(()) => upsertions.insert(user, upsertion),
         }
@@ -87,7 +89,7 @@ pub(crate) fn alter_credentials(
 
 fn check_user(view: View<'_>, user: &str, mechanism: i8) -> Result<(), ApiError> {
     let refuse = |error, text| Err(ApiError::new(error, text));
-    if !view.can(Capability::Scram) {
+    if !view.supports(Capability::Scram) {
         refuse(
             ErrorCode::UnsupportedVersion,
             "the metadata.version is too old for SCRAM",
@@ -126,8 +128,8 @@ fn check_upsertion(view: View<'_>, upsertion: &ScramUpsertion) -> Result<(), Api
 
 fn credential(upsertion: &ScramUpsertion) -> VersionedRecord {
     let (stored_key, server_key) = match upsertion.mechanism {
-        SHA_256 => keys::<Sha256>(&upsertion.salted_password),
-        _ => keys::<Sha512>(&upsertion.salted_password),
+        SHA_256 => derive_keys::<Sha256>(&upsertion.salted_password),
+        _ => derive_keys::<Sha512>(&upsertion.salted_password),
     };
     let record = UserScramCredentialRecord {
         name: upsertion.user.clone(),
@@ -142,14 +144,14 @@ fn credential(upsertion: &ScramUpsertion) -> VersionedRecord {
 }
 
 /// `StoredKey` and `ServerKey` of RFC 5802, section 3.
-fn keys<H: EagerHash>(salted_password: &[u8]) -> (Bytes, Bytes) {
-    let keyed = |text: &[u8]| {
+fn derive_keys<H: EagerHash>(salted_password: &[u8]) -> (Bytes, Bytes) {
+    let sign = |text: &[u8]| {
         let mac =
             Hmac::<H>::new_from_slice(salted_password).expect("HMAC takes keys of any length");
         mac.chain_update(text).finalize().into_bytes()
     };
     (
-        H::digest(keyed(b"Client Key")).to_vec().into(),
-        keyed(b"Server Key").to_vec().into(),
+        H::digest(sign(b"Client Key")).to_vec().into(),
+        sign(b"Server Key").to_vec().into(),
     )
 }

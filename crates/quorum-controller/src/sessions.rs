@@ -49,19 +49,18 @@ impl UnfencedList {
 
     pub(crate) fn has_valid_session(&self, now: Time, id: NodeId) -> bool {
         let found = self.list.iter().find(|(key, _)| *key == id);
-        found.is_some_and(|(_, touched)| *touched + self.timeout >= now)
+        found.is_some_and(|(_, last_contact)| *last_contact + self.timeout >= now)
     }
 
-    /// The first time at which the first session has expired. Kafka begins to check just before this time, and
-    /// repeats the check.
+    /// The earliest time at which a session counts as expired. Kafka schedules its check slightly earlier, and retries.
     pub(crate) fn next_expiry(&self) -> Option<Time> {
-        let (_, touched) = self.list.first()?;
-        Some(*touched + self.timeout + Time::from_micros(1))
+        let (_, last_contact) = self.list.first()?;
+        Some(*last_contact + self.timeout + Time::from_micros(1))
     }
 
     pub(crate) fn first_expired(&self, now: Time) -> Option<NodeId> {
-        let (id, touched) = self.list.first()?;
-        (*touched + self.timeout < now).then_some(*id)
+        let (id, last_contact) = self.list.first()?;
+        (*last_contact + self.timeout < now).then_some(*id)
     }
 }
 
@@ -82,28 +81,28 @@ impl HeartbeatTimes {
         }
     }
 
-    pub(crate) fn note(&mut self, now: Time, broker: BrokerIdAndEpoch) {
+    pub(crate) fn update_contact_time(&mut self, now: Time, broker: BrokerIdAndEpoch) {
         match self.times.find_mut(|(key, _)| *key == broker) {
             Some((_, time)) => *time = now,
             None => self.times.insert((self.hash)(broker), (broker, now)),
         }
     }
 
-    fn has_expired(&self, since: Time, now: Time) -> bool {
-        since + self.timeout < now
+    fn has_expired(&self, last_contact: Time, now: Time) -> bool {
+        last_contact + self.timeout < now
     }
 
     pub(crate) fn has_valid_session(&self, now: Time, broker: BrokerIdAndEpoch) -> bool {
         let found = self.times.iter().find(|(key, _)| *key == broker);
-        found.is_some_and(|(_, since)| !self.has_expired(*since, now))
+        found.is_some_and(|(_, last_contact)| !self.has_expired(*last_contact, now))
     }
 
     /// Removes and returns the first expired session in the order of the table.
     pub(crate) fn take_expired(&mut self, now: Time) -> Option<BrokerIdAndEpoch> {
-        let has_expired = |(_, since): &&(_, Time)| self.has_expired(*since, now);
-        let ended = self.times.iter().find(has_expired)?.0;
-        self.times.retain(|(broker, _)| *broker != ended);
-        Some(ended)
+        let has_expired = |(_, last_contact): &&(_, Time)| self.has_expired(*last_contact, now);
+        let expired = self.times.iter().find(has_expired)?.0;
+        self.times.retain(|(broker, _)| *broker != expired);
+        Some(expired)
     }
 }
 
@@ -122,7 +121,7 @@ mod tests {
     fn a_session_is_valid_up_to_its_end() {
         let timeout = Time::from_millis(9);
         let mut times = HeartbeatTimes::new(timeout, BrokerIdAndEpoch::record_hash);
-        times.note(Time::from_millis(1), broker(11, 5));
+        times.update_contact_time(Time::from_millis(1), broker(11, 5));
         assert!(times.has_valid_session(Time::from_millis(10), broker(11, 5)));
         assert!(!times.has_valid_session(Time::from_millis(10), broker(11, 6)));
         assert_eq!(times.take_expired(Time::from_millis(10)), None);

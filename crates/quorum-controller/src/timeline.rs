@@ -2,7 +2,7 @@
 //! (`4.4:server-common/…/timeline/SnapshotRegistry.java`).
 //!
 //! Kafka keeps one set of data structures and undoes changes. Here the state is a persistent value, so a snapshot is
-//! a copy of this value. A revert returns to the copy, and [`Revert`] adds the traces that Kafka's undo leaves.
+//! a copy of this value. A revert returns to the copy, and [`Revert`] reproduces the iteration order after Kafka's undo.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -63,7 +63,6 @@ impl<S: Revert> Timeline<S> {
         &self.current
     }
 
-    /// The current state, for changes.
     pub fn current_mut(&mut self) -> &mut S {
         self.saved = None;
         &mut self.current
@@ -108,7 +107,7 @@ impl<S: Revert> Timeline<S> {
 
     /// Removes the snapshots below `offset`.
     pub fn delete_below(&mut self, offset: i64) {
-        let before = self.snapshots.values().next().cloned();
+        let old_earliest = self.snapshots.values().next().cloned();
         while let Some(old) = self
             .snapshots
             .first_entry()
@@ -122,7 +121,7 @@ impl<S: Revert> Timeline<S> {
                 .saved
                 .get_or_insert_with(|| Arc::new(self.current.clone())),
         };
-        if before.is_none_or(|before| !Arc::ptr_eq(&before, earliest)) {
+        if old_earliest.is_none_or(|old_earliest| !Arc::ptr_eq(&old_earliest, earliest)) {
             self.current.forget(earliest);
         }
     }

@@ -23,17 +23,17 @@ pub(crate) struct TimelineTable<K: Ord, V> {
     hash: Hash<K>,
     entries: OrdMap<(u64, K), Entry<V>>,
     slot_bits: u32,
-    next_age: u64,
-    /// Times at which values were removed, by the times at which they were inserted.
+    next_seq: u64,
+    /// Maps the `value_seq` of each removed value to the sequence number of its removal.
     removals: OrdMap<u64, u64>,
 }
 
 #[derive(Clone, Debug)]
 struct Entry<V> {
-    /// Time at which the key was inserted; it decides the position in the slot.
-    age: u64,
-    /// Time at which this value was inserted.
-    since: u64,
+    /// Sequence number of the insertion of the key; it decides the position in the slot.
+    key_seq: u64,
+    /// Sequence number of the insertion of this value.
+    value_seq: u64,
     value: V,
 }
 
@@ -43,53 +43,62 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             hash,
             entries: OrdMap::new(),
             slot_bits: 1,
-            next_age: 0,
+            next_seq: 0,
             removals: OrdMap::new(),
         }
     }
 
-    fn place(&self, key: K) -> (u64, K) {
+    fn hashed_key(&self, key: K) -> (u64, K) {
         let spread = i64::from((self.hash)(&key)).wrapping_mul(FIBONACCI);
         (spread.cast_unsigned(), key)
     }
 
     pub(crate) fn get(&self, key: &K) -> Option<&V> {
-        let entry = self.entries.get(&self.place(key.clone()))?;
+        let entry = self.entries.get(&self.hashed_key(key.clone()))?;
         Some(&entry.value)
     }
 
     /// Inserts a value, or replaces the value of the key.
     pub(crate) fn insert(&mut self, key: K, value: V) {
-        self.insert_since(key, value, self.next_age);
+        self.insert_with_seq(key, value, self.next_seq);
     }
 
-    fn insert_since(&mut self, key: K, value: V, since: u64) {
+    fn insert_with_seq(&mut self, key: K, value: V, value_seq: u64) {
         let slots = 1_usize << self.slot_bits;
         if (self.entries.len() + 1) * 3 > slots * 4 && self.slot_bits < MAX_SLOT_BITS {
             self.slot_bits += 1;
         }
-        let place = self.place(key);
-        let known = self
+        let hashed = self.hashed_key(key);
+        let existing = self
             .entries
-            .get(&place)
-            .map(|entry| (entry.age, entry.since));
-        if let Some((_, since)) = known {
-            self.removals.entry(since).or_insert(self.next_age);
+            .get(&hashed)
+            .map(|entry| (entry.key_seq, entry.value_seq));
+        if let Some((_, value_seq)) = existing {
+            self.removals.entry(value_seq).or_insert(self.next_seq);
         }
-        let age = known.map_or(self.next_age, |(age, _)| age);
-        self.next_age += 1;
-        self.entries.insert(place, Entry { age, since, value });
+        let key_seq = existing.map_or(self.next_seq, |(key_seq, _)| key_seq);
+        self.next_seq += 1;
+        self.entries.insert(
+            hashed,
+            Entry {
+                key_seq,
+                value_seq,
+                value,
+            },
+        );
     }
 
     pub(crate) fn contains(&self, key: &K) -> bool {
-        self.entries.contains_key(&self.place(key.clone()))
+        self.entries.contains_key(&self.hashed_key(key.clone()))
     }
 
     pub(crate) fn remove(&mut self, key: &K) {
-        let place = self.place(key.clone());
-        if let Some(entry) = self.entries.remove(&place) {
-            self.removals.entry(entry.since).or_insert(self.next_age);
-            self.next_age += 1;
+        let hashed = self.hashed_key(key.clone());
+        if let Some(entry) = self.entries.remove(&hashed) {
+            self.removals
+                .entry(entry.value_seq)
+                .or_insert(self.next_seq);
+            self.next_seq += 1;
         }
     }
 
@@ -106,7 +115,7 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
     pub(crate) fn in_order(&self) -> Vec<(&K, &V)> {
         let shift = 64 - self.slot_bits;
         let mut all: Vec<_> = self.entries.iter().collect();
-        all.sort_by_key(|((spread, _), entry)| (spread >> shift, Reverse(entry.age)));
+        all.sort_by_key(|((spread, _), entry)| (spread >> shift, Reverse(entry.key_seq)));
         all.into_iter()
             .map(|((_, key), entry)| (key, &entry.value))
             .collect()
@@ -119,21 +128,22 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
         if self.entries.ptr_eq(&earlier.entries) {
             return self.clone();
         }
-        let is_retained = |place: &(u64, K), since: u64, table: &Self| {
-            let found = table.entries.get(place);
-            found.is_some_and(|entry| entry.since == since)
+        let is_retained = |hashed: &(u64, K), value_seq: u64, table: &Self| {
+            let found = table.entries.get(hashed);
+            found.is_some_and(|entry| entry.value_seq == value_seq)
         };
-        let here = self.entries.iter();
-        let retained = here.filter(|(place, entry)| is_retained(place, entry.since, earlier));
+        let current = self.entries.iter();
+        let retained =
+            current.filter(|(hashed, entry)| is_retained(hashed, entry.value_seq, earlier));
         let mut table = self.clone();
         table.entries = retained
-            .map(|(place, entry)| (place.clone(), entry.clone()))
+            .map(|(hashed, entry)| (hashed.clone(), entry.clone()))
             .collect();
         let mut removed: Vec<_> = earlier.entries.iter().collect();
-        removed.retain(|(place, entry)| !is_retained(place, entry.since, self));
-        removed.sort_by_key(|(_, entry)| self.removals.get(&entry.since));
+        removed.retain(|(hashed, entry)| !is_retained(hashed, entry.value_seq, self));
+        removed.sort_by_key(|(_, entry)| self.removals.get(&entry.value_seq));
         for ((_, key), entry) in removed {
-            table.insert_since(key.clone(), entry.value.clone(), entry.since);
+            table.insert_with_seq(key.clone(), entry.value.clone(), entry.value_seq);
         }
         table
     }
@@ -149,9 +159,9 @@ impl<K: Ord + Clone, V: Clone> TimelineTable<K, V> {
             let removals = self
                 .removals
                 .iter()
-                .filter(|(_, removed_at)| **removed_at >= earliest.next_age);
+                .filter(|(_, removed_at)| **removed_at >= earliest.next_seq);
             self.removals = removals
-                .map(|(since, removed_at)| (*since, *removed_at))
+                .map(|(value_seq, removed_at)| (*value_seq, *removed_at))
                 .collect();
         }
     }
@@ -281,11 +291,11 @@ mod tests {
             }
             let snapshot = table.clone();
             let mut removed = Vec::new();
-            for ((key, is_kept), value) in after.into_iter().zip(1..) {
+            for ((key, is_insert), value) in after.into_iter().zip(1..) {
                 if earlier.contains(&(key, 0)) && !removed.contains(&(key, 0)) {
                     removed.push((key, 0));
                 }
-                if is_kept {
+                if is_insert {
                     table.insert(key, value);
                     naive.insert(key, value);
                 } else {
@@ -296,27 +306,27 @@ mod tests {
             naive_revert(&mut naive, &earlier, &removed);
             let reverted = table.reverted_to(&snapshot);
             let found: Vec<_> = reverted.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
-            let wanted: Vec<_> =
+            let expected: Vec<_> =
                 naive.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-            prop_assert_eq!(found, wanted);
+            prop_assert_eq!(found, expected);
         }
 
         #[test]
         fn orders_as_a_table_of_slots(steps in proptest::collection::vec((0..40_i32, 0..4_u8), 0..120)) {
             let mut table = TimelineTable::new(|number: &i32| *number);
             let mut naive = Naive { slots: vec![Vec::new(); 2] };
-            for (key, what) in steps {
-                if what == 0 {
+            for (key, value) in steps {
+                if value == 0 {
                     table.remove(&key);
                     naive.remove(key);
                 } else {
-                    table.insert(key, what);
-                    naive.insert(key, what);
+                    table.insert(key, value);
+                    naive.insert(key, value);
                 }
                 let found: Vec<_> = table.in_order().into_iter().map(|(k, v)| (*k, *v)).collect();
-                let wanted: Vec<_> =
+                let expected: Vec<_> =
                     naive.slots.iter().flat_map(|slot| slot.iter().rev().copied()).collect();
-                prop_assert_eq!(found, wanted);
+                prop_assert_eq!(found, expected);
             }
         }
     }

@@ -10,15 +10,15 @@ use crate::timeline_table::TimelineTable;
 /// The order of the keys is not kept, because Kafka only looks up single tables.
 #[derive(Clone, Debug)]
 pub(crate) struct TimelineTables<K: Ord, I: Ord, V> {
-    tables: OrdMap<K, Member<I, V>>,
-    /// Removed tables, by the time at which they were inserted.
+    tables: OrdMap<K, LiveTable<I, V>>,
+    /// Removed tables, keyed by the sequence number of their insertion.
     removals: OrdMap<u64, RemovedTable<I, V>>,
-    next_age: u64,
+    next_seq: u64,
 }
 
 #[derive(Clone, Debug)]
-struct Member<I: Ord, V> {
-    since: u64,
+struct LiveTable<I: Ord, V> {
+    inserted_at: u64,
     table: TimelineTable<I, V>,
 }
 
@@ -33,18 +33,18 @@ impl<K: Ord, I: Ord, V> Default for TimelineTables<K, I, V> {
         TimelineTables {
             tables: OrdMap::new(),
             removals: OrdMap::new(),
-            next_age: 0,
+            next_seq: 0,
         }
     }
 }
 
 impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
     pub(crate) fn get(&self, key: &K) -> Option<&TimelineTable<I, V>> {
-        self.tables.get(key).map(|member| &member.table)
+        self.tables.get(key).map(|live| &live.table)
     }
 
     pub(crate) fn get_mut(&mut self, key: &K) -> Option<&mut TimelineTable<I, V>> {
-        self.tables.get_mut(key).map(|member| &mut member.table)
+        self.tables.get_mut(key).map(|live| &mut live.table)
     }
 
     /// The table of a key. If there is none, `new` is inserted.
@@ -53,42 +53,42 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
         key: K,
         new: impl FnOnce() -> TimelineTable<I, V>,
     ) -> &mut TimelineTable<I, V> {
-        let next_age = &mut self.next_age;
-        let member = self.tables.entry(key).or_insert_with(|| {
-            let since = *next_age;
-            *next_age += 1;
+        let next_seq = &mut self.next_seq;
+        let live = self.tables.entry(key).or_insert_with(|| {
+            let inserted_at = *next_seq;
+            *next_seq += 1;
             let table = new();
-            Member { since, table }
+            LiveTable { inserted_at, table }
         });
-        &mut member.table
+        &mut live.table
     }
 
     pub(crate) fn remove(&mut self, key: &K) {
-        if let Some(Member { since, table }) = self.tables.remove(key) {
-            let removed_at = self.next_age;
-            self.next_age += 1;
+        if let Some(LiveTable { inserted_at, table }) = self.tables.remove(key) {
+            let removed_at = self.next_seq;
+            self.next_seq += 1;
             self.removals
-                .insert(since, RemovedTable { removed_at, table });
+                .insert(inserted_at, RemovedTable { removed_at, table });
         }
     }
 
     /// The tables of the earlier state, with all later changes undone.
     pub(crate) fn reverted_to(&self, earlier: &Self) -> Self {
-        let revert = |(key, previous): (&K, &Member<I, V>)| {
-            let member = self
+        let revert = |(key, previous): (&K, &LiveTable<I, V>)| {
+            let live = self
                 .tables
                 .get(key)
-                .filter(|current| current.since == previous.since);
+                .filter(|current| current.inserted_at == previous.inserted_at);
             let removed = self
                 .removals
-                .get(&previous.since)
+                .get(&previous.inserted_at)
                 .map(|removed| &removed.table);
-            let current = member.map(|current| &current.table).or(removed);
+            let current = live.map(|current| &current.table).or(removed);
             let table = current
                 .unwrap_or(&previous.table)
                 .reverted_to(&previous.table);
-            let since = previous.since;
-            (key.clone(), Member { since, table })
+            let inserted_at = previous.inserted_at;
+            (key.clone(), LiveTable { inserted_at, table })
         };
         TimelineTables {
             tables: earlier.tables.iter().map(revert).collect(),
@@ -102,22 +102,22 @@ impl<K: Ord + Clone, I: Ord + Clone, V: Clone> TimelineTables<K, I, V> {
             let removals = self
                 .removals
                 .iter()
-                .filter(|(_, removed)| removed.removed_at >= earliest.next_age);
+                .filter(|(_, removed)| removed.removed_at >= earliest.next_seq);
             self.removals = removals
-                .map(|(since, removed)| (*since, removed.clone()))
+                .map(|(inserted_at, removed)| (*inserted_at, removed.clone()))
                 .collect();
         }
         let changed = self
             .tables
             .iter()
-            .filter(|(_, member)| member.table.has_removals());
+            .filter(|(_, live)| live.table.has_removals());
         let changed: Vec<K> = changed.map(|(key, _)| key.clone()).collect();
         for key in changed {
             let previous = earliest.tables.get(&key);
-            if let (Some(member), Some(previous)) = (self.tables.get_mut(&key), previous)
-                && member.since == previous.since
+            if let (Some(live), Some(previous)) = (self.tables.get_mut(&key), previous)
+                && live.inserted_at == previous.inserted_at
             {
-                member.table.forget(&previous.table);
+                live.table.forget(&previous.table);
             }
         }
     }

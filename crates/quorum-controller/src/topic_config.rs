@@ -30,26 +30,25 @@ pub(crate) fn check_topic_name(name: &str) -> Result<(), ApiError> {
     }
 }
 
-/// The effective configuration of a topic. The first existing value applies: that of the topic, the dynamic one of
-/// this controller, the dynamic one of all nodes, or the one in the file
-/// (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
+/// Resolves a topic config. In order of precedence: the topic override, this node's dynamic config, the cluster-wide
+/// dynamic config, the static config, the default (`4.4:metadata/…/metadata/KafkaConfigSchema.java`).
 pub(crate) fn effective_config(
     view: View<'_>,
     config: &'static TopicConfig,
     topic: Option<&str>,
 ) -> EffectiveConfig {
     let configs = view.image().configs();
-    let found = |value: Option<String>, source| EffectiveConfig {
+    let with_source = |value: Option<String>, source| EffectiveConfig {
         name: config.name,
         value,
         source,
     };
     if let Some(value) = topic.and_then(|topic| configs.get(TOPIC, topic, config.name)) {
-        return found(Some(value.to_owned()), ConfigSource::Topic);
+        return with_source(Some(value.to_owned()), ConfigSource::Topic);
     }
-    let own = view.config.node_id.to_string();
+    let node_id = view.config.node_id.to_string();
     let look_up = |source: ConfigSource, name: &str| match source {
-        ConfigSource::Node => configs.get(BROKER, &own, name).map(str::to_owned),
+        ConfigSource::Node => configs.get(BROKER, &node_id, name).map(str::to_owned),
         ConfigSource::Cluster => configs.get(BROKER, "", name).map(str::to_owned),
         ConfigSource::File => view.config.static_config.get(name).cloned(),
         ConfigSource::Topic | ConfigSource::Default => None,
@@ -61,21 +60,21 @@ pub(crate) fn effective_config(
     ] {
         for synonym in config.synonyms {
             if let Some(value) = look_up(source, synonym.name) {
-                return found(Some(converted(value, synonym.factor)), source);
+                return with_source(Some(convert_unit(value, synonym.factor)), source);
             }
         }
     }
-    found(config.default.map(str::to_owned), ConfigSource::Default)
+    with_source(config.default.map(str::to_owned), ConfigSource::Default)
 }
 
 /// The configuration of a topic according to the controller's file alone.
 pub(crate) fn file_config(view: View<'_>, config: &'static TopicConfig) -> Option<String> {
-    let lines = &view.config.static_config;
-    let given = config.synonyms.iter().find_map(|synonym| {
-        let value = lines.get(synonym.name)?.clone();
-        Some(converted(value, synonym.factor))
+    let properties = &view.config.static_config;
+    let configured = config.synonyms.iter().find_map(|synonym| {
+        let value = properties.get(synonym.name)?.clone();
+        Some(convert_unit(value, synonym.factor))
     });
-    given.or_else(|| config.default.map(str::to_owned))
+    configured.or_else(|| config.default.map(str::to_owned))
 }
 
 fn topic_config(view: View<'_>, topic: &str, name: &str) -> String {
@@ -108,7 +107,7 @@ pub(crate) fn min_isr(view: View<'_>, topic: &str) -> Result<i32, WriteFailure> 
 }
 
 /// Converts a value of a node configuration to the unit of the topic configuration.
-fn converted(value: String, factor: Option<i64>) -> String {
+fn convert_unit(value: String, factor: Option<i64>) -> String {
     match factor.zip(value.trim().parse::<i64>().ok()) {
         Some((factor, number)) => number.saturating_mul(factor).to_string(),
         None => value,
@@ -133,8 +132,10 @@ pub fn is_valid_config(kind: ConfigKind, value: &str) -> bool {
             // Kafka refuses what is below or above the range, and NaN is neither.
             value == "NaN" || ratio.is_ok_and(|ratio| (0.0..=1.0).contains(&ratio))
         }
-        ConfigKind::OneOf(words) => words.contains(&value),
-        ConfigKind::ListOf(words) => value.is_empty() || items().all(|item| words.contains(&item)),
+        ConfigKind::OneOf(allowed) => allowed.contains(&value),
+        ConfigKind::ListOf(allowed) => {
+            value.is_empty() || items().all(|item| allowed.contains(&item))
+        }
         ConfigKind::ThrottledReplicas => {
             let is_pair = |item: &str| {
                 let pair = item.split_once(':');

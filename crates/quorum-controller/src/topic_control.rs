@@ -1,4 +1,4 @@
-//! Creates topics (`createTopics` in `4.4:…/controller/ReplicationControlManager.java`).
+//! Creates and deletes topics (`createTopics` in `4.4:…/controller/ReplicationControlManager.java`).
 
 use std::collections::BTreeMap;
 
@@ -13,7 +13,7 @@ use releases::topic_configs::{TopicConfig, Visibility};
 
 use crate::api_error::{ApiError, ErrorCode};
 use crate::config_control::new_topic_records;
-use crate::control_state::{ControlState, unified_name};
+use crate::control_state::{ControlState, normalized_name};
 use crate::heartbeats::Heartbeats;
 use crate::reassignment_control::check_replicas;
 use crate::replica_placer::{Availability, UsableBroker, place};
@@ -21,17 +21,19 @@ use crate::request::{
     ConfigSource, ConfiguredTopic, ControllerResponse, CreateTopics, CreatedTopic, EffectiveConfig,
     NewTopic, TopicProperties,
 };
-use crate::result::{ControllerResult, WriteFailure, bounded, refused, without_duplicates};
+use crate::result::{
+    ControllerResult, WriteFailure, check_record_limit, refused, without_duplicates,
+};
 use crate::rng::ControllerRng;
 use crate::topic_config::{check_topic_name, effective_config};
 use crate::view::View;
 
 /// Maximum number of partitions in one request (`MAX_PARTITIONS_PER_BATCH`).
 const MAX_PARTITIONS_PER_REQUEST: i64 = 10_000;
-/// Without that limit, Kafka places any number of partitions before it notices that their records do not fit into a batch. This one
-/// bounds the memory.
-const MAX_PLACED: usize = 100_000;
-const NO_LEADER: &str = "all its brokers are fenced or shutting down";
+/// Bounds the simulator's memory. Releases without a per-request limit place any number of partitions before they
+/// notice that the records do not fit into a batch.
+const MAX_PLACED_PARTITIONS: usize = 100_000;
+const NO_LEADER_MESSAGE: &str = "all its brokers are fenced or shutting down";
 
 pub(crate) fn create_topics(
     view: View<'_>,
@@ -56,14 +58,14 @@ pub(crate) fn create_topics(
             name: topic.topic.name.clone(),
             outcome,
         });
-        records = bounded(records)?;
+        records = check_record_limit(records)?;
     }
     created.extend(duplicates.into_iter().filter_map(|(name, outcome)| {
         let outcome = Err(outcome.err()?);
         Some(CreatedTopic { name, outcome })
     }));
     Ok((
-        ControllerResult::executed(records, request.execution),
+        ControllerResult::for_execution(records, request.execution),
         ControllerResponse::TopicsCreated(created),
     ))
 }
@@ -79,8 +81,8 @@ pub(crate) fn delete_topics(
     let mut records = Vec::new();
     let mut results = Vec::with_capacity(names.len());
     for name in names {
-        let known = stable.and_then(|state| state.image().topics().named(name));
-        let outcome = match known.map(TopicImage::id) {
+        let existing = stable.and_then(|state| state.image().topics().named(name));
+        let outcome = match existing.map(TopicImage::id) {
             None => {
                 let text = format!("there is no topic {name}");
                 Err(ApiError::new(ErrorCode::UnknownTopicOrPartition, text))
@@ -131,8 +133,8 @@ fn check_new_name(view: View<'_>, name: &str) -> Result<(), ApiError> {
         return Err(ApiError::new(ErrorCode::TopicAlreadyExists, text));
     }
     check_topic_name(name)?;
-    let metric_name = unified_name(name);
-    match metric_name.and_then(|plain| view.state.ambiguous_names.get(&plain)) {
+    let metric_name = normalized_name(name);
+    match metric_name.and_then(|normalized| view.state.colliding_names.get(&normalized)) {
         Some(_) => Err(ApiError::new(
             ErrorCode::InvalidTopic,
             format!("metrics would not tell {name} from another topic"),
@@ -146,13 +148,13 @@ fn usable_brokers(view: View<'_>, heartbeats: &Heartbeats) -> Vec<UsableBroker> 
     let cluster = view.image().cluster();
     let usable = heartbeats.usable();
     let usable = usable.filter_map(|(id, fenced)| {
-        let known = cluster.broker(id)?;
-        let cordoned = known.cordoned_log_dirs.as_deref().unwrap_or_default();
-        let is_cordoned =
-            !known.log_dirs.is_empty() && known.log_dirs.iter().all(|id| cordoned.contains(id));
+        let existing = cluster.broker(id)?;
+        let cordoned = existing.cordoned_log_dirs.as_deref().unwrap_or_default();
+        let is_cordoned = !existing.log_dirs.is_empty()
+            && existing.log_dirs.iter().all(|id| cordoned.contains(id));
         (!is_cordoned).then(|| UsableBroker {
             id: id.0,
-            rack: known.rack.clone(),
+            rack: existing.rack.clone(),
             availability: if fenced {
                 Availability::Fenced
             } else {
@@ -234,14 +236,15 @@ pub(crate) fn placed_partitions(
 ) -> Result<Vec<Result<PartitionRecord, ApiError>>, ApiError> {
     let code = ErrorCode::InvalidReplicationFactor;
     let placed = place(
-        count.min(MAX_PLACED),
+        count.min(MAX_PLACED_PARTITIONS),
         factor,
         usable_brokers(view, heartbeats),
         &mut rng.placer,
     );
     let placed = placed.map_err(|error| ApiError::new(code, error.to_string()))?;
-    let partition =
-        |replicas| new_partition(view, replicas).ok_or_else(|| ApiError::new(code, NO_LEADER));
+    let partition = |replicas| {
+        new_partition(view, replicas).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
+    };
     Ok(placed.into_iter().map(partition).collect())
 }
 
@@ -291,7 +294,7 @@ pub(crate) fn assigned_partition(
             format!("the other partitions have {factor} replicas"),
         ));
     }
-    new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER))
+    new_partition(view, replicas.to_vec()).ok_or_else(|| ApiError::new(code, NO_LEADER_MESSAGE))
 }
 
 /// Completes a new partition with its topic and its index.
@@ -311,10 +314,10 @@ pub(crate) fn partition_record(
 
 /// A new partition on these brokers; `None` if none of them can lead it.
 fn new_partition(view: View<'_>, replicas: Vec<i32>) -> Option<PartitionRecord> {
-    let in_service = replicas.iter().copied();
-    let isr: Vec<i32> = in_service.filter(|id| view.is_in_service(*id)).collect();
+    let ids = replicas.iter().copied();
+    let isr: Vec<i32> = ids.filter(|id| view.is_broker_active(*id)).collect();
     let leader = *isr.first()?;
-    let has_directories = view.can(records::feature::Capability::DirectoryAssignment);
+    let has_directories = view.supports(records::feature::Capability::DirectoryAssignment);
     let directories = replicas.iter().map(|id| view.default_directory(*id));
     Some(PartitionRecord {
         directories: directories.filter(|_| has_directories).collect(),

@@ -52,12 +52,12 @@ impl<'a> View<'a> {
         }
     }
 
-    pub(crate) fn known_version(self) -> Result<MetadataVersion, WriteFailure> {
+    pub(crate) fn require_metadata_version(self) -> Result<MetadataVersion, WriteFailure> {
         self.metadata_version()
             .ok_or_else(|| WriteFailure::Unexpected("the metadata.version is not known".to_owned()))
     }
 
-    pub(crate) fn can(self, capability: Capability) -> bool {
+    pub(crate) fn supports(self, capability: Capability) -> bool {
         let version = self.metadata_version();
         version.is_some_and(|version| self.rules.features.supports(version, capability))
     }
@@ -69,8 +69,7 @@ impl<'a> View<'a> {
             .unwrap_or(0)
     }
 
-    /// Whether eligible leader replicas are enabled.
-    pub(crate) fn has_eligible_leaders(self) -> bool {
+    pub(crate) fn is_elr_enabled(self) -> bool {
         match self.rules.replication.eligible_leaders {
             EligibleLeaders::Never => false,
             EligibleLeaders::ByFeature => self.image().features().is_elr_enabled(),
@@ -79,33 +78,35 @@ impl<'a> View<'a> {
 
     /// Whether a topic has this name, or had it before its id was used with another name.
     pub(crate) fn is_name_taken(self, name: &str) -> bool {
-        self.image().topics().named(name).is_some() || self.state.left_names.contains(name)
+        self.image().topics().named(name).is_some() || self.state.orphaned_names.contains(name)
     }
 
     /// Whether a broker is neither fenced nor shutting down.
-    pub(crate) fn is_in_service(self, broker: i32) -> bool {
-        let known = self.image().cluster().broker(NodeId(broker));
-        known.is_some_and(|known| !known.fenced && !known.in_controlled_shutdown)
+    pub(crate) fn is_broker_active(self, broker: i32) -> bool {
+        let registration = self.image().cluster().broker(NodeId(broker));
+        registration.is_some_and(|registration| {
+            !registration.fenced && !registration.in_controlled_shutdown
+        })
     }
 
     pub(crate) fn has_online_directory(self, broker: i32, directory: Uuid) -> bool {
-        let Some(known) = self.image().cluster().broker(NodeId(broker)) else {
+        let Some(registration) = self.image().cluster().broker(NodeId(broker)) else {
             return false;
         };
         match directory {
             MIGRATING | UNASSIGNED => true,
             LOST => false,
-            _ => known.log_dirs.is_empty() || known.log_dirs.contains(&directory),
+            _ => registration.log_dirs.is_empty() || registration.log_dirs.contains(&directory),
         }
     }
 
     /// The log directory that a broker chooses for a new replica.
     pub(crate) fn default_directory(self, broker: i32) -> Uuid {
-        if !self.can(Capability::DirectoryAssignment) {
+        if !self.supports(Capability::DirectoryAssignment) {
             return MIGRATING;
         }
-        let known = self.image().cluster().broker(NodeId(broker));
-        match known.map(|known| known.log_dirs.as_slice()) {
+        let registration = self.image().cluster().broker(NodeId(broker));
+        match registration.map(|registration| registration.log_dirs.as_slice()) {
             Some([]) => MIGRATING,
             Some([directory]) => *directory,
             Some(_) | None => UNASSIGNED,

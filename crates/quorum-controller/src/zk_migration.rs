@@ -22,7 +22,7 @@ pub(crate) fn is_in_progress(state: i8) -> bool {
 }
 
 /// The initial state of a new cluster, and the message for the log.
-pub(crate) fn first_state(config: ZkMigrationConfig) -> (i8, &'static str) {
+pub(crate) fn initial_state(config: ZkMigrationConfig) -> (i8, &'static str) {
     match config {
         ZkMigrationConfig::Disabled => (
             NONE,

@@ -26,24 +26,16 @@ pub enum DecodeError {
         what: String,
         /// The allowed values.
         expected: &'static str,
-        /// The value that was found.
         found: String,
     },
     /// Frame version 0, which only the preview in 2.8 wrote, or a frame version that no release writes.
-    #[error("byte 0: frame version: expected 1, found {found}{}", preview(*found))]
-    FrameVersion {
-        /// The frame version that was found.
-        found: u32,
-    },
+    #[error("byte 0: frame version: expected 1, found {found}{}", preview_note(*found))]
+    FrameVersion { found: u32 },
     /// No metadata record has this api key.
     #[error(
         "byte {position}: api key: expected a metadata record type, found unknown type {found}"
     )]
-    UnknownRecordType {
-        /// Position of the api key.
-        position: usize,
-        found: u32,
-    },
+    UnknownRecordType { position: usize, found: u32 },
     /// Additional bytes after the last field.
     #[error("byte {position}: expected the end of {what}, found {found} more bytes")]
     TrailingBytes {
@@ -51,12 +43,11 @@ pub enum DecodeError {
         position: usize,
         /// The record or struct that was read.
         what: String,
-        /// Number of additional bytes.
         found: usize,
     },
 }
 
-fn preview(frame_version: u32) -> &'static str {
+fn preview_note(frame_version: u32) -> &'static str {
     if frame_version == 0 {
         " (the preview format of 2.8, which cannot be upgraded)"
     } else {
@@ -76,7 +67,7 @@ impl DecodeError {
         }
     }
 
-    /// The expected content, in words.
+    /// Describes what the decoder expected.
     pub fn expected(&self) -> String {
         match self {
             DecodeError::UnexpectedEnd { what, expected, .. } => {
@@ -89,12 +80,12 @@ impl DecodeError {
         }
     }
 
-    /// The found content, in words.
+    /// Describes what the decoder found.
     pub fn found(&self) -> String {
         match self {
             DecodeError::UnexpectedEnd { found, .. } => format!("{found} bytes"),
             DecodeError::InvalidValue { found, .. } => found.clone(),
-            DecodeError::FrameVersion { found } => format!("{found}{}", preview(*found)),
+            DecodeError::FrameVersion { found } => format!("{found}{}", preview_note(*found)),
             DecodeError::UnknownRecordType { found, .. } => format!("unknown type {found}"),
             DecodeError::TrailingBytes { found, .. } => format!("{found} more bytes"),
         }
@@ -138,7 +129,6 @@ pub enum EncodeError {
         tag: u32,
         problem: TagProblem,
     },
-    /// Versions cannot be negative.
     #[error("{record}: version {version} does not exist")]
     NegativeVersion { record: &'static str, version: i16 },
 }

@@ -14,7 +14,7 @@ pub struct OffsetAndEpoch {
 }
 
 impl OffsetAndEpoch {
-    /// No relation between the two is checked.
+    /// Pairs an offset with an epoch, without validation.
     pub const fn new(offset: i64, epoch: i32) -> Self {
         Self { offset, epoch }
     }

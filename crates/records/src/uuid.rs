@@ -8,7 +8,7 @@ use base64::alphabet::URL_SAFE;
 use base64::engine::{DecodePaddingMode, GeneralPurpose, GeneralPurposeConfig};
 
 /// Java's decoder accepts text with and without padding, and ignores the bits that do not fill a byte.
-const TEXT: GeneralPurpose = GeneralPurpose::new(
+const BASE64: GeneralPurpose = GeneralPurpose::new(
     &URL_SAFE,
     GeneralPurposeConfig::new()
         .with_encode_padding(false)
@@ -20,9 +20,9 @@ const TEXT: GeneralPurpose = GeneralPurpose::new(
 const MAX_TEXT_LEN: usize = 24;
 
 /// Kafka never generates the first 100 ids, counted from zero.
-const RESERVED: u64 = 100;
+const RESERVED_COUNT: u64 = 100;
 
-/// A 128-bit id of a topic, a log directory, a run of a process, or a cluster.
+/// A 128-bit id of a topic, a log directory, a process incarnation, or a cluster.
 ///
 /// The order is the same as in Kafka: two signed 64-bit halves, the high half first.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default)]
@@ -47,7 +47,7 @@ impl Uuid {
     /// Whether this is one of the first 100 ids, which Kafka never generates.
     pub fn is_reserved(&self) -> bool {
         let (high, low) = self.halves();
-        high == 0 && (0..RESERVED.cast_signed()).contains(&low)
+        high == 0 && (0..RESERVED_COUNT.cast_signed()).contains(&low)
     }
 
     /// The id that Kafka generates from 16 random bytes; `None` if Kafka would draw new random bytes.
@@ -89,7 +89,7 @@ impl Ord for Uuid {
 
 impl fmt::Display for Uuid {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&TEXT.encode(self.0))
+        f.pad(&BASE64.encode(self.0))
     }
 }
 
@@ -105,18 +105,13 @@ pub enum ParseUuidError {
     /// The text has more than 24 characters.
     #[error("`{prefix}…` is too long for a base64 UUID: at most 24 characters, found {found}")]
     TooLong {
-        /// The first characters of the text.
         prefix: String,
         /// Length of the text in characters.
         found: usize,
     },
     /// The text contains a character outside the URL-safe alphabet, or has an impossible length.
     #[error("`{text}` is not url-safe base64: {reason}")]
-    NotBase64 {
-        text: String,
-        /// The message of the decoder.
-        reason: String,
-    },
+    NotBase64 { text: String, reason: String },
     /// The text does not encode 16 bytes.
     #[error("`{text}` decodes to {found} bytes, expected the 16 of a base64 UUID")]
     WrongLength {
@@ -136,7 +131,7 @@ impl FromStr for Uuid {
                 found: text.chars().count(),
             });
         }
-        let bytes = TEXT
+        let bytes = BASE64
             .decode(text)
             .map_err(|error| ParseUuidError::NotBase64 {
                 text: text.to_owned(),
@@ -186,21 +181,21 @@ mod tests {
 
     #[test]
     fn invalid_text_gives_a_specific_error() {
-        let refusal = |text: &str| text.parse::<Uuid>().expect_err("not an id");
+        let parse_error = |text: &str| text.parse::<Uuid>().expect_err("not an id");
         assert!(matches!(
-            refusal("AAAAAAAAAAAAAAAAAAAAAAAAA"),
+            parse_error("AAAAAAAAAAAAAAAAAAAAAAAAA"),
             ParseUuidError::TooLong { found: 25, .. }
         ));
         assert!(matches!(
-            refusal("AAAA"),
+            parse_error("AAAA"),
             ParseUuidError::WrongLength { found: 3, .. }
         ));
         assert!(matches!(
-            refusal("A+AAAAAAAAAAAAAAAAAAAA"),
+            parse_error("A+AAAAAAAAAAAAAAAAAAAA"),
             ParseUuidError::NotBase64 { .. }
         ));
         assert!(matches!(
-            refusal(""),
+            parse_error(""),
             ParseUuidError::WrongLength { found: 0, .. }
         ));
     }

@@ -7,14 +7,13 @@ use releases::loader::{AbortedRecords, RecordSeen};
 use releases::{Mutants, Rules, mutant};
 
 use super::fault::{LoadingFault, RecordFault};
-use super::grouping::Grouping;
+use super::grouping::DeltaQuirks;
 use super::publication::{Manifest, Publication};
 use crate::{Alignment, Delta, Dialect, MetadataImage, Provenance};
 
 /// The state of the loader with respect to transactions.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TransactionState {
-    /// There is no transaction.
     None,
     /// The last record began a transaction.
     Started,
@@ -44,7 +43,7 @@ pub struct BatchLoader {
     image: MetadataImage,
     accumulated: MetadataImage,
     delta: Delta,
-    grouping: Grouping,
+    quirks: DeltaQuirks,
     last_offset: i64,
     last_epoch: i32,
     last_log_time_ms: i64,
@@ -64,7 +63,7 @@ impl BatchLoader {
             image: MetadataImage::empty(),
             accumulated: MetadataImage::empty(),
             delta: Delta::default(),
-            grouping: Grouping::new(&rules.safeguards),
+            quirks: DeltaQuirks::new(&rules.safeguards),
             last_offset: Provenance::EMPTY.last_contained_offset,
             last_epoch: Provenance::EMPTY.last_contained_epoch,
             last_log_time_ms: Provenance::EMPTY.last_contained_log_time_ms,
@@ -93,18 +92,18 @@ impl BatchLoader {
     /// Restarts from an image. All collected changes and an open transaction are discarded.
     pub fn reset_to(&mut self, image: MetadataImage, provenance: &Provenance) {
         self.accumulated = image;
-        self.continue_after(provenance);
+        self.start_next_delta(provenance);
     }
 
-    /// The collected image becomes the one to which the next changes are applied.
-    fn continue_after(&mut self, provenance: &Provenance) {
+    /// Makes the accumulated image the base of the next delta.
+    fn start_next_delta(&mut self, provenance: &Provenance) {
         self.image = self.accumulated.clone();
         self.has_seen_record = match self.record_seen_rule {
             RecordSeen::AnyImageReset => true,
             RecordSeen::ImageNotEmpty => !self.image.is_empty(),
         };
         self.delta = Delta::default();
-        self.grouping.clear();
+        self.quirks.clear();
         self.last_offset = provenance.last_contained_offset;
         self.last_epoch = provenance.last_contained_epoch;
         self.last_log_time_ms = provenance.last_contained_log_time_ms;
@@ -165,15 +164,19 @@ impl BatchLoader {
             }
             TransactionState::Started | TransactionState::Continued => Ok(()),
             TransactionState::Aborted => {
-                self.accumulated = self.image.clone();
-                self.delta = Delta::default();
-                self.grouping.clear();
+                self.discard_changes();
                 self.publish_image(Alignment::BatchAligned, publish)
             }
             TransactionState::Ended | TransactionState::None => {
                 self.publish_image(Alignment::BatchAligned, publish)
             }
         }
+    }
+
+    fn discard_changes(&mut self) {
+        self.accumulated = self.image.clone();
+        self.delta = Delta::default();
+        self.quirks.clear();
     }
 
     fn publish_image(
@@ -187,7 +190,7 @@ impl BatchLoader {
             last_contained_log_time_ms: self.last_log_time_ms,
             alignment,
         };
-        self.grouping.finish(&self.image, &mut self.accumulated);
+        self.quirks.finish(&self.image, &mut self.accumulated);
         let publication = Publication {
             image: self.accumulated.clone(),
             provenance,
@@ -198,7 +201,7 @@ impl BatchLoader {
             },
         };
         publish(self, publication)?;
-        self.continue_after(&provenance);
+        self.start_next_delta(&provenance);
         Ok(())
     }
 
@@ -214,16 +217,16 @@ impl BatchLoader {
                 self.transaction = TransactionState::Started;
                 Ok(())
             }
-            MetadataRecord::EndTransaction(_) => self.close(record, TransactionState::Ended),
+            MetadataRecord::EndTransaction(_) => {
+                self.close_transaction(record, TransactionState::Ended)
+            }
             MetadataRecord::AbortTransaction(_) if mutant!(self.mutants, LoaderKeepsAborted) => {
-                self.close(record, TransactionState::Ended)
+                self.close_transaction(record, TransactionState::Ended)
             }
             MetadataRecord::AbortTransaction(_) => {
-                self.close(record, TransactionState::Aborted)?;
+                self.close_transaction(record, TransactionState::Aborted)?;
                 if self.aborted_records == AbortedRecords::ForgottenAtAbort {
-                    self.accumulated = self.image.clone();
-                    self.delta = Delta::default();
-                    self.grouping.clear();
+                    self.discard_changes();
                 }
                 Ok(())
             }
@@ -241,7 +244,7 @@ impl BatchLoader {
                 {
                     self.drop_credentials(dialect)?;
                 }
-                Ok(self.grouping.apply(
+                Ok(self.quirks.apply(
                     &self.image,
                     &mut self.accumulated,
                     record,
@@ -266,7 +269,7 @@ impl BatchLoader {
         Ok(())
     }
 
-    fn close(
+    fn close_transaction(
         &mut self,
         record: &VersionedRecord,
         state: TransactionState,

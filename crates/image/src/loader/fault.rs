@@ -49,10 +49,8 @@ pub enum LoadingFault {
 /// Why the loader refuses a record of the log.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RecordFault {
-    /// The image cannot apply it.
     #[error(transparent)]
     Apply(#[from] ApplyError),
-    /// A transaction begins inside another transaction.
     #[error("a transaction begins while one is open")]
     NestedTransaction,
     /// A record ends or aborts a transaction, but there is no open transaction.

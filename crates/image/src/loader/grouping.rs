@@ -1,4 +1,4 @@
-//! The places where Kafka's image depends on which records share a delta (`4.4:metadata/…/image/ConfigurationsDelta.java`,
+//! Kafka bugs that make an image depend on which records share a delta (`4.4:metadata/…/image/ConfigurationsDelta.java`,
 //! `ScramDelta.java`, and `4.1:metadata/…/image/TopicsDelta.java`).
 //!
 //! A running node usually gets one batch in each delta. A starting node gets its whole log after the last snapshot.
@@ -14,7 +14,7 @@ use crate::{ApplyError, Delta, Dialect, MetadataImage};
 
 /// What Kafka remembers about the records of the current delta. `base` is always the image before them.
 #[derive(Clone, Debug)]
-pub(super) struct Grouping {
+pub(super) struct DeltaQuirks {
     clears_new_configs: Safeguard,
     keeps_other_users: Safeguard,
     forgets_deleted_topics: Safeguard,
@@ -22,13 +22,13 @@ pub(super) struct Grouping {
     users: Vec<(i8, String)>,
     /// The topics that were created and deleted, and whose names are still free.
     deleted_topics: BTreeSet<String>,
-    /// Whether a failed record has left the delta in a state that gives no image.
+    /// Whether a failed record has corrupted the delta, so that none of its changes apply.
     is_broken: bool,
 }
 
-impl Grouping {
+impl DeltaQuirks {
     pub(super) fn new(safeguards: &SafeguardRules) -> Self {
-        Grouping {
+        DeltaQuirks {
             clears_new_configs: safeguards.deletion_clears_new_configs,
             keeps_other_users: safeguards.deletion_keeps_other_users,
             forgets_deleted_topics: safeguards.deleted_topic_leaves_delta,
@@ -79,7 +79,7 @@ impl Grouping {
                     }
                 }
             }
-            MetadataRecord::ClearElr(all) if all.topic_name.is_empty() => {
+            MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty() => {
                 if let Some(name) = self.deleted_topics.first() {
                     self.is_broken = true;
                     return Err(ApplyError::DeletedTopic { name: name.clone() });
@@ -99,7 +99,7 @@ impl Grouping {
         }
     }
 
-    /// Like [`Self::finish`], for a snapshot. Its delta has the snapshot's users, and then a deletion of every other one.
+    /// Like [`Self::finish`], for a snapshot. Its delta has the snapshot's users, and then a deletion of every remaining user.
     pub(super) fn finish_snapshot(mut self, base: &MetadataImage, image: &mut MetadataImage) {
         if !base.scram.is_empty() {
             let users = image.scram.iter().chain(base.scram.iter());
@@ -126,9 +126,9 @@ fn drop_emptied_mechanisms(
             .into_iter()
             .take_while(|name| !image.scram.has(mechanism, name))
             .collect();
-        let mut earlier = base.scram.iter().filter(|user| user.mechanism == mechanism);
+        let mut old_users = base.scram.iter().filter(|user| user.mechanism == mechanism);
         if !deleted_first.is_empty()
-            && earlier.all(|user| deleted_first.contains(user.name.as_str()))
+            && old_users.all(|user| deleted_first.contains(user.name.as_str()))
         {
             image.scram.remove_mechanism(mechanism, &mut image.hash);
         }

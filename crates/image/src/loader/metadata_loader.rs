@@ -12,7 +12,7 @@ use releases::{LoaderRules, Rules, Safeguard, SafeguardRules};
 
 use super::batch_loader::BatchLoader;
 use super::fault::{FaultPolicy, LoadingFault};
-use super::grouping::Grouping;
+use super::grouping::DeltaQuirks;
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
 use crate::ReplayCache;
@@ -26,16 +26,13 @@ const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);
 /// The configuration of a metadata loader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LoaderConfig {
-    /// The listener id of the loader.
     pub listener: ListenerId,
-    /// The effect of a fault.
     pub fault_policy: FaultPolicy,
 }
 
 /// Whether the subscribers have received their first image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Subscribers {
-    /// There are no subscribers.
     Absent,
     /// The subscribers wait. The loader checks again at this time.
     Waiting(Time),
@@ -64,7 +61,7 @@ pub struct Loader {
     publications: VecDeque<Publication>,
     faults: Vec<LoadingFault>,
     closed: bool,
-    /// The last snapshot that it has loaded.
+    /// The id of the last loaded snapshot.
     snapshot: Option<records::OffsetAndEpoch>,
     cache: ReplayCache,
 }
@@ -119,7 +116,7 @@ impl Loader {
         &self.image
     }
 
-    /// The end of the records in the newest image.
+    /// The log position of the newest image.
     pub fn provenance(&self) -> &Provenance {
         &self.provenance
     }
@@ -174,10 +171,10 @@ impl Loader {
                 None => Ok(()),
             },
         };
-        outcome.or_else(|fault| self.fault(fault))
+        outcome.or_else(|fault| self.handle_fault(fault))
     }
 
-    fn fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
+    fn handle_fault(&mut self, fault: LoadingFault) -> Result<(), LoadingFault> {
         self.cache.detach();
         match self.config.fault_policy {
             FaultPolicy::EndsProcess => {
@@ -240,9 +237,10 @@ impl Loader {
         while self.config.fault_policy == FaultPolicy::EndsProcess
             && let Some((count, bytes)) = self.cache.shared_prefix(rest)
         {
-            // The flush at the end of a commit changes the state too.
+            // The key says whether these batches start a commit, because the flush between commits also changes the
+            // state.
             let key = (self.cache_key(), rest.len() == commit.len());
-            let load = || LoadedBatches::of(&self.batches, &rest[..count], &self.dialect);
+            let load = || LoadedBatches::load(&self.batches, &rest[..count], &self.dialect);
             let loaded = self.cache.step(&bytes, key, load);
             self.batches = loaded.loader;
             for (has_seen_record, publication) in loaded.publications {
@@ -267,11 +265,11 @@ impl Loader {
     ) -> Result<(), LoadingFault> {
         let unshared = self.load_shared(now, &commit.batches, raft)?;
         let policy = self.config.fault_policy;
-        let mut logged = Vec::new();
+        let mut logged_faults = Vec::new();
         let mut on_fault = |fault| match policy {
             FaultPolicy::EndsProcess => Err(fault),
             FaultPolicy::Logged => {
-                logged.push(fault);
+                logged_faults.push(fault);
                 Ok(())
             }
         };
@@ -285,7 +283,9 @@ impl Loader {
                     &records,
                     &dialect,
                     &mut on_fault,
-                    &mut |loader, p| self.maybe_publish(now, loader.has_seen_record(), p, raft),
+                    &mut |loader, update| {
+                        self.maybe_publish(now, loader.has_seen_record(), update, raft)
+                    },
                 ),
                 Err(error) => {
                     let image_offset = self.provenance.last_contained_offset;
@@ -300,12 +300,12 @@ impl Loader {
             }
         }
         if outcome.is_ok() {
-            outcome = batches.maybe_flush(&mut |loader, p| {
-                self.maybe_publish(now, loader.has_seen_record(), p, raft)
+            outcome = batches.maybe_flush(&mut |loader, update| {
+                self.maybe_publish(now, loader.has_seen_record(), update, raft)
             });
         }
         self.batches = batches;
-        self.faults.extend(logged);
+        self.faults.extend(logged_faults);
         outcome
     }
 
@@ -323,12 +323,12 @@ impl Loader {
         let LoadedSnapshot {
             mut image,
             mut delta,
-            logged,
+            logged_faults,
             log_time_ms,
         } = self.read_snapshot(reader);
-        self.faults.extend(logged);
+        self.faults.extend(logged_faults);
         let log_time_ms = log_time_ms?;
-        Grouping::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
+        DeltaQuirks::new(&self.safeguards).finish_snapshot(&self.image, &mut image);
         // Entries that are not in the snapshot are deleted. They also count as changed.
         delta.brokers.extend(self.image.cluster().brokers.keys());
         delta
@@ -363,7 +363,7 @@ impl Loader {
             .then(|| self.cache.files().clone());
         self.cache.step(&reader.bytes, key, || {
             let decoded =
-                files.and_then(|files| LoadedSnapshot::decoded(reader, &files, &self.dialect));
+                files.and_then(|files| LoadedSnapshot::bulk_load(reader, &files, &self.dialect));
             decoded.unwrap_or_else(|| {
                 let image = match self.safeguards.snapshot_replaces_image {
                     Safeguard::Present => self.image.before_snapshot(),

@@ -6,11 +6,8 @@ use crate::{Delta, MetadataImage, Provenance};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Publication {
     pub image: MetadataImage,
-    /// The end of the records in the image.
     pub provenance: Provenance,
-    /// The changes since the previous image.
     pub delta: Delta,
-    /// Whether the image was made from a snapshot or from the log.
     pub manifest: Manifest,
 }
 

@@ -20,14 +20,14 @@ pub(super) struct LoadedSnapshot {
     pub(super) image: MetadataImage,
     pub(super) delta: Delta,
     /// The faults after which the loader continued.
-    pub(super) logged: Vec<LoadingFault>,
+    pub(super) logged_faults: Vec<LoadingFault>,
     /// The time in the header, or the fault that ended the reading.
     pub(super) log_time_ms: Result<i64, LoadingFault>,
 }
 
 impl LoadedSnapshot {
-    /// The same as [`Self::read`] on the empty image, if that has no fault.
-    pub(super) fn decoded(
+    /// A faster [`Self::read`] onto the empty image. `None` means that the caller must fall back to `read`.
+    pub(super) fn bulk_load(
         reader: &SnapshotReader,
         files: &SharedFiles,
         dialect: &Dialect,
@@ -37,7 +37,7 @@ impl LoadedSnapshot {
         Some(LoadedSnapshot {
             image,
             delta,
-            logged: Vec::new(),
+            logged_faults: Vec::new(),
             log_time_ms: Ok(decoded.log_time_ms),
         })
     }
@@ -55,7 +55,7 @@ impl LoadedSnapshot {
             last_contained_offset,
             reason,
         };
-        let (mut delta, mut logged) = (Delta::default(), Vec::new());
+        let (mut delta, mut logged_faults) = (Delta::default(), Vec::new());
         let mut apply_all = || {
             let mut index = 0;
             let mut batches = SnapshotRecords::of(reader, safeguards);
@@ -71,7 +71,7 @@ impl LoadedSnapshot {
                         };
                         match policy {
                             FaultPolicy::EndsProcess => return Err(fault),
-                            FaultPolicy::Logged => logged.push(fault),
+                            FaultPolicy::Logged => logged_faults.push(fault),
                         }
                     }
                     index += 1;
@@ -85,7 +85,7 @@ impl LoadedSnapshot {
         LoadedSnapshot {
             image,
             delta,
-            logged,
+            logged_faults,
             log_time_ms,
         }
     }
@@ -101,7 +101,7 @@ pub(super) struct LoadedBatches {
 }
 
 impl LoadedBatches {
-    pub(super) fn of(before: &BatchLoader, batches: &[Batch], dialect: &Dialect) -> Self {
+    pub(super) fn load(before: &BatchLoader, batches: &[Batch], dialect: &Dialect) -> Self {
         let (mut loader, mut publications) = (before.clone(), Vec::new());
         let mut publish = |loader: &BatchLoader, publication| {
             publications.push((loader.has_seen_record(), publication));
@@ -115,8 +115,8 @@ impl LoadedBatches {
             })
         });
         match faulty {
-            // A part of that batch has been applied.
-            Some(count) => Self::of(before, &batches[..count], dialect),
+            // The faulty batch is partly applied, so start over and stop before it.
+            Some(count) => Self::load(before, &batches[..count], dialect),
             None => LoadedBatches {
                 count: batches.len(),
                 loader,

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use determinism::java::HashTable;
 use imbl::OrdMap;
 use records::metadata::{
-    AccessControlEntryRecord, MetadataRecord, RemoveAccessControlEntryRecord, VersionedRecord,
+    AccessControlEntryRecord, RemoveAccessControlEntryRecord, VersionedRecord,
 };
 use records::{TaggedFields, Uuid};
 
@@ -64,10 +64,7 @@ impl AclsImage {
         let mut entries: Vec<_> = self.iter().collect();
         HashTable::new().sort(&mut entries, |entry| entry.id.hash_code());
         for entry in entries {
-            out.push(VersionedRecord {
-                version: 0,
-                record: MetadataRecord::AccessControlEntry(entry.clone()),
-            });
+            out.push(VersionedRecord::new(0, entry.clone()));
         }
     }
 }

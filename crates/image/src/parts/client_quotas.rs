@@ -2,7 +2,7 @@
 
 use imbl::OrdMap;
 use records::Float64;
-use records::metadata::{ClientQuotaRecord, EntityData, MetadataRecord, VersionedRecord};
+use records::metadata::{ClientQuotaRecord, EntityData, VersionedRecord};
 
 use crate::{Delta, Part, entry_hash};
 
@@ -15,7 +15,7 @@ pub struct ClientQuotasImage {
     quotas: OrdMap<(Entity, String), Float64>,
 }
 
-fn entry_of(entity: &Entity, key: &str, value: Float64) -> u64 {
+fn hash_entry(entity: &Entity, key: &str, value: Float64) -> u64 {
     let mut bytes = Vec::new();
     for (kind, name) in entity {
         bytes.extend_from_slice(kind.as_bytes());
@@ -53,11 +53,11 @@ impl ClientQuotasImage {
         let old = if record.remove {
             self.quotas.remove(&key)
         } else {
-            *hash = hash.wrapping_add(entry_of(&key.0, &key.1, record.value));
+            *hash = hash.wrapping_add(hash_entry(&key.0, &key.1, record.value));
             self.quotas.insert(key.clone(), record.value)
         };
         if let Some(old) = old {
-            *hash = hash.wrapping_sub(entry_of(&key.0, &key.1, old));
+            *hash = hash.wrapping_sub(hash_entry(&key.0, &key.1, old));
         }
     }
 
@@ -75,10 +75,7 @@ impl ClientQuotasImage {
                 remove: false,
                 ..Default::default()
             };
-            out.push(VersionedRecord {
-                version: 0,
-                record: MetadataRecord::ClientQuota(record),
-            });
+            out.push(VersionedRecord::new(0, record));
         }
     }
 }

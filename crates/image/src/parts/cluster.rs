@@ -7,8 +7,8 @@ use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
 use records::feature::Capability;
 use records::metadata::{
-    BrokerRegistrationChangeRecord, FenceBrokerRecord, MetadataRecord, RecordKind,
-    RegisterBrokerRecord, RegisterControllerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
+    BrokerRegistrationChangeRecord, FenceBrokerRecord, RecordKind, RegisterBrokerRecord,
+    RegisterControllerRecord, UnfenceBrokerRecord, UnregisterBrokerRecord,
     UnregisterControllerRecord, VersionedRecord,
 };
 use records::{NodeId, TaggedFields};
@@ -63,20 +63,22 @@ impl ClusterImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        let is_unnamed = record.end_points.iter().any(|point| point.name.is_empty());
+        let is_unnamed = record
+            .end_points
+            .iter()
+            .any(|endpoint| endpoint.name.is_empty());
         if is_unnamed && dialect.unnamed_listeners == UnnamedListeners::Refused {
             let broker = NodeId(record.broker_id);
             return Err(ApplyError::UnnamedListener { broker });
         }
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        // Kafka sorts them (4.4:metadata/src/main/java/org/apache/kafka/metadata/BrokerRegistration.java).
+        // Kafka sorts log directories (4.4:metadata/src/main/java/org/apache/kafka/metadata/BrokerRegistration.java).
         entry.log_dirs.sort_unstable();
-        let (listeners, features) = (entry.end_points.len(), entry.features.len());
-        let listeners = HashTable::with_capacity(listeners);
-        in_map_order(&mut entry.end_points, |e| &e.name, listeners);
-        let features = HashTable::copy_of_map(features);
-        in_map_order(&mut entry.features, |f| &f.name, features);
+        let table = HashTable::with_capacity(entry.end_points.len());
+        sort_like_java_map(&mut entry.end_points, |e| &e.name, table);
+        let table = HashTable::copy_of_map(entry.features.len());
+        sort_like_java_map(&mut entry.features, |f| &f.name, table);
         let id = NodeId(record.broker_id);
         delta.brokers.insert(id);
         insert(&mut self.brokers, id, entry, hash, HASHED_BROKER_VERSION);
@@ -107,8 +109,8 @@ impl ClusterImage {
         check_protocols("RegisterControllerRecord", protocols)?;
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        in_map_order(&mut entry.end_points, |e| &e.name, HashTable::new());
-        in_map_order(&mut entry.features, |f| &f.name, HashTable::new());
+        sort_like_java_map(&mut entry.end_points, |e| &e.name, HashTable::new());
+        sort_like_java_map(&mut entry.features, |f| &f.name, HashTable::new());
         let id = NodeId(record.controller_id);
         delta.controllers.insert(id);
         insert(
@@ -138,14 +140,10 @@ impl ClusterImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        self.change(
-            NodeId(record.id),
-            record.epoch,
-            "fence",
-            delta,
-            hash,
-            |broker| broker.fenced = true,
-        )
+        let id = NodeId(record.id);
+        self.change(id, record.epoch, "fence", delta, hash, |broker| {
+            broker.fenced = true
+        })
     }
 
     pub(crate) fn unfence(
@@ -154,14 +152,10 @@ impl ClusterImage {
         delta: &mut Delta,
         hash: &mut u64,
     ) -> Result<(), ApplyError> {
-        self.change(
-            NodeId(record.id),
-            record.epoch,
-            "unfence",
-            delta,
-            hash,
-            |broker| broker.fenced = false,
-        )
+        let id = NodeId(record.id);
+        self.change(id, record.epoch, "unfence", delta, hash, |broker| {
+            broker.fenced = false
+        })
     }
 
     pub(crate) fn change_registration(
@@ -234,30 +228,26 @@ impl ClusterImage {
         HashTable::with_capacity(1).sort(&mut brokers, |broker| broker.broker_id);
         for broker in brokers {
             let mut record = broker.clone();
-            if !options.can(Capability::InControlledShutdown) {
+            if !options.supports(Capability::InControlledShutdown) {
                 record.in_controlled_shutdown = false;
             }
-            if !options.can(Capability::ZkMigration) {
+            if !options.supports(Capability::ZkMigration) {
                 record.is_migrating_zk_broker = false;
             }
-            if !options.can(Capability::DirectoryAssignment) {
+            if !options.supports(Capability::DirectoryAssignment) {
                 record.log_dirs.clear();
             }
-            if !options.can(Capability::CordonedLogDirs) {
+            if !options.supports(Capability::CordonedLogDirs) {
                 record.cordoned_log_dirs = None;
             }
             let version = options.record_version(RecordKind::RegisterBroker);
-            out.push(VersionedRecord {
-                version,
-                record: MetadataRecord::RegisterBroker(record),
-            });
+            out.push(VersionedRecord::new(version, record));
         }
-        if options.can(Capability::ControllerRegistration) {
+        if options.supports(Capability::ControllerRegistration) {
             let mut controllers: Vec<_> = self.controllers().collect();
             HashTable::with_capacity(1).sort(&mut controllers, |c| c.controller_id);
             for controller in controllers {
-                let record = MetadataRecord::RegisterController(controller.clone());
-                out.push(VersionedRecord { version: 0, record });
+                out.push(VersionedRecord::new(0, controller.clone()));
             }
         }
     }
@@ -266,14 +256,14 @@ impl ClusterImage {
 /// Registrations keep their listeners and features in hash maps (`BrokerRegistration` and `ControllerRegistration`,
 /// 3.9 to 4.4), and a snapshot writes them in the iteration order of these maps. If a name appears twice, only its
 /// last value is kept.
-fn in_map_order<T>(items: &mut Vec<T>, name: impl Fn(&T) -> &String, table: HashTable) {
+fn sort_like_java_map<T>(items: &mut Vec<T>, name: impl Fn(&T) -> &String, table: HashTable) {
     let mut names: Vec<&String> = items.iter().map(&name).collect();
     names.sort_unstable();
     if names.windows(2).any(|pair| pair[0] == pair[1]) {
-        let mut places = BTreeMap::new();
+        let mut indexes = BTreeMap::new();
         for item in std::mem::take(items) {
-            let place = *places.entry(name(&item).clone()).or_insert(items.len());
-            match items.get_mut(place) {
+            let index = *indexes.entry(name(&item).clone()).or_insert(items.len());
+            match items.get_mut(index) {
                 Some(earlier) => *earlier = item,
                 None => items.push(item),
             }

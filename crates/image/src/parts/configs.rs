@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use determinism::java::{HashTable, hash_string};
 use imbl::OrdMap;
-use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord};
+use records::metadata::{ConfigRecord, VersionedRecord};
 
 use crate::{Delta, Dialect, Part, entry_hash};
 
@@ -22,13 +22,13 @@ pub struct ConfigsImage {
     resources: OrdMap<Resource, OrdMap<Arc<str>, Arc<str>>>,
 }
 
-fn entry_of(resource: &Resource, name: &str, value: &str) -> u64 {
-    let (kind, owner) = resource;
+fn hash_entry(resource: &Resource, name: &str, value: &str) -> u64 {
+    let (kind, resource_name) = resource;
     entry_hash::of_parts(
         "config",
         &[
             &kind.to_be_bytes(),
-            owner.as_bytes(),
+            resource_name.as_bytes(),
             name.as_bytes(),
             value.as_bytes(),
         ],
@@ -51,19 +51,22 @@ impl ConfigsImage {
 
     /// Iterates over all values: resource type, resource name, configuration name, value.
     pub fn iter(&self) -> impl Iterator<Item = (i8, &str, &str, &str)> {
-        self.resources.iter().flat_map(|((kind, owner), configs)| {
-            configs
-                .iter()
-                .map(|(name, value)| (*kind, &**owner, &**name, &**value))
-        })
+        self.resources
+            .iter()
+            .flat_map(|((kind, resource_name), configs)| {
+                configs
+                    .iter()
+                    .map(|(name, value)| (*kind, &**resource_name, &**name, &**value))
+            })
     }
 
     /// The resources whose configs differ from those in another image.
     pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a Resource> {
-        crate::parts::differing(&self.resources, &other.resources).map(|(resource, _)| resource)
+        crate::parts::changed_entries(&self.resources, &other.resources)
+            .map(|(resource, _)| resource)
     }
 
-    /// The resources of all types but `TOPIC`, which can be very many.
+    /// All resources except topics. It skips the topics without visiting them, since there can be very many.
     pub fn other_resources(&self) -> impl Iterator<Item = &Resource> {
         let [topics, after]: [Resource; 2] = [TOPIC, TOPIC + 1].map(|kind| (kind, Arc::default()));
         self.resources
@@ -72,7 +75,6 @@ impl ConfigsImage {
             .map(|(resource, _)| resource)
     }
 
-    /// Whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.resources.is_empty()
     }
@@ -95,13 +97,13 @@ impl ConfigsImage {
         let mut configs = self.resources.get(&resource).cloned().unwrap_or_default();
         let old = match &record.value {
             Some(value) => {
-                *hash = hash.wrapping_add(entry_of(&resource, &record.name, value));
+                *hash = hash.wrapping_add(hash_entry(&resource, &record.name, value));
                 configs.insert(record.name.as_str().into(), value.as_str().into())
             }
             None => configs.remove(record.name.as_str()),
         };
         if let Some(old) = old {
-            *hash = hash.wrapping_sub(entry_of(&resource, &record.name, &old));
+            *hash = hash.wrapping_sub(hash_entry(&resource, &record.name, &old));
         }
         if configs.is_empty() {
             self.resources.remove(&resource);
@@ -116,7 +118,7 @@ impl ConfigsImage {
         if let Some(configs) = self.resources.remove(&resource) {
             delta.touch(Part::Configs);
             for (name, value) in &configs {
-                *hash = hash.wrapping_sub(entry_of(&resource, name, value));
+                *hash = hash.wrapping_sub(hash_entry(&resource, name, value));
             }
         }
     }
@@ -134,10 +136,7 @@ impl ConfigsImage {
                     value: Some(String::from(&**value)),
                     ..Default::default()
                 };
-                out.push(VersionedRecord {
-                    version: 0,
-                    record: MetadataRecord::Config(record),
-                });
+                out.push(VersionedRecord::new(0, record));
             }
         }
     }

@@ -5,9 +5,7 @@ use std::sync::Arc;
 use imbl::OrdMap;
 use records::TaggedFields;
 use records::feature::Capability;
-use records::metadata::{
-    DelegationTokenRecord, MetadataRecord, RemoveDelegationTokenRecord, VersionedRecord,
-};
+use records::metadata::{DelegationTokenRecord, RemoveDelegationTokenRecord, VersionedRecord};
 
 use crate::parts::{insert, remove};
 use crate::write_options::WriteOptions;
@@ -60,12 +58,11 @@ impl DelegationTokensImage {
     }
 
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {
-        if !options.can(Capability::DelegationTokens) {
+        if !options.supports(Capability::DelegationTokens) {
             return;
         }
         for token in self.iter() {
-            let record = MetadataRecord::DelegationToken(token.clone());
-            out.push(VersionedRecord { version: 0, record });
+            out.push(VersionedRecord::new(0, token.clone()));
         }
     }
 }

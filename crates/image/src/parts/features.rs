@@ -6,9 +6,7 @@ use records::feature::{
     ELIGIBLE_LEADER_REPLICAS_VERSION, FeatureTable, KRAFT_VERSION, METADATA_VERSION,
     MetadataVersion,
 };
-use records::metadata::{
-    FeatureLevelRecord, MetadataRecord, VersionedRecord, ZkMigrationStateRecord,
-};
+use records::metadata::{FeatureLevelRecord, VersionedRecord, ZkMigrationStateRecord};
 use releases::controller::{KRaftVersionFeatureRecord, ZkMigration};
 use releases::mutant;
 
@@ -45,7 +43,6 @@ impl FeaturesImage {
         self.zk_migration_state
     }
 
-    /// Whether eligible leader replicas are enabled.
     pub fn is_elr_enabled(&self) -> bool {
         self.level(ELIGIBLE_LEADER_REPLICAS_VERSION) >= 1
     }
@@ -53,20 +50,20 @@ impl FeaturesImage {
     /// The contribution of the features to the hash of the image.
     pub(crate) fn hash(&self) -> u64 {
         let mut hash = 0;
-        replace(
+        rehash(
             &mut hash,
             METADATA_VERSION,
             None,
             self.metadata_version.map(|v| v.0),
         );
-        replace(
+        rehash(
             &mut hash,
             ZK_STATE,
             None,
-            some_state(self.zk_migration_state),
+            nonzero_state(self.zk_migration_state),
         );
         for (name, level) in self.levels() {
-            replace(&mut hash, name, None, Some(level));
+            rehash(&mut hash, name, None, Some(level));
         }
         hash
     }
@@ -84,7 +81,7 @@ impl FeaturesImage {
     ) -> Result<(), ApplyError> {
         if record.name == METADATA_VERSION {
             let version = known_version(dialect.features, record.feature_level)?;
-            replace(
+            rehash(
                 hash,
                 METADATA_VERSION,
                 self.metadata_version.map(|v| v.0),
@@ -99,13 +96,13 @@ impl FeaturesImage {
                 if record.feature_level == 0 && mutant!(dialect.mutants, DisabledFeatureStays) => {}
             (_, _) if record.feature_level == 0 => {
                 let old = self.levels.remove(&record.name);
-                replace(hash, &record.name, old, None);
+                rehash(hash, &record.name, old, None);
             }
             (_, _) => {
                 let old = self
                     .levels
                     .insert(record.name.clone(), record.feature_level);
-                replace(hash, &record.name, old, Some(record.feature_level));
+                rehash(hash, &record.name, old, Some(record.feature_level));
             }
         }
         Ok(())
@@ -130,11 +127,11 @@ impl FeaturesImage {
                         value: i64::from(state),
                     });
                 }
-                replace(
+                rehash(
                     hash,
                     ZK_STATE,
-                    some_state(self.zk_migration_state),
-                    some_state(state),
+                    nonzero_state(self.zk_migration_state),
+                    nonzero_state(state),
                 );
                 self.zk_migration_state = state;
                 Ok(())
@@ -146,7 +143,7 @@ impl FeaturesImage {
     /// read.
     pub(crate) fn write(&self, version: MetadataVersion, out: &mut Vec<VersionedRecord>) {
         out.push(feature_record(METADATA_VERSION, version.0));
-        // Names are inserted into the map of the image in the order of the map of changes, which has 16 buckets.
+        // Kafka fills the image's map in the iteration order of the delta's map, so both orders matter.
         let mut levels: Vec<_> = self.levels.iter().collect();
         HashTable::new().sort(&mut levels, |(name, _)| hash_string(name));
         HashTable::with_capacity(1).sort(&mut levels, |(name, _)| hash_string(name));
@@ -163,10 +160,7 @@ pub fn feature_record(name: &str, level: i16) -> VersionedRecord {
         feature_level: level,
         ..Default::default()
     };
-    VersionedRecord {
-        version: 0,
-        record: MetadataRecord::FeatureLevel(record),
-    }
+    VersionedRecord::new(0, record)
 }
 
 /// The metadata.version with this level, if the release knows it.
@@ -185,11 +179,11 @@ pub fn known_version(features: &FeatureTable, level: i16) -> Result<MetadataVers
 /// The name under which the state of the migration is hashed. No feature has this name.
 const ZK_STATE: &str = "zookeeper migration state";
 
-fn some_state(state: i8) -> Option<i16> {
+fn nonzero_state(state: i8) -> Option<i16> {
     (state != 0).then_some(i16::from(state))
 }
 
-fn replace(hash: &mut u64, name: &str, old: Option<i16>, new: Option<i16>) {
+fn rehash(hash: &mut u64, name: &str, old: Option<i16>, new: Option<i16>) {
     let level_hash =
         |level: i16| entry_hash::of_parts("feature", &[name.as_bytes(), &level.to_be_bytes()]);
     if let Some(old) = old {

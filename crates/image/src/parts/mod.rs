@@ -49,7 +49,7 @@ pub(crate) fn remove<K: Ord + Clone, R: RecordBody + Text>(
 }
 
 /// The entries of either map that the other one lacks, or has with another value.
-fn differing<'a, K: Ord, V: PartialEq>(
+fn changed_entries<'a, K: Ord, V: PartialEq>(
     old: &'a imbl::OrdMap<K, V>,
     new: &'a imbl::OrdMap<K, V>,
 ) -> impl Iterator<Item = (&'a K, &'a V)> {

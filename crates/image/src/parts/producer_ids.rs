@@ -1,6 +1,6 @@
 //! The next block of producer ids (`4.4:metadata/…/image/ProducerIdsImage.java`).
 
-use records::metadata::{MetadataRecord, ProducerIdsRecord, VersionedRecord};
+use records::metadata::{ProducerIdsRecord, VersionedRecord};
 
 use crate::{Delta, Part, entry_hash};
 
@@ -10,7 +10,7 @@ pub struct ProducerIdsImage {
     next: Option<i64>,
 }
 
-fn entry_of(next: i64) -> u64 {
+fn hash_entry(next: i64) -> u64 {
     entry_hash::of_parts("producer ids", &[&next.to_be_bytes()])
 }
 
@@ -20,7 +20,6 @@ impl ProducerIdsImage {
         self.next
     }
 
-    /// Whether there was no block yet.
     pub fn is_empty(&self) -> bool {
         self.next.is_none()
     }
@@ -35,10 +34,10 @@ impl ProducerIdsImage {
 
     pub(crate) fn set(&mut self, next: Option<i64>, hash: &mut u64) {
         if let Some(old) = self.next {
-            *hash = hash.wrapping_sub(entry_of(old));
+            *hash = hash.wrapping_sub(hash_entry(old));
         }
         if let Some(next) = next {
-            *hash = hash.wrapping_add(entry_of(next));
+            *hash = hash.wrapping_add(hash_entry(next));
         }
         self.next = next;
     }
@@ -53,9 +52,6 @@ impl ProducerIdsImage {
             next_producer_id,
             ..Default::default()
         };
-        out.push(VersionedRecord {
-            version: 0,
-            record: MetadataRecord::ProducerIds(record),
-        });
+        out.push(VersionedRecord::new(0, record));
     }
 }

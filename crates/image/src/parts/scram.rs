@@ -6,7 +6,7 @@ use imbl::OrdMap;
 use records::TaggedFields;
 use records::feature::Capability;
 use records::metadata::{
-    MetadataRecord, RemoveUserScramCredentialRecord, UserScramCredentialRecord, VersionedRecord,
+    RemoveUserScramCredentialRecord, UserScramCredentialRecord, VersionedRecord,
 };
 
 use crate::parts::{insert, remove};
@@ -23,7 +23,7 @@ const HASHED_VERSION: i16 = 0;
 
 /// SCRAM-SHA-256 is 1, and SCRAM-SHA-512 is 2. Every other number is read as 0, "unknown"
 /// (`4.4:clients/…/clients/admin/ScramMechanism.java`).
-fn known(mechanism: i8) -> i8 {
+fn normalize(mechanism: i8) -> i8 {
     match mechanism {
         1 | 2 => mechanism,
         _ => 0,
@@ -39,7 +39,7 @@ impl ScramImage {
     /// Whether the user has a credential for this mechanism.
     pub fn has(&self, mechanism: i8, user: &str) -> bool {
         self.credentials
-            .contains_key(&(known(mechanism), user.to_owned()))
+            .contains_key(&(normalize(mechanism), user.to_owned()))
     }
 
     pub fn is_empty(&self) -> bool {
@@ -55,14 +55,9 @@ impl ScramImage {
         delta.touch(Part::Scram);
         let mut entry = record.clone();
         entry.unknown_tagged_fields = TaggedFields::new();
-        entry.mechanism = known(record.mechanism);
-        insert(
-            &mut self.credentials,
-            (entry.mechanism, record.name.clone()),
-            entry,
-            hash,
-            HASHED_VERSION,
-        );
+        entry.mechanism = normalize(record.mechanism);
+        let key = (entry.mechanism, record.name.clone());
+        insert(&mut self.credentials, key, entry, hash, HASHED_VERSION);
     }
 
     pub(crate) fn remove(
@@ -72,12 +67,8 @@ impl ScramImage {
         hash: &mut u64,
     ) {
         delta.touch(Part::Scram);
-        remove(
-            &mut self.credentials,
-            &(known(record.mechanism), record.name.clone()),
-            hash,
-            HASHED_VERSION,
-        );
+        let key = (normalize(record.mechanism), record.name.clone());
+        remove(&mut self.credentials, &key, hash, HASHED_VERSION);
     }
 
     pub(crate) fn remove_mechanism(&mut self, mechanism: i8, hash: &mut u64) {
@@ -92,12 +83,11 @@ impl ScramImage {
     }
 
     pub(crate) fn write(&self, options: &WriteOptions, out: &mut Vec<VersionedRecord>) {
-        if !options.can(Capability::Scram) {
+        if !options.supports(Capability::Scram) {
             return;
         }
         for credential in self.iter() {
-            let record = MetadataRecord::UserScramCredential(credential.clone());
-            out.push(VersionedRecord { version: 0, record });
+            out.push(VersionedRecord::new(0, credential.clone()));
         }
     }
 }

@@ -6,13 +6,13 @@ use determinism::java::HashTable;
 use imbl::OrdMap;
 use records::feature::Capability;
 use records::metadata::{
-    ClearElrRecord, MetadataRecord, PartitionChangeRecord, PartitionRecord, RecordKind,
-    RemoveTopicRecord, TopicRecord, VersionedRecord,
+    ClearElrRecord, PartitionChangeRecord, PartitionRecord, RecordKind, RemoveTopicRecord,
+    TopicRecord, VersionedRecord,
 };
 use records::{TaggedFields, Uuid};
 
 use crate::parts::insert;
-use crate::write_options::{EligibleLeaderReplicas, WriteOptions};
+use crate::write_options::WriteOptions;
 use crate::{ApplyError, Delta, entry_hash};
 
 /// Value of `leader` in a partition change that does not change the leader.
@@ -79,9 +79,9 @@ impl TopicsImage {
         self.by_id.values().map(AsRef::as_ref)
     }
 
-    /// The names of the topics that differ from those of another image. Entries that both share cost nothing.
+    /// The names of the topics that differ from those of another image. Shared subtrees are skipped.
     pub fn changed<'a>(&'a self, other: &'a Self) -> impl Iterator<Item = &'a str> {
-        crate::parts::differing(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
+        crate::parts::changed_entries(&self.by_id, &other.by_id).map(|(_, topic)| topic.name())
     }
 
     pub fn is_empty(&self) -> bool {
@@ -89,10 +89,10 @@ impl TopicsImage {
     }
 
     pub(crate) fn add_topic(&mut self, record: &TopicRecord, delta: &mut Delta, hash: &mut u64) {
-        self.forget(record.topic_id, hash);
+        self.remove_by_id(record.topic_id, hash);
         if let Some(older) = self.by_name.get(record.name.as_str()).copied() {
             // A new topic replaces an older one with the same name, which cannot be found by name any more.
-            self.forget(older, hash);
+            self.remove_by_id(older, hash);
         }
         *hash = hash.wrapping_add(topic_hash(&record.name, record.topic_id));
         let topic = TopicImage {
@@ -113,14 +113,14 @@ impl TopicsImage {
         hash: &mut u64,
     ) -> Result<String, ApplyError> {
         delta.topics.insert(record.topic_id);
-        self.forget(record.topic_id, hash)
+        self.remove_by_id(record.topic_id, hash)
             .ok_or(ApplyError::UnknownTopicId {
                 id: record.topic_id,
                 record: "RemoveTopicRecord",
             })
     }
 
-    fn forget(&mut self, id: Uuid, hash: &mut u64) -> Option<String> {
+    fn remove_by_id(&mut self, id: Uuid, hash: &mut u64) -> Option<String> {
         let topic = self.by_id.remove(&id)?;
         *hash = hash.wrapping_sub(topic_hash(&topic.name, id));
         for partition in topic.partitions.values() {
@@ -214,12 +214,12 @@ impl TopicsImage {
             ]
         };
         for id in ids {
-            self.clear_elr_of(id, delta, hash)?;
+            self.clear_topic_elr(id, delta, hash)?;
         }
         Ok(())
     }
 
-    fn clear_elr_of(
+    fn clear_topic_elr(
         &mut self,
         id: Uuid,
         delta: &mut Delta,
@@ -228,12 +228,12 @@ impl TopicsImage {
         let Some(topic) = self.by_id.get(&id) else {
             return Ok(());
         };
-        let with_elr = |partition: &&PartitionRecord| {
+        let has_elr = |partition: &&PartitionRecord| {
             partition.eligible_leader_replicas.is_some() || partition.last_known_elr.is_some()
         };
         let partitions: Vec<i32> = topic
             .partitions()
-            .filter(with_elr)
+            .filter(has_elr)
             .map(|p| p.partition_id)
             .collect();
         for partition_id in partitions {
@@ -269,25 +269,19 @@ impl TopicsImage {
                 topic_id: topic.id,
                 ..Default::default()
             };
-            out.push(VersionedRecord {
-                version: 0,
-                record: MetadataRecord::Topic(record),
-            });
+            out.push(VersionedRecord::new(0, record));
             partitions.extend(topic.partitions());
             HashTable::with_capacity(1).sort(&mut partitions, |p| p.partition_id);
             for partition in partitions.drain(..) {
                 let mut record = partition.clone();
-                if options.elr == EligibleLeaderReplicas::LeftOut {
+                if !options.writes_elr {
                     record.eligible_leader_replicas = None;
                     record.last_known_elr = None;
                 }
-                if !options.can(Capability::DirectoryAssignment) {
+                if !options.supports(Capability::DirectoryAssignment) {
                     record.directories.clear();
                 }
-                out.push(VersionedRecord {
-                    version,
-                    record: MetadataRecord::Partition(record),
-                });
+                out.push(VersionedRecord::new(version, record));
             }
         }
     }
@@ -342,15 +336,15 @@ fn normalize(partition: &mut PartitionRecord) {
 /// contains a leader, a new leader epoch begins.
 pub fn merge(current: &PartitionRecord, change: &PartitionChangeRecord) -> PartitionRecord {
     let mut next = current.clone();
-    let keep = |new: &Option<Vec<i32>>, old: &mut Vec<i32>| {
+    let overwrite_if_set = |new: &Option<Vec<i32>>, old: &mut Vec<i32>| {
         if let Some(new) = new {
             old.clone_from(new);
         }
     };
-    keep(&change.isr, &mut next.isr);
-    keep(&change.replicas, &mut next.replicas);
-    keep(&change.removing_replicas, &mut next.removing_replicas);
-    keep(&change.adding_replicas, &mut next.adding_replicas);
+    overwrite_if_set(&change.isr, &mut next.isr);
+    overwrite_if_set(&change.replicas, &mut next.replicas);
+    overwrite_if_set(&change.removing_replicas, &mut next.removing_replicas);
+    overwrite_if_set(&change.adding_replicas, &mut next.adding_replicas);
     if let Some(directories) = &change.directories {
         next.directories.clone_from(directories);
     }

@@ -12,7 +12,7 @@ fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
         MetadataImage::empty(),
         Dialect::of(&Release::V4_4_0.rules()),
     );
-    let mut after = |record| {
+    let mut apply = |record| {
         image
             .apply(&record, &dialect, &mut Delta::default())
             .unwrap();
@@ -24,11 +24,11 @@ fn the_directories_of_a_broker_are_sorted_as_signed_numbers() {
         log_dirs: vec![small, negative],
         ..Default::default()
     };
-    assert_eq!(after(VersionedRecord::new(4, register)), [negative, small]);
+    assert_eq!(apply(VersionedRecord::new(4, register)), [negative, small]);
     let change = BrokerRegistrationChangeRecord {
         broker_id: 1,
         log_dirs: vec![large, small],
         ..Default::default()
     };
-    assert_eq!(after(VersionedRecord::new(2, change)), [small, large]);
+    assert_eq!(apply(VersionedRecord::new(2, change)), [small, large]);
 }

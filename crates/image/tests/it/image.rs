@@ -15,6 +15,8 @@ use records::metadata::{
 use records::{Float64, NodeId, Uuid};
 use releases::Release;
 
+const IDS: std::ops::Range<u8> = 0..3;
+
 fn uuid(n: u8) -> Uuid {
     Uuid::from_bytes([n.wrapping_add(1); 16])
 }
@@ -22,18 +24,17 @@ fn uuid(n: u8) -> Uuid {
 /// A random record from a small set of ids and names, so that records often refer to the same entries.
 fn any_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
-        2 => finalized_record(),
+        2 => feature_or_no_op_record(),
         3 => cluster_record(),
         3 => topic_record(),
-        2 => entry_record(),
+        2 => config_quota_or_producer_record(),
         2 => security_record(),
     ]
 }
 
 fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
-    let small = 0..3u8;
     prop_oneof![
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             4,
             RegisterBrokerRecord {
                 broker_id: i32::from(n),
@@ -44,14 +45,14 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             0,
             UnregisterBrokerRecord {
                 broker_id: i32::from(n),
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             0,
             FenceBrokerRecord {
                 id: i32::from(n),
@@ -59,7 +60,7 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             0,
             UnfenceBrokerRecord {
                 id: i32::from(n),
@@ -67,7 +68,7 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (small.clone(), -1..2i8, 0..2i8).prop_map(|(n, fenced, shutdown)| VersionedRecord::new(
+        (IDS, -1..2i8, 0..2i8).prop_map(|(n, fenced, shutdown)| VersionedRecord::new(
             3,
             BrokerRegistrationChangeRecord {
                 broker_id: i32::from(n),
@@ -78,7 +79,7 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (small.clone(), small.clone()).prop_map(|(n, i)| VersionedRecord::new(
+        (IDS, IDS).prop_map(|(n, i)| VersionedRecord::new(
             0,
             RegisterControllerRecord {
                 controller_id: i32::from(n),
@@ -86,7 +87,7 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             0,
             UnregisterControllerRecord {
                 controller_id: i32::from(n),
@@ -97,9 +98,8 @@ fn cluster_record() -> impl Strategy<Value = VersionedRecord> {
 }
 
 fn topic_record() -> impl Strategy<Value = VersionedRecord> {
-    let small = 0..3u8;
     prop_oneof![
-        (small.clone(), small.clone()).prop_map(|(n, id)| VersionedRecord::new(
+        (IDS, IDS).prop_map(|(n, id)| VersionedRecord::new(
             0,
             TopicRecord {
                 name: format!("topic-{n}"),
@@ -107,14 +107,14 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|id| VersionedRecord::new(
+        IDS.prop_map(|id| VersionedRecord::new(
             0,
             RemoveTopicRecord {
                 topic_id: uuid(id),
                 ..Default::default()
             }
         )),
-        (small.clone(), small.clone()).prop_map(|(id, p)| VersionedRecord::new(
+        (IDS, IDS).prop_map(|(id, p)| VersionedRecord::new(
             2,
             PartitionRecord {
                 topic_id: uuid(id),
@@ -126,7 +126,7 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (small.clone(), small.clone(), -2..3i32).prop_map(|(id, p, leader)| VersionedRecord::new(
+        (IDS, IDS, -2..3i32).prop_map(|(id, p, leader)| VersionedRecord::new(
             2,
             PartitionChangeRecord {
                 topic_id: uuid(id),
@@ -136,7 +136,7 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| {
+        IDS.prop_map(|n| {
             let topic_name = if n == 0 {
                 String::new()
             } else {
@@ -153,10 +153,9 @@ fn topic_record() -> impl Strategy<Value = VersionedRecord> {
     ]
 }
 
-fn entry_record() -> impl Strategy<Value = VersionedRecord> {
-    let small = 0..3u8;
+fn config_quota_or_producer_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
-        (small.clone(), proptest::option::of(0..3u8)).prop_map(|(n, value)| VersionedRecord::new(
+        (IDS, proptest::option::of(0..3u8)).prop_map(|(n, value)| VersionedRecord::new(
             0,
             ConfigRecord {
                 resource_type: if n == 2 { 4 } else { 2 },
@@ -166,7 +165,7 @@ fn entry_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (small.clone(), any::<bool>(), 0..3u8).prop_map(|(n, remove, value)| VersionedRecord::new(
+        (IDS, any::<bool>(), 0..3u8).prop_map(|(n, remove, value)| VersionedRecord::new(
             0,
             ClientQuotaRecord {
                 entity: vec![EntityData {
@@ -191,9 +190,8 @@ fn entry_record() -> impl Strategy<Value = VersionedRecord> {
 }
 
 fn security_record() -> impl Strategy<Value = VersionedRecord> {
-    let small = 0..3u8;
     prop_oneof![
-        (small.clone(), small.clone()).prop_map(|(id, host)| VersionedRecord::new(
+        (IDS, IDS).prop_map(|(id, host)| VersionedRecord::new(
             0,
             AccessControlEntryRecord {
                 id: uuid(id),
@@ -201,14 +199,14 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|id| VersionedRecord::new(
+        IDS.prop_map(|id| VersionedRecord::new(
             0,
             RemoveAccessControlEntryRecord {
                 id: uuid(id),
                 ..Default::default()
             }
         )),
-        (small.clone(), 0..4i8, 1..3i32).prop_map(|(n, mechanism, iterations)| {
+        (IDS, 0..4i8, 1..3i32).prop_map(|(n, mechanism, iterations)| {
             VersionedRecord::new(
                 0,
                 UserScramCredentialRecord {
@@ -219,7 +217,7 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
                 },
             )
         }),
-        (small.clone(), 0..4i8).prop_map(|(n, mechanism)| VersionedRecord::new(
+        (IDS, 0..4i8).prop_map(|(n, mechanism)| VersionedRecord::new(
             0,
             RemoveUserScramCredentialRecord {
                 name: n.to_string(),
@@ -227,7 +225,7 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        (small.clone(), 0..3i64).prop_map(|(n, at)| VersionedRecord::new(
+        (IDS, 0..3i64).prop_map(|(n, at)| VersionedRecord::new(
             0,
             DelegationTokenRecord {
                 token_id: n.to_string(),
@@ -235,7 +233,7 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
                 ..Default::default()
             }
         )),
-        small.clone().prop_map(|n| VersionedRecord::new(
+        IDS.prop_map(|n| VersionedRecord::new(
             0,
             RemoveDelegationTokenRecord {
                 token_id: n.to_string(),
@@ -245,7 +243,7 @@ fn security_record() -> impl Strategy<Value = VersionedRecord> {
     ]
 }
 
-fn finalized_record() -> impl Strategy<Value = VersionedRecord> {
+fn feature_or_no_op_record() -> impl Strategy<Value = VersionedRecord> {
     prop_oneof![
         (0..5i16).prop_map(|level| feature_record("transaction.version", level.min(2))),
         (0..2i16).prop_map(|level| feature_record("eligible.leader.replicas.version", level)),
@@ -261,7 +259,7 @@ fn finalized_record() -> impl Strategy<Value = VersionedRecord> {
     ]
 }
 
-fn fold(dialect: &Dialect, records: &[VersionedRecord]) -> MetadataImage {
+fn replay(dialect: &Dialect, records: &[VersionedRecord]) -> MetadataImage {
     let mut image = MetadataImage::empty();
     for record in records {
         let before = image.clone();
@@ -279,13 +277,12 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 192, failure_persistence: None, ..Default::default() })]
 
     #[test]
-    fn an_image_equals_the_fold_of_its_snapshot(records in proptest::collection::vec(any_record(), 0..60)) {
+    fn an_image_round_trips_through_its_snapshot(records in proptest::collection::vec(any_record(), 0..60)) {
         for (release, level) in [(Release::V3_9_2, 21), (Release::V4_0_2, 25), (Release::V4_4_0, 33)] {
-            let rules = release.rules();
-            let dialect = Dialect::of(&rules);
+            let dialect = Dialect::of(&release.rules());
             let mut all = vec![feature_record("metadata.version", level)];
             all.extend(records.iter().cloned());
-            let image = fold(&dialect, &all);
+            let image = replay(&dialect, &all);
             let version = image.features().metadata_version().unwrap();
             let written = image.snapshot_records(version, &dialect).unwrap();
             let mut read = MetadataImage::empty();
@@ -309,25 +306,23 @@ proptest! {
     fn the_incremental_hash_matches_the_content(
         records in proptest::collection::vec(any_record(), 0..60),
     ) {
-        let rules = Release::V4_4_0.rules();
-        let dialect = Dialect::of(&rules);
+        let dialect = Dialect::of(&Release::V4_4_0.rules());
         let enable = [feature_record("metadata.version", 33), feature_record("eligible.leader.replicas.version", 1)];
-        let image = fold(&dialect, &[&records[..], &enable].concat());
+        let image = replay(&dialect, &[&records[..], &enable].concat());
         let version = image.features().metadata_version().unwrap();
         let mut written = image.snapshot_records(version, &dialect).unwrap();
-        let from_order = fold(&dialect, &written).hash();
-        prop_assert_eq!(image.hash(), from_order);
+        let replayed_hash = replay(&dialect, &written).hash();
+        prop_assert_eq!(image.hash(), replayed_hash);
         // Entries of one kind can be in any order, but topics must come before their partitions.
         written.sort_by_key(|record| (record.record.api_key(), format!("{record:?}")));
-        prop_assert_eq!(image.hash(), fold(&dialect, &written).hash());
+        prop_assert_eq!(image.hash(), replay(&dialect, &written).hash());
     }
 }
 
 #[test]
 fn different_entries_have_different_hashes() {
-    let rules = Release::V4_4_0.rules();
-    let dialect = Dialect::of(&rules);
-    let hash = |records: &[VersionedRecord]| fold(&dialect, records).hash();
+    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let hash = |records: &[VersionedRecord]| replay(&dialect, records).hash();
     let a = feature_record("transaction.version", 1);
     let b = feature_record("transaction.version", 2);
     let c = feature_record("group.version", 1);
@@ -345,9 +340,8 @@ fn different_entries_have_different_hashes() {
 }
 
 #[test]
-fn impossible_records_are_refused_in_kafkas_cases() {
-    let rules = Release::V4_4_0.rules();
-    let dialect = Dialect::of(&rules);
+fn invalid_records_are_rejected_as_in_kafka() {
+    let dialect = Dialect::of(&Release::V4_4_0.rules());
     let refused = |record: VersionedRecord| {
         MetadataImage::empty()
             .apply(&record, &dialect, &mut Delta::default())
@@ -423,7 +417,7 @@ fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
         (Release::V4_4_0, 0, 0),
     ] {
         let rules = release.rules();
-        let image = fold(&Dialect::of(&rules), &records);
+        let image = replay(&Dialect::of(&rules), &records);
         assert_eq!(image.features().level("kraft.version"), level, "{release}");
         assert_eq!(
             image.features().zk_migration_state(),
@@ -434,11 +428,10 @@ fn kraft_version_and_the_migration_state_are_kept_by_3_9_only() {
 }
 
 #[test]
-fn a_snapshot_of_3_9_names_the_migration_state_where_the_version_has_it() {
-    let rules = Release::V3_9_2.rules();
-    let dialect = Dialect::of(&rules);
+fn snapshots_of_3_9_include_the_migration_state_if_supported() {
+    let dialect = Dialect::of(&Release::V3_9_2.rules());
     let names = |level: i16| -> Vec<&'static str> {
-        let image = fold(&dialect, &[feature_record("metadata.version", level)]);
+        let image = replay(&dialect, &[feature_record("metadata.version", level)]);
         let records = image
             .snapshot_records(MetadataVersion(level), &dialect)
             .unwrap();
@@ -451,9 +444,8 @@ fn a_snapshot_of_3_9_names_the_migration_state_where_the_version_has_it() {
 
 #[test]
 fn measured_order_of_features_in_a_snapshot() {
-    let rules = Release::V4_4_0.rules();
-    let dialect = Dialect::of(&rules);
-    let named = [
+    let dialect = Dialect::of(&Release::V4_4_0.rules());
+    let features = [
         ("metadata.version", 33),
         ("eligible.leader.replicas.version", 1),
         ("group.version", 1),
@@ -461,11 +453,11 @@ fn measured_order_of_features_in_a_snapshot() {
         ("streams.version", 1),
         ("transaction.version", 2),
     ];
-    let records: Vec<_> = named
+    let records: Vec<_> = features
         .iter()
         .map(|(name, level)| feature_record(name, *level))
         .collect();
-    let image = fold(&dialect, &records);
+    let image = replay(&dialect, &records);
     let order = [
         "metadata.version",
         "group.version",
@@ -474,7 +466,7 @@ fn measured_order_of_features_in_a_snapshot() {
         "eligible.leader.replicas.version",
         "share.version",
     ];
-    let level = |name| named.iter().find(|(n, _)| *n == name).unwrap().1;
+    let level = |name| features.iter().find(|(n, _)| *n == name).unwrap().1;
     let expected: Vec<_> = order
         .iter()
         .map(|name| feature_record(name, level(*name)))

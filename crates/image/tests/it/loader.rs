@@ -1,6 +1,6 @@
 //! Tests the metadata loader for each rule and release.
 
-use crate::support::{Offsets, abort, batch, begin, commit, control_batch, end, snapshot};
+use crate::support::{FakeRaft, abort, batch, begin, commit, control_batch, end, snapshot};
 use determinism::Time;
 use image::{
     Alignment, FaultPolicy, Loader, LoaderConfig, LoadingFault, Manifest, Part, Publication,
@@ -13,7 +13,7 @@ use releases::Release;
 
 struct Fixture {
     loader: Loader,
-    raft: Offsets,
+    raft: FakeRaft,
     now: Time,
 }
 
@@ -27,13 +27,29 @@ impl Fixture {
         loader.install_publishers(Time::ZERO);
         Fixture {
             loader,
-            raft: Offsets::default(),
+            raft: FakeRaft::default(),
             now: Time::ZERO,
         }
     }
 
     fn controller(release: Release) -> Self {
         Self::new(release, FaultPolicy::EndsProcess)
+    }
+
+    /// A 4.4 controller that has published its first image, at offset 0.
+    fn caught_up() -> Self {
+        let mut fixture = Self::controller(Release::V4_4_0);
+        fixture.raft.high_watermark = Some(1);
+        fixture.commit(0, &[version(33)]).unwrap();
+        fixture
+    }
+
+    fn commit(
+        &mut self,
+        offset: i64,
+        records: &[VersionedRecord],
+    ) -> Result<Vec<Publication>, LoadingFault> {
+        self.deliver(commit(vec![batch(offset, records)]))
     }
 
     /// Runs the event, and all events that are due soon after it.
@@ -56,6 +72,10 @@ fn feature(level: i16) -> VersionedRecord {
     feature_record("transaction.version", level)
 }
 
+fn feature_level(image: &image::MetadataImage) -> i16 {
+    image.features().level("transaction.version")
+}
+
 fn no_op() -> VersionedRecord {
     VersionedRecord::new(0, NoOpRecord::default())
 }
@@ -63,22 +83,14 @@ fn no_op() -> VersionedRecord {
 #[test]
 fn nothing_is_published_before_the_high_watermark_is_reached() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
-    assert_eq!(
-        fixture.deliver(commit(vec![batch(0, &[version(33)])])),
-        Ok(vec![])
-    );
+    assert_eq!(fixture.commit(0, &[version(33)]), Ok(vec![]));
     fixture.raft.high_watermark = Some(3);
-    assert_eq!(
-        fixture.deliver(commit(vec![batch(1, &[no_op()])])),
-        Ok(vec![])
-    );
-    let published = fixture.deliver(commit(vec![batch(2, &[no_op()])])).unwrap();
+    assert_eq!(fixture.commit(1, &[no_op()]), Ok(vec![]));
+    let published = fixture.commit(2, &[no_op()]).unwrap();
     assert_eq!(published.len(), 1, "the full image, as subscribers are new");
     assert_eq!(published[0].manifest, Manifest::Snapshot);
     assert_eq!(published[0].provenance.last_contained_offset, 2);
-    let published = fixture
-        .deliver(commit(vec![batch(3, &[feature(1)])]))
-        .unwrap();
+    let published = fixture.commit(3, &[feature(1)]).unwrap();
     assert_eq!(published.len(), 1);
     assert!(published[0].delta.has(Part::Features));
     assert!(matches!(
@@ -107,31 +119,12 @@ fn a_control_batch_alone_counts_as_a_record_on_3_9_only() {
 
 #[test]
 fn a_transaction_is_published_as_a_whole() {
-    let mut fixture = Fixture::controller(Release::V4_4_0);
-    fixture.raft.high_watermark = Some(1);
-    fixture
-        .deliver(commit(vec![batch(0, &[version(33)])]))
-        .unwrap();
-    assert_eq!(
-        fixture
-            .deliver(commit(vec![batch(1, &[begin(), feature(1)])]))
-            .unwrap()
-            .len(),
-        0
-    );
-    assert_eq!(
-        fixture
-            .deliver(commit(vec![batch(3, &[feature(2)])]))
-            .unwrap()
-            .len(),
-        0
-    );
-    let published = fixture.deliver(commit(vec![batch(4, &[end()])])).unwrap();
+    let mut fixture = Fixture::caught_up();
+    assert_eq!(fixture.commit(1, &[begin(), feature(1)]).unwrap().len(), 0);
+    assert_eq!(fixture.commit(3, &[feature(2)]).unwrap().len(), 0);
+    let published = fixture.commit(4, &[end()]).unwrap();
     assert_eq!(published.len(), 1);
-    assert_eq!(
-        published[0].image.features().level("transaction.version"),
-        2
-    );
+    assert_eq!(feature_level(&published[0].image), 2);
     assert!(matches!(
         published[0].manifest,
         Manifest::LogDelta { batches: 3, .. }
@@ -140,64 +133,36 @@ fn a_transaction_is_published_as_a_whole() {
 
 #[test]
 fn an_aborted_transaction_leaves_nothing_behind() {
-    let mut fixture = Fixture::controller(Release::V4_4_0);
-    fixture.raft.high_watermark = Some(1);
-    fixture
-        .deliver(commit(vec![batch(0, &[version(33)])]))
-        .unwrap();
-    fixture
-        .deliver(commit(vec![batch(1, &[begin(), feature(1)])]))
-        .unwrap();
-    let published = fixture.deliver(commit(vec![batch(3, &[abort()])])).unwrap();
+    let mut fixture = Fixture::caught_up();
+    fixture.commit(1, &[begin(), feature(1)]).unwrap();
+    let published = fixture.commit(3, &[abort()]).unwrap();
     assert_eq!(published.len(), 1);
     assert!(published[0].delta.is_empty());
-    assert_eq!(
-        published[0].image.features().level("transaction.version"),
-        0
-    );
+    assert_eq!(feature_level(&published[0].image), 0);
     assert_eq!(published[0].provenance.last_contained_offset, 3);
 }
 
 #[test]
-fn records_behind_an_abort_in_one_callback_publish_the_aborted_ones_too() {
+fn aborted_records_are_published_if_the_commit_continues_after_the_abort() {
     // Kafka's batch loader discards the collected changes only if the flush comes directly after the abort.
-    let mut fixture = Fixture::controller(Release::V4_4_0);
-    fixture.raft.high_watermark = Some(1);
-    fixture
-        .deliver(commit(vec![batch(0, &[version(33)])]))
-        .unwrap();
+    let mut fixture = Fixture::caught_up();
     let batches = vec![
         batch(1, &[begin(), feature(1)]),
         batch(3, &[abort()]),
         batch(4, &[no_op()]),
     ];
     let published = fixture.deliver(commit(batches)).unwrap();
-    assert_eq!(
-        published
-            .last()
-            .unwrap()
-            .image
-            .features()
-            .level("transaction.version"),
-        1
-    );
+    assert_eq!(feature_level(&published.last().unwrap().image), 1);
 }
 
 #[test]
 fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
-    let mut fixture = Fixture::controller(Release::V4_4_0);
-    fixture.raft.high_watermark = Some(1);
-    fixture
-        .deliver(commit(vec![batch(0, &[version(33)])]))
-        .unwrap();
+    let mut fixture = Fixture::caught_up();
     let published = fixture
-        .deliver(commit(vec![batch(1, &[feature(1), begin(), feature(2)])]))
+        .commit(1, &[feature(1), begin(), feature(2)])
         .unwrap();
     assert_eq!(published.len(), 1);
-    assert_eq!(
-        published[0].image.features().level("transaction.version"),
-        1
-    );
+    assert_eq!(feature_level(&published[0].image), 1);
     assert_eq!(published[0].provenance.last_contained_offset, 1);
     assert_eq!(published[0].provenance.alignment, Alignment::WithinBatch);
     let batches = vec![batch(4, &[end()]), batch(5, &[begin(), feature(1), end()])];
@@ -213,12 +178,10 @@ fn a_transaction_that_begins_inside_a_batch_publishes_what_is_before_it() {
 }
 
 #[test]
-fn impossible_transaction_records_end_a_controller() {
+fn unbalanced_transaction_markers_are_fatal() {
     for records in [vec![begin(), begin()], vec![end()], vec![abort()]] {
         let mut fixture = Fixture::controller(Release::V4_4_0);
-        let fault = fixture
-            .deliver(commit(vec![batch(0, &records)]))
-            .unwrap_err();
+        let fault = fixture.commit(0, &records).unwrap_err();
         assert!(matches!(fault, LoadingFault::LogRecord { .. }), "{fault}");
         assert_eq!(
             fixture.loader.next_event_at(),
@@ -233,22 +196,14 @@ fn a_broker_logs_a_fault_and_goes_on() {
     let mut fixture = Fixture::new(Release::V4_4_0, FaultPolicy::Logged);
     fixture.raft.high_watermark = Some(3);
     let published = fixture
-        .deliver(commit(vec![batch(0, &[version(33), end(), feature(1)])]))
+        .commit(0, &[version(33), end(), feature(1)])
         .unwrap();
-    assert_eq!(
-        published
-            .last()
-            .unwrap()
-            .image
-            .features()
-            .level("transaction.version"),
-        1
-    );
+    assert_eq!(feature_level(&published.last().unwrap().image), 1);
     assert_eq!(fixture.loader.faults().len(), 1);
 }
 
 #[test]
-fn an_unknown_metadata_version_ends_a_controller() {
+fn an_unknown_metadata_version_is_fatal() {
     for (release, level) in [
         (Release::V4_0_2, 4),
         (Release::V4_4_0, 6),
@@ -256,36 +211,31 @@ fn an_unknown_metadata_version_ends_a_controller() {
         (Release::V4_3_1, 33),
     ] {
         let mut fixture = Fixture::controller(release);
-        let fault = fixture
-            .deliver(commit(vec![batch(0, &[version(level)])]))
-            .unwrap_err();
+        let fault = fixture.commit(0, &[version(level)]).unwrap_err();
         assert!(
             matches!(fault, LoadingFault::LogRecord { offset: 0, .. }),
             "{release}: {fault}"
         );
     }
     let mut fixture = Fixture::controller(Release::V3_9_2);
-    assert_eq!(
-        fixture.deliver(commit(vec![batch(0, &[version(4)])])),
-        Ok(vec![])
-    );
+    assert_eq!(fixture.commit(0, &[version(4)]), Ok(vec![]));
 }
 
 #[test]
 fn metadata_without_a_version_is_an_error_from_4_0_on() {
-    for (release, ends) in [
+    for (release, is_fatal) in [
         (Release::V3_9_2, false),
         (Release::V4_0_2, true),
         (Release::V4_4_0, true),
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.raft.high_watermark = Some(1);
-        let outcome = fixture.deliver(commit(vec![batch(0, &[feature(1)])]));
+        let outcome = fixture.commit(0, &[feature(1)]);
         match outcome {
-            Ok(published) => assert!(!ends && published.len() == 1, "{release}"),
+            Ok(published) => assert!(!is_fatal && published.len() == 1, "{release}"),
             Err(fault) => {
                 assert_eq!(fault, LoadingFault::NoMetadataVersion { image_offset: 0 });
-                assert!(ends, "{release}");
+                assert!(is_fatal, "{release}");
             }
         }
     }
@@ -293,15 +243,11 @@ fn metadata_without_a_version_is_an_error_from_4_0_on() {
 
 #[test]
 fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
-    let zero = snapshot(
-        OffsetAndEpoch {
-            offset: 0,
-            epoch: 0,
-        },
-        &[version(25)],
-    );
+    let zero_checkpoint = snapshot(OffsetAndEpoch::new(0, 0), &[version(25)]);
     let mut fixture = Fixture::controller(Release::V4_2_1);
-    fixture.deliver(Event::LoadSnapshot(zero.clone())).unwrap();
+    fixture
+        .deliver(Event::LoadSnapshot(zero_checkpoint.clone()))
+        .unwrap();
     assert!(
         fixture
             .loader
@@ -313,9 +259,15 @@ fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
     assert_eq!(fixture.loader.provenance().last_contained_offset, -1);
     assert_eq!(fixture.loader.provenance().last_contained_log_time_ms, 77);
     for (release, event) in [
-        (Release::V4_3_1, Event::LoadBootstrap(zero.clone())),
-        (Release::V4_4_0, Event::LoadBootstrap(zero.clone())),
-        (Release::Kip1170, Event::LoadSnapshot(zero)),
+        (
+            Release::V4_3_1,
+            Event::LoadBootstrap(zero_checkpoint.clone()),
+        ),
+        (
+            Release::V4_4_0,
+            Event::LoadBootstrap(zero_checkpoint.clone()),
+        ),
+        (Release::Kip1170, Event::LoadSnapshot(zero_checkpoint)),
     ] {
         let mut fixture = Fixture::controller(release);
         fixture.deliver(event).unwrap();
@@ -324,17 +276,14 @@ fn the_zero_checkpoint_is_loaded_up_to_4_2_and_ignored_after() {
 }
 
 #[test]
-fn a_snapshot_replaces_what_it_does_not_name_and_forgets_an_open_transaction() {
+fn a_snapshot_replaces_the_image_and_discards_an_open_transaction() {
     let mut fixture = Fixture::controller(Release::V4_4_0);
     fixture.raft.high_watermark = Some(3);
     fixture
-        .deliver(commit(vec![batch(0, &[version(33), feature(1), begin()])]))
+        .commit(0, &[version(33), feature(1), begin()])
         .unwrap();
     fixture.raft.high_watermark = Some(10);
-    let id = OffsetAndEpoch {
-        offset: 10,
-        epoch: 2,
-    };
+    let id = OffsetAndEpoch::new(10, 2);
     let reader = snapshot(id, &[feature_record("group.version", 1)]);
     let published = fixture.deliver(Event::LoadSnapshot(reader)).unwrap();
     let image = &published.last().unwrap().image;
@@ -346,28 +295,13 @@ fn a_snapshot_replaces_what_it_does_not_name_and_forgets_an_open_transaction() {
     );
     assert_eq!(published.last().unwrap().provenance.snapshot_id(), id);
     // The transaction was discarded, so a new one can begin.
-    fixture
-        .deliver(commit(vec![batch(10, &[begin(), feature(2), end()])]))
-        .unwrap();
-    assert_eq!(
-        fixture
-            .loader
-            .image()
-            .features()
-            .level("transaction.version"),
-        2
-    );
+    fixture.commit(10, &[begin(), feature(2), end()]).unwrap();
+    assert_eq!(feature_level(fixture.loader.image()), 2);
 }
 
 #[test]
-fn a_broken_snapshot_ends_a_controller() {
-    let mut reader = snapshot(
-        OffsetAndEpoch {
-            offset: 4,
-            epoch: 1,
-        },
-        &[version(33)],
-    );
+fn a_corrupt_snapshot_is_fatal() {
+    let mut reader = snapshot(OffsetAndEpoch::new(4, 1), &[version(33)]);
     let mut bytes = reader.bytes.to_vec();
     let at = bytes.len() - 80;
     bytes[at] ^= 1;
@@ -402,7 +336,7 @@ fn decoded(records: &serde_json::Value) -> Vec<VersionedRecord> {
         .collect()
 }
 
-/// Whether the loader gives the image that Kafka's gave for a line of `tests/fixtures/deltas`.
+/// Whether our loader builds the same image as Kafka's loader for one case in `tests/fixtures/deltas`.
 fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool {
     let config = LoaderConfig {
         listener: ListenerId(0),
@@ -414,7 +348,7 @@ fn agrees_with_kafka(rules: &releases::Rules, case: &serde_json::Value) -> bool 
     });
     let mut offset = 0;
     for group in case["groups"].as_array().unwrap().iter().map(decoded) {
-        model.deliver(commit(vec![batch(offset, &group)])).unwrap();
+        model.commit(offset, &group).unwrap();
         offset += group.len() as i64;
     }
     let load = |records| {

@@ -1,6 +1,7 @@
 //! Tests when a snapshot is written.
 
 use determinism::Time;
+use image::SnapshotDecision::NotDue;
 use image::{
     Alignment, Delta, Manifest, MetadataImage, Provenance, Publication, SnapshotDecision,
     SnapshotGenerator, SnapshotReason, SnapshotTriggers,
@@ -31,16 +32,13 @@ fn aligned(bytes: u64) -> Publication {
     publication(bytes, Alignment::BatchAligned)
 }
 
-const BYTES: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason::Bytes);
+const DUE: SnapshotDecision = SnapshotDecision::Schedule(SnapshotReason::Bytes);
 
 #[test]
 fn bytes_count_from_the_last_snapshot_on() {
     let mut generator = generator(Release::V4_4_0);
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned(99)),
-        SnapshotDecision::NotDue
-    );
-    assert_eq!(generator.on_publication(Time::ZERO, &aligned(1)), BYTES);
+    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
+    assert_eq!(generator.on_publication(Time::ZERO, &aligned(1)), DUE);
     let waiting = generator.on_publication(Time::ZERO, &aligned(100));
     assert_eq!(
         waiting,
@@ -48,10 +46,7 @@ fn bytes_count_from_the_last_snapshot_on() {
     );
     generator.writing_started(Time::ZERO);
     generator.writing_ended();
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned(99)),
-        SnapshotDecision::NotDue
-    );
+    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
 }
 
 #[test]
@@ -60,7 +55,7 @@ fn the_interval_counts_only_when_something_is_published() {
     let due = SnapshotDecision::Schedule(SnapshotReason::Interval);
     assert_eq!(
         generator.on_publication(Time::from_secs(59), &aligned(1)),
-        SnapshotDecision::NotDue
+        NotDue
     );
     assert_eq!(
         generator.on_publication(Time::from_secs(90), &aligned(1)),
@@ -70,7 +65,7 @@ fn the_interval_counts_only_when_something_is_published() {
     generator.writing_ended();
     assert_eq!(
         generator.on_publication(Time::from_secs(150), &aligned(1)),
-        SnapshotDecision::NotDue
+        NotDue
     );
     assert_eq!(
         generator.on_publication(Time::from_secs(151), &aligned(1)),
@@ -79,16 +74,16 @@ fn the_interval_counts_only_when_something_is_published() {
 }
 
 #[test]
-fn counters_start_again_when_scheduled_on_3_9_and_when_started_later() {
+fn only_3_9_resets_counters_at_scheduling() {
     for (release, decision) in [
-        (Release::V3_9_2, SnapshotDecision::NotDue),
+        (Release::V3_9_2, NotDue),
         (
             Release::V4_0_2,
             SnapshotDecision::StillWriting(SnapshotReason::Bytes),
         ),
     ] {
         let mut generator = generator(release);
-        assert_eq!(generator.on_publication(Time::ZERO, &aligned(100)), BYTES);
+        assert_eq!(generator.on_publication(Time::ZERO, &aligned(100)), DUE);
         assert_eq!(
             generator.on_publication(Time::ZERO, &aligned(1)),
             decision,
@@ -98,11 +93,11 @@ fn counters_start_again_when_scheduled_on_3_9_and_when_started_later() {
 }
 
 #[test]
-fn an_image_inside_a_batch_gets_none_from_4_0_on() {
+fn snapshots_require_batch_alignment_since_4_0() {
     let inside = publication(100, Alignment::WithinBatch);
     assert_eq!(
         generator(Release::V3_9_2).on_publication(Time::ZERO, &inside),
-        BYTES
+        DUE
     );
     let refused = SnapshotDecision::NotBatchAligned(SnapshotReason::Bytes);
     assert_eq!(
@@ -119,18 +114,12 @@ fn a_loaded_snapshot_starts_the_counters_again() {
         manifest: Manifest::Snapshot,
         ..aligned(0)
     };
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &snapshot),
-        SnapshotDecision::NotDue
-    );
-    assert_eq!(
-        generator.on_publication(Time::ZERO, &aligned(99)),
-        SnapshotDecision::NotDue
-    );
+    assert_eq!(generator.on_publication(Time::ZERO, &snapshot), NotDue);
+    assert_eq!(generator.on_publication(Time::ZERO, &aligned(99)), NotDue);
 }
 
 #[test]
-fn a_fault_or_the_shutdown_switches_it_off() {
+fn a_disabled_generator_schedules_nothing() {
     let mut generator = generator(Release::V4_4_0);
     generator.disable();
     let decision = generator.on_publication(Time::ZERO, &aligned(100));

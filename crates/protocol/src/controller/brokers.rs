@@ -11,9 +11,9 @@ pub struct BrokerRegistration {
     pub broker_id: NodeId,
     /// A random id; each start of the process draws a new one.
     pub incarnation_id: Uuid,
-    /// Listeners of the broker. Their order is significant.
+    /// Listeners of the broker. The order is kept in the records.
     pub endpoints: Vec<Endpoint>,
-    /// Supported features. Their order is significant.
+    /// Supported features. The order is kept in the records.
     pub features: Vec<(String, VersionRange)>,
     /// Ids of the broker's log directories.
     pub log_dirs: Vec<Uuid>,
@@ -24,7 +24,7 @@ pub struct BrokerRegistration {
 /// The state that a broker requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RequestedBrokerState {
-    /// The broker wants to serve clients as soon as it has caught up.
+    /// The broker wants to be unfenced as soon as it has caught up.
     Serve,
     Fence,
     /// The broker wants to stop after its partitions have other leaders.
@@ -41,7 +41,7 @@ pub struct BrokerHeartbeat {
     pub broker_epoch: i64,
     /// The offset up to which the broker has read the metadata log.
     pub metadata_offset: i64,
-    /// The state that the broker requests.
+    /// The `wantFence` and `wantShutDown` flags of the request.
     pub wish: RequestedBrokerState,
     /// Log directories that have failed.
     pub offline_log_dirs: Vec<Uuid>,
@@ -58,9 +58,7 @@ pub struct BrokerHeartbeat {
 pub struct HeartbeatReply {
     /// Whether the broker has read its own registration.
     pub is_caught_up: bool,
-    /// Whether the broker is fenced now.
     pub is_fenced: bool,
-    /// Whether the broker is shutting down.
     pub in_controlled_shutdown: bool,
     /// Whether the broker can stop now.
     pub should_shut_down: bool,

@@ -44,7 +44,7 @@ impl fmt::Display for ConfigResource {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SetConfigs {
     pub resource: ConfigResource,
-    /// Keys and values. Their order is significant.
+    /// Keys and values. The order is kept in the records.
     pub values: Vec<(String, String)>,
 }
 
@@ -115,8 +115,8 @@ impl fmt::Debug for ConfigChange {
 pub enum ConfigOperation {
     Set = 0,
     Delete = 1,
-    /// Adds the missing items to a list, which begins with its default.
+    /// Adds the missing items to a list. An unset list starts from its default value.
     Append = 2,
-    /// Removes items from a list, which begins with its default.
+    /// Removes items from a list. An unset list starts from its default value.
     Subtract = 3,
 }

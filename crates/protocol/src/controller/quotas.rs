@@ -6,7 +6,7 @@ use records::Float64;
 
 use super::Execution;
 
-/// Whom a quota limits: a name for each of the types `user`, `client-id` and `ip`. `None` is the default of the type.
+/// Maps entity types (`user`, `client-id`, `ip`) to names. `None` is the default entity of that type.
 pub type QuotaEntity = BTreeMap<String, Option<String>>;
 
 /// Quota keys with their new values; `None` removes a quota.

@@ -19,7 +19,7 @@ pub struct NewTopic {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ConfiguredTopic {
-    /// With assignments, both of its numbers must be −1.
+    /// With manual assignments, `partitions` and `replication_factor` must be −1.
     pub topic: NewTopic,
     /// Partition indexes with their replicas; empty if the controller places them.
     pub assignments: Vec<(i32, Vec<i32>)>,
@@ -101,7 +101,6 @@ impl CreatePartitions {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CreatedTopic {
     pub name: String,
-    /// The properties of the topic, or the error.
     pub outcome: Result<TopicProperties, ApiError>,
 }
 
@@ -164,7 +163,6 @@ pub enum ElectionKind {
 pub enum AlterPartitionForm {
     /// By name (versions 0 and 1).
     ByName,
-    /// By topic id.
     ById,
 }
 
@@ -218,7 +216,6 @@ pub type PartitionOutcomes<K, T> = Vec<(K, Vec<PartitionOutcome<T>>)>;
 pub struct PartitionState {
     pub leader: i32,
     pub leader_epoch: i32,
-    /// The in-sync replicas.
     pub isr: Vec<i32>,
     /// 1 while the leader recovers from an unclean election, else 0.
     pub recovery_state: i8,
@@ -227,7 +224,7 @@ pub struct PartitionState {
 }
 
 /// A partition and the brokers to which it moves; `None` cancels its reassignment.
-pub(super) type Target = (i32, Option<Vec<i32>>);
+pub(super) type ReassignmentTarget = (i32, Option<Vec<i32>>);
 
 /// The id of a topic, and some of its partitions.
 pub(super) type PartitionsById = (Uuid, Vec<i32>);
@@ -238,7 +235,7 @@ pub struct Reassign {
     /// Whether the number of replicas can change.
     pub replication_factor: FactorChange,
     /// For each topic, its partitions with their new replicas; `None` cancels a reassignment.
-    pub topics: Vec<(String, Vec<Target>)>,
+    pub topics: Vec<(String, Vec<ReassignmentTarget>)>,
 }
 
 /// Whether a reassignment can change the number of replicas.

@@ -5,25 +5,25 @@ use releases::RaftRules;
 /// The API of a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum ApiKey {
-    /// 1
+    /// API key 1.
     Fetch,
-    /// 18
+    /// API key 18.
     ApiVersions,
-    /// 52
+    /// API key 52.
     Vote,
-    /// 53
+    /// API key 53.
     BeginQuorumEpoch,
-    /// 54
+    /// API key 54.
     EndQuorumEpoch,
-    /// 55
+    /// API key 55.
     DescribeQuorum,
-    /// 59
+    /// API key 59.
     FetchSnapshot,
-    /// 80
+    /// API key 80.
     AddRaftVoter,
-    /// 81
+    /// API key 81.
     RemoveRaftVoter,
-    /// 82
+    /// API key 82.
     UpdateRaftVoter,
 }
 

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use records::wire::message;
 
 use super::errors::Errors;
-use super::rpc::{Content, Rpc};
+use super::rpc::{ContentError, Rpc};
 use crate::SupportedVersionRange;
 
 /// The only feature that raft looks up.
@@ -55,15 +55,15 @@ message! {
         error_code: Errors = "errorCode", since 0;
         /// The supported APIs. Raft leaves this list empty.
         api_keys: Vec<ApiVersionForm> = "apiKeys", since 0;
-        /// Always the default value.
+        /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
         /// The features that the receiver supports.
         supported_features: Vec<SupportedFeatureForm> = ignorable "supportedFeatures", since 3, tag 0;
         /// The last offset that changed the finalized features; −1 if they are unknown.
         finalized_features_epoch: i64 = ignorable "finalizedFeaturesEpoch", since 3, default -1, tag 1;
-        /// Those with a level above 0.
+        /// Omits features at level 0.
         finalized_features: Vec<FinalizedFeatureForm> = ignorable "finalizedFeatures", since 3, tag 2;
-        /// Always the default value.
+        /// Unused by Raft.
         zk_migration_ready: bool = ignorable "zkMigrationReady", since 3, tag 3;
     }
 
@@ -167,7 +167,7 @@ impl Rpc for ApiVersionsRequest {
         }
     }
 
-    fn from_form(_: ApiVersionsRequestForm, _: i16) -> Result<Self, Content> {
+    fn from_form(_: ApiVersionsRequestForm, _: i16) -> Result<Self, ContentError> {
         Ok(ApiVersionsRequest)
     }
 }
@@ -183,7 +183,7 @@ impl Rpc for ApiVersionsResponse {
         ApiVersionsResponseForm::new(self.error_code, []).supporting(features, version)
     }
 
-    fn from_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: ApiVersionsResponseForm, _: i16) -> Result<Self, ContentError> {
         let mut features = form.supported_features.into_iter();
         let kraft_version = features.find(|feature| feature.name == KRAFT_VERSION);
         Ok(ApiVersionsResponse {

@@ -3,7 +3,7 @@ use super::request::Request;
 use super::response::Response;
 use crate::ListenerName;
 
-/// The messages that a replica returns.
+/// A message that a replica sends.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Outbound {
     /// A request from this replica. The caller must return the response, or [`Response::failed`], as
@@ -23,7 +23,7 @@ pub enum Outbound {
     },
 }
 
-/// The messages that a replica takes.
+/// A message that a replica receives.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Inbound {
     Request(InboundRequest),

@@ -1,16 +1,16 @@
-//! `rpc!` and `response!` describe a message once. They generate the message, its form in Kafka's schema, and the
+//! `rpc!` and `response!` describe a message once. They generate the message, its form (wire struct) in Kafka's schema, and the
 //! conversions between them.
 
 /// Describes a message with the same fields as its form. `as` names the type that a field has in the form, if it is
 /// different. Fields after a `-` exist only in the form, because raft does not use them.
 ///
-/// With a part `topics`, the fields in it belong to the only partition of the only topic. This part names the structs
+/// The fields in a `+ topics` block belong to the only partition of the only topic. The block names the structs
 /// of the topic and the partition, and the schema's names for the topic name and the partition index.
 macro_rules! rpc {
     (
         $(#[$meta:meta])*
         pub struct $name:ident in $form:ident {
-            $(- $left:ident: $left_type:ty = $left_json:literal;)*
+            $(- $unused:ident: $unused_type:ty = $unused_json:literal;)*
             $($(#[$doc:meta])* $field:ident: $type:ty $(as $as:ty)? = $($ignorable:ident)? $json:literal,
                 since $since:literal $(, default $default:expr)? $(, tag $tag:literal)?;)*
         }
@@ -25,7 +25,7 @@ macro_rules! rpc {
             $(#[$meta])*
             pub struct $form {
                 $(/// Left at its default.
-                $left: $left_type = $left_json, since 0;)*
+                $unused: $unused_type = $unused_json, since 0;)*
                 $($(#[$doc])* $field: $crate::message::describe::rpc!(@form $type $(, $as)?) = $($ignorable)? $json,
                     since $since $(, default $default)? $(, tag $tag)?;)*
             }
@@ -41,7 +41,7 @@ macro_rules! rpc {
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
                 Ok($name {
                     $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
                 })
@@ -120,11 +120,11 @@ macro_rules! rpc {
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
-                use $crate::message::rpc::{check_partition, check_topic, only};
-                let topic = only(form.topics, "topics")?;
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
+                use $crate::message::rpc::{check_partition, check_topic, exactly_one};
+                let topic = exactly_one(form.topics, "topics")?;
                 check_topic(&topic.name, concat!("topics[0].", $topic_name))?;
-                let partition = only(topic.partitions, "topics[0].partitions")?;
+                let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
                 check_partition(partition.index, concat!("topics[0].partitions[0].", $index))?;
                 Ok($name {
                     $($field: $crate::message::rpc::WireField::from_field(form.$field),)*
@@ -154,12 +154,19 @@ macro_rules! response {
         $(#[$meta])*
         #[derive(Clone, Debug, PartialEq, Eq)]
         pub struct $name {
-            /// An error that concerns the whole request.
+            /// The top-level error.
             pub error_code: Errors,
             /// `None` if there is a top-level error.
             pub partition: Option<$part>,
             /// The leader's endpoint, if it is known (v1+).
             pub node_endpoint: Option<$crate::message::node::NodeEndpoint>,
+        }
+
+        impl $name {
+            /// A response that contains only a top-level error.
+            pub fn failed(error_code: Errors) -> Self {
+                $name { error_code, partition: None, node_endpoint: None }
+            }
         }
 
         $(#[$part_meta])*
@@ -171,7 +178,7 @@ macro_rules! response {
         ::records::wire::message! {
             $(#[$meta])*
             pub struct $form {
-                /// An error that concerns the whole request.
+                /// The top-level error.
                 error_code: Errors = "errorCode", since 0;
                 /// The topic of the metadata log; empty if there is a top-level error.
                 topics: Vec<$topic> = "topics", since 0;
@@ -211,19 +218,19 @@ macro_rules! response {
                 $form {
                     error_code: self.error_code,
                     topics: self.partition.iter().map(topic).collect(),
-                    node_endpoints: $crate::message::rpc::NodeEndpointForm::list(endpoint, 1, version),
+                    node_endpoints: $crate::message::rpc::NodeEndpointForm::for_version(endpoint, 1, version),
                     ..$form::default()
                 }
             }
 
-            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::Content> {
-                use $crate::message::rpc::{at_most_one, check_partition, check_topic, node_endpoint, only};
+            fn from_form(form: $form, _: i16) -> Result<Self, $crate::message::rpc::ContentError> {
+                use $crate::message::rpc::{at_most_one, check_partition, check_topic, node_endpoint, exactly_one};
                 let mut partition = None;
                 if let Some(topic) = at_most_one(form.topics, "topics")? {
                     check_topic(&topic.name, "topics[0].topicName")?;
-                    let read = only(topic.partitions, "topics[0].partitions")?;
-                    check_partition(read.index, "topics[0].partitions[0].partitionIndex")?;
-                    partition = Some($part { $($field: read.$field,)* });
+                    let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
+                    check_partition(decoded.index, "topics[0].partitions[0].partitionIndex")?;
+                    partition = Some($part { $($field: decoded.$field,)* });
                 }
                 let leader_id = partition.map(|partition| partition.leader_id);
                 Ok($name {

@@ -6,8 +6,8 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::describe::rpc;
 use super::errors::Errors;
 use super::rpc::{
-    Content, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, at_most_one, check_partition,
-    check_topic, metadata_topic, only,
+    ContentError, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, at_most_one,
+    check_partition, check_topic, exactly_one, metadata_topic,
 };
 use crate::Endpoints;
 
@@ -25,7 +25,7 @@ rpc! {
 /// Response to `DESCRIBE_QUORUM`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct DescribeQuorumResponse {
-    /// An error that concerns the whole request.
+    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<DescribeQuorumPartitionResponse>,
@@ -41,9 +41,7 @@ pub struct DescribeQuorumPartitionResponse {
     pub leader_epoch: i32,
     /// High watermark of the leader; −1 if unknown.
     pub high_watermark: i64,
-    /// The progress of the voters.
     pub current_voters: Vec<ReplicaStateInfo>,
-    /// The progress of the observers.
     pub observers: Vec<ReplicaStateInfo>,
 }
 
@@ -94,9 +92,9 @@ impl DescribeQuorumResponse {
 message! {
     /// Response to `DESCRIBE_QUORUM`.
     pub struct DescribeQuorumResponseForm {
-        /// An error that concerns the whole request.
+        /// The top-level error.
         error_code: Errors = "errorCode", since 0;
-        /// Always the default value.
+        /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         /// The topic of the metadata log; empty if there is a top-level error.
         topics: Vec<DescribeQuorumResponseTopic> = "topics", since 0;
@@ -116,15 +114,13 @@ message! {
         /// Always 0.
         index: i32 = "partitionIndex", since 0;
         error_code: Errors = "errorCode", since 0;
-        /// Always the default value.
+        /// Unused by Raft.
         error_message: Option<String> = ignorable "errorMessage", since 2, default Some(String::new());
         leader_id: i32 = "leaderId", since 0;
         leader_epoch: i32 = "leaderEpoch", since 0;
         /// High watermark of the leader; −1 if unknown.
         high_watermark: i64 = "highWatermark", since 0;
-        /// The progress of the voters.
         current_voters: Vec<ReplicaStateForm> = "currentVoters", since 0;
-        /// The progress of the observers.
         observers: Vec<ReplicaStateForm> = "observers", since 0;
     }
 
@@ -160,7 +156,7 @@ impl Rpc for DescribeQuorumResponse {
                 partitions: vec![partition.to_form(version)],
                 ..DescribeQuorumResponseTopic::default()
             });
-        // Kafka leaves the nodes out of older versions, because the schema would refuse them.
+        // Older versions have no `nodes` field, and it is not ignorable.
         let nodes = self.nodes.iter().filter(|_| version >= FIRST_WITH_NODES);
         let nodes = nodes.map(|node| DescribedNodeForm {
             node_id: node.node_id.0,
@@ -175,13 +171,13 @@ impl Rpc for DescribeQuorumResponse {
         }
     }
 
-    fn from_form(form: DescribeQuorumResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: DescribeQuorumResponseForm, _: i16) -> Result<Self, ContentError> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.topics, "topics")? {
             check_topic(&topic.name, "topics[0].topicName")?;
-            let read = only(topic.partitions, "topics[0].partitions")?;
-            check_partition(read.index, "topics[0].partitions[0].partitionIndex")?;
-            partition = Some(DescribeQuorumPartitionResponse::from_form(&read));
+            let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
+            check_partition(decoded.index, "topics[0].partitions[0].partitionIndex")?;
+            partition = Some(DescribeQuorumPartitionResponse::from_form(&decoded));
         }
         let nodes = form.nodes.into_iter().map(|node| VoterListeners {
             node_id: NodeId(node.node_id),

@@ -54,17 +54,14 @@ macro_rules! errors {
 errors! {
     /// An unexpected failure at the receiver.
     UNKNOWN_SERVER_ERROR = -1 => UnknownServerError "UnknownServerException",
-    /// The request succeeded.
     NONE = 0,
     OFFSET_OUT_OF_RANGE = 1,
     CORRUPT_MESSAGE = 2,
-    /// The topic or partition does not exist.
     UNKNOWN_TOPIC_OR_PARTITION = 3 => UnknownTopicOrPartition "UnknownTopicOrPartitionException",
     INVALID_FETCH_SIZE = 4,
     LEADER_NOT_AVAILABLE = 5,
     /// The receiver is not the leader.
     NOT_LEADER_OR_FOLLOWER = 6 => NotLeaderOrFollower "NotLeaderOrFollowerException",
-    /// The request was not completed in time.
     REQUEST_TIMED_OUT = 7,
     /// The receiver is shutting down, or is not reachable.
     BROKER_NOT_AVAILABLE = 8,
@@ -72,7 +69,7 @@ errors! {
     MESSAGE_TOO_LARGE = 10,
     STALE_CONTROLLER_EPOCH = 11,
     OFFSET_METADATA_TOO_LARGE = 12,
-    /// The connection could not be authenticated.
+    /// Raft reports this code if a connection fails to authenticate.
     NETWORK_EXCEPTION = 13,
     COORDINATOR_LOAD_IN_PROGRESS = 14,
     COORDINATOR_NOT_AVAILABLE = 15,
@@ -92,30 +89,21 @@ errors! {
     INVALID_COMMIT_OFFSET_SIZE = 28,
     TOPIC_AUTHORIZATION_FAILED = 29,
     GROUP_AUTHORIZATION_FAILED = 30,
-    /// The sender is not authorized.
     CLUSTER_AUTHORIZATION_FAILED = 31,
     INVALID_TIMESTAMP = 32,
     /// The SCRAM mechanism is unknown.
     UNSUPPORTED_SASL_MECHANISM = 33 => UnsupportedSaslMechanism "UnsupportedSaslMechanismException",
     ILLEGAL_SASL_STATE = 34,
-    /// The receiver does not support the version.
     UNSUPPORTED_VERSION = 35 => UnsupportedVersion "UnsupportedVersionException",
-    /// A topic with this name exists.
     TOPIC_ALREADY_EXISTS = 36 => TopicAlreadyExists "TopicExistsException",
-    /// The number of partitions is not allowed.
     INVALID_PARTITIONS = 37 => InvalidPartitions "InvalidPartitionsException",
-    /// The number of replicas is not allowed.
     INVALID_REPLICATION_FACTOR = 38 => InvalidReplicationFactor "InvalidReplicationFactorException",
-    /// The list of replicas is not allowed.
     INVALID_REPLICA_ASSIGNMENT = 39 => InvalidReplicaAssignment "InvalidReplicaAssignmentException",
-    /// The configuration is not valid.
     INVALID_CONFIG = 40 => InvalidConfig "InvalidConfigurationException",
     /// The receiver is not the active controller.
     NOT_CONTROLLER = 41 => NotController "NotControllerException",
-    /// The request is invalid.
     INVALID_REQUEST = 42 => InvalidRequest "InvalidRequestException",
     UNSUPPORTED_FOR_MESSAGE_FORMAT = 43,
-    /// The request violates a limit or a policy.
     POLICY_VIOLATION = 44 => PolicyViolation "PolicyViolationException",
     OUT_OF_ORDER_SEQUENCE_NUMBER = 45,
     DUPLICATE_SEQUENCE_NUMBER = 46,
@@ -127,7 +115,7 @@ errors! {
     TRANSACTION_COORDINATOR_FENCED = 52,
     TRANSACTIONAL_ID_AUTHORIZATION_FAILED = 53,
     SECURITY_DISABLED = 54,
-    /// The sender is not an eligible replica (3.9, for old versions of a request).
+    /// Replaces `INELIGIBLE_REPLICA` in versions 0 and 1 of `AlterPartition`.
     OPERATION_NOT_ATTEMPTED = 55 => OperationNotAttempted "OperationNotAttemptedException",
     KAFKA_STORAGE_ERROR = 56,
     LOG_DIR_NOT_FOUND = 57,
@@ -156,15 +144,12 @@ errors! {
     STALE_BROKER_EPOCH = 77 => StaleBrokerEpoch "StaleBrokerEpochException",
     OFFSET_NOT_AVAILABLE = 78,
     MEMBER_ID_REQUIRED = 79,
-    /// The preferred leader cannot become leader.
     PREFERRED_LEADER_NOT_AVAILABLE = 80 => PreferredLeaderNotAvailable "PreferredLeaderNotAvailableException",
     GROUP_MAX_SIZE_REACHED = 81,
     FENCED_INSTANCE_ID = 82,
     /// No replica can become leader.
     ELIGIBLE_LEADERS_NOT_AVAILABLE = 83 => EligibleLeadersNotAvailable "EligibleLeadersNotAvailableException",
-    /// The right replica is already the leader.
     ELECTION_NOT_NEEDED = 84 => ElectionNotNeeded "ElectionNotNeededException",
-    /// There is no reassignment to cancel.
     NO_REASSIGNMENT_IN_PROGRESS = 85 => NoReassignmentInProgress "NoReassignmentInProgressException",
     GROUP_SUBSCRIBED_TO_TOPIC = 86,
     INVALID_RECORD = 87,
@@ -183,15 +168,12 @@ errors! {
     INVALID_UPDATE_VERSION = 95 => InvalidUpdateVersion "InvalidUpdateVersionException",
     FEATURE_UPDATE_FAILED = 96,
     PRINCIPAL_DESERIALIZATION_FAILURE = 97,
-    /// The checkpoint does not exist.
     SNAPSHOT_NOT_FOUND = 98,
     /// The position is outside the checkpoint.
     POSITION_OUT_OF_RANGE = 99,
-    /// No topic has this id.
     UNKNOWN_TOPIC_ID = 100 => UnknownTopicId "UnknownTopicIdException",
     /// Another process is registered with this id.
     DUPLICATE_BROKER_REGISTRATION = 101 => DuplicateBrokerRegistration "DuplicateBrokerRegistrationException",
-    /// The broker is not registered.
     BROKER_ID_NOT_REGISTERED = 102 => BrokerIdNotRegistered "BrokerIdNotRegisteredException",
     INCONSISTENT_TOPIC_ID = 103,
     /// The request names another cluster id.
@@ -212,7 +194,6 @@ errors! {
     UNKNOWN_CONTROLLER_ID = 116,
     UNKNOWN_SUBSCRIPTION_ID = 117,
     TELEMETRY_TOO_LARGE = 118,
-    /// The registration is invalid.
     INVALID_REGISTRATION = 119,
     TRANSACTION_ABORTABLE = 120,
     INVALID_RECORD_STATE = 121,
@@ -223,7 +204,6 @@ errors! {
     INVALID_VOTER_KEY = 125,
     /// A voter with this id already exists.
     DUPLICATE_VOTER = 126,
-    /// The voter does not exist.
     VOTER_NOT_FOUND = 127,
     INVALID_REGULAR_EXPRESSION = 128,
     REBOOTSTRAP_REQUIRED = 129,
@@ -233,12 +213,11 @@ errors! {
     SHARE_SESSION_LIMIT_REACHED = 133,
     GROUP_DELETION_FAILED = 134,
     STREAMS_TOPOLOGY_DESCRIPTION_UPDATE_FAILED = 135,
-    /// The controller is not registered.
     CONTROLLER_ID_NOT_REGISTERED = 136,
 }
 
 impl Errors {
-    /// The code with this name of Kafka's.
+    /// Looks up a code by its Kafka name, such as `NOT_CONTROLLER`.
     pub fn named(name: &str) -> Option<Errors> {
         Errors::ALL.iter().copied().find(|code| code.name() == name)
     }

@@ -12,8 +12,8 @@ use super::fetch_form::{
 };
 use super::node::NodeEndpoint;
 use super::rpc::{
-    Content, METADATA_PARTITION, Rpc, at_most_one, check_partition, check_topic, metadata_topic,
-    node_endpoint, only, port,
+    ContentError, METADATA_PARTITION, Rpc, at_most_one, check_partition, check_topic, exactly_one,
+    metadata_topic, node_endpoint, port,
 };
 use crate::Address;
 
@@ -29,7 +29,6 @@ const FIRST_WITH_ENDPOINTS: i16 = 16;
 /// A replica asks the leader for the records from an offset on.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchRequest {
-    /// Cluster id of the sender.
     pub cluster_id: Option<Arc<str>>,
     /// Node id of the sender; −1 if it has none.
     pub replica_id: i32,
@@ -54,7 +53,7 @@ pub struct FetchRequest {
 /// Response to [`FetchRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchResponse {
-    /// An error that concerns the whole request.
+    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<FetchPartitionResponse>,
@@ -70,13 +69,13 @@ pub struct FetchPartitionResponse {
     pub high_watermark: i64,
     /// The leader's log start offset.
     pub log_start_offset: i64,
-    /// If it is present, the sender must truncate its log at this position.
+    /// Present if the follower must truncate its log.
     pub diverging_epoch: Option<DivergingEpoch>,
     /// Leader that the receiver knows; −1 if unknown.
     pub leader_id: i32,
     /// The receiver's epoch.
     pub leader_epoch: i32,
-    /// If it is present, the sender must fetch this checkpoint.
+    /// Present if the follower must fetch this snapshot.
     pub snapshot_id: Option<OffsetAndEpoch>,
     /// Complete batches, whose bytes are shared.
     pub records: Vec<Batch>,
@@ -84,7 +83,7 @@ pub struct FetchPartitionResponse {
     pub cut: Bytes,
 }
 
-/// The end of the part of the receiver's log that agrees with an epoch of the sender.
+/// The leader's largest epoch that is at most the follower's last fetched epoch, with its end offset.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct DivergingEpoch {
     pub epoch: i32,
@@ -107,8 +106,6 @@ impl FetchResponse {
         records.into_iter().any(|batch| !batch.is_control())
     }
 }
-
-impl FetchPartitionResponse {}
 
 impl Rpc for FetchRequest {
     type Form = FetchRequestForm;
@@ -148,14 +145,14 @@ impl Rpc for FetchRequest {
         form
     }
 
-    fn from_form(form: FetchRequestForm, version: i16) -> Result<Self, Content> {
-        let topic = only(form.topics, "topics")?;
+    fn from_form(form: FetchRequestForm, version: i16) -> Result<Self, ContentError> {
+        let topic = exactly_one(form.topics, "topics")?;
         if version < FIRST_WITH_TOPIC_ID {
             check_topic(&topic.name, "topics[0].topic")?;
         } else {
             check_topic_id(topic.id, "topics[0].topicId")?;
         }
-        let partition = only(topic.partitions, "topics[0].partitions")?;
+        let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
         check_partition(partition.index, "topics[0].partitions[0].partition")?;
         Ok(FetchRequest {
             cluster_id: form.cluster_id,
@@ -185,8 +182,8 @@ impl Rpc for FetchResponse {
             partitions: vec![partition.to_form(version)],
             ..FetchResponseTopic::default()
         });
-        let known = self.node_endpoint.iter();
-        let endpoints = known.filter(|_| version >= FIRST_WITH_ENDPOINTS);
+        let leader = self.node_endpoint.iter();
+        let endpoints = leader.filter(|_| version >= FIRST_WITH_ENDPOINTS);
         let endpoints = endpoints.map(|endpoint| FetchEndpointForm {
             node_id: endpoint.node_id,
             host: endpoint.address.host.clone(),
@@ -201,7 +198,7 @@ impl Rpc for FetchResponse {
         }
     }
 
-    fn from_form(form: FetchResponseForm, version: i16) -> Result<Self, Content> {
+    fn from_form(form: FetchResponseForm, version: i16) -> Result<Self, ContentError> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.responses, "responses")? {
             if version < FIRST_WITH_TOPIC_ID {
@@ -209,9 +206,9 @@ impl Rpc for FetchResponse {
             } else {
                 check_topic_id(topic.id, "responses[0].topicId")?;
             }
-            let read = only(topic.partitions, "responses[0].partitions")?;
-            check_partition(read.index, "responses[0].partitions[0].partitionIndex")?;
-            partition = Some(FetchPartitionResponse::from_form(read)?);
+            let decoded = exactly_one(topic.partitions, "responses[0].partitions")?;
+            check_partition(decoded.index, "responses[0].partitions[0].partitionIndex")?;
+            partition = Some(FetchPartitionResponse::from_form(decoded)?);
         }
         let mut endpoints = Vec::with_capacity(form.node_endpoints.len());
         for endpoint in form.node_endpoints {
@@ -240,7 +237,7 @@ impl FetchPartitionResponse {
             error_code: self.error_code,
             high_watermark: self.high_watermark,
             log_start_offset: self.log_start_offset,
-            records: Some(joined(&self.records, &self.cut)),
+            records: Some(concat_batches(&self.records, &self.cut)),
             ..FetchResponsePartition::default()
         };
         if version < FIRST_WITH_EPOCHS {
@@ -259,11 +256,11 @@ impl FetchPartitionResponse {
         form
     }
 
-    fn from_form(form: FetchResponsePartition) -> Result<Self, Content> {
+    fn from_form(form: FetchResponsePartition) -> Result<Self, ContentError> {
         let (diverging, snapshot) = (&form.diverging_epoch, &form.snapshot_id);
         let bytes = form.records.unwrap_or_default();
-        let records = batches(&bytes)?;
-        let whole: usize = records.iter().map(Batch::size).sum();
+        let records = complete_batches(&bytes)?;
+        let complete_bytes: usize = records.iter().map(Batch::size).sum();
         Ok(FetchPartitionResponse {
             error_code: form.error_code,
             high_watermark: form.high_watermark,
@@ -276,25 +273,23 @@ impl FetchPartitionResponse {
             ),
             leader_id: form.current_leader.leader_id,
             leader_epoch: form.current_leader.leader_epoch,
-            snapshot_id: (*snapshot != FetchSnapshotIdForm::default()).then_some(OffsetAndEpoch {
-                offset: snapshot.end_offset,
-                epoch: snapshot.epoch,
-            }),
+            snapshot_id: (*snapshot != FetchSnapshotIdForm::default())
+                .then_some(OffsetAndEpoch::new(snapshot.end_offset, snapshot.epoch)),
             records,
-            cut: bytes.slice(whole..),
+            cut: bytes.slice(complete_bytes..),
         })
     }
 }
 
-fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), Content> {
+fn check_topic_id(id: Uuid, field: &'static str) -> Result<(), ContentError> {
     match id {
         Uuid::METADATA_TOPIC_ID => Ok(()),
-        other => Err(Content::new(field, "AAAAAAAAAAAAAAAAAAAAAQ", other)),
+        other => Err(ContentError::new(field, "AAAAAAAAAAAAAAAAAAAAAQ", other)),
     }
 }
 
 /// Joins the batches to one byte string. A single batch is shared without a copy.
-fn joined(batches: &[Batch], cut: &Bytes) -> Bytes {
+fn concat_batches(batches: &[Batch], cut: &Bytes) -> Bytes {
     match batches {
         [] => Bytes::new(),
         [batch] if cut.is_empty() => batch.bytes().clone(),
@@ -312,13 +307,13 @@ fn joined(batches: &[Batch], cut: &Bytes) -> Bytes {
 
 /// The complete batches. The leader may cut the last batch at the maximum size of the response; readers ignore the
 /// incomplete batch.
-fn batches(records: &Bytes) -> Result<Vec<Batch>, Content> {
+fn complete_batches(records: &Bytes) -> Result<Vec<Batch>, ContentError> {
     let mut batches = Vec::new();
     for batch in read_batches("records", records, 0) {
         match batch {
             Ok(batch) => batches.push(batch),
             Err(corrupt) if corrupt.damage == Damage::Torn => break,
-            Err(corrupt) => return Err(Content::Records(corrupt)),
+            Err(corrupt) => return Err(ContentError::Records(corrupt)),
         }
     }
     Ok(batches)

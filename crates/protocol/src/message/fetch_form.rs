@@ -11,27 +11,20 @@ use super::errors::Errors;
 message! {
     /// The fields of FETCH in the versions that raft uses. Fields that only consumers use keep their default values.
     pub struct FetchRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = ignorable "clusterId", since 12, tag 0;
         replica_id: i32 = "replicaId", since 0 until 14, default -1;
         replica_state: ReplicaStateForm = "replicaState", since 15, tag 1;
         /// How long the leader may wait before it answers, in ms.
         max_wait_ms: i32 = "maxWaitMs", since 0;
-        /// Always the default value.
         min_bytes: i32 = "minBytes", since 0;
         /// Maximum number of bytes of batches in the response.
         max_bytes: i32 = ignorable "maxBytes", since 3, default i32::MAX;
-        /// Always the default value.
         isolation_level: i8 = ignorable "isolationLevel", since 4;
-        /// Always the default value.
         session_id: i32 = ignorable "sessionId", since 7;
-        /// Always the default value.
         session_epoch: i32 = ignorable "sessionEpoch", since 7, default -1;
         /// The topic of the metadata log.
         topics: Vec<FetchTopic> = "topics", since 0;
-        /// Always the default value.
         forgotten_topics_data: Vec<ForgottenTopicForm> = "forgottenTopicsData", since 7;
-        /// Always the default value.
         rack_id: String = ignorable "rackId", since 11;
     }
 
@@ -39,7 +32,6 @@ message! {
     pub struct ReplicaStateForm {
         /// Node id of the replica; −1 if it has none.
         replica_id: i32 = "replicaId", since 15, default -1;
-        /// Always the default value.
         replica_epoch: i64 = "replicaEpoch", since 15, default -1;
     }
 
@@ -61,9 +53,7 @@ message! {
         fetch_offset: i64 = "fetchOffset", since 0;
         /// Epoch of the sender's last record.
         last_fetched_epoch: i32 = "lastFetchedEpoch", since 12, default -1;
-        /// Always the default value.
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
-        /// Always the default value.
         partition_max_bytes: i32 = "partitionMaxBytes", since 0;
         /// Id of the sender's directory.
         replica_directory_id: Uuid = ignorable "replicaDirectoryId", since 17, tag 0;
@@ -80,11 +70,9 @@ message! {
 
     /// Response to [`super::FetchRequest`].
     pub struct FetchResponseForm {
-        /// Always the default value.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 1;
-        /// An error that concerns the whole request.
+        /// The top-level error.
         error_code: Errors = ignorable "errorCode", since 7;
-        /// Always the default value.
         session_id: i32 = "sessionId", since 7;
         /// The topic of the metadata log; empty if there is a top-level error.
         responses: Vec<FetchResponseTopic> = "responses", since 0;
@@ -107,37 +95,34 @@ message! {
         error_code: Errors = "errorCode", since 0;
         /// High watermark of the leader; −1 if unknown.
         high_watermark: i64 = "highWatermark", since 0;
-        /// Always the default value.
         last_stable_offset: i64 = ignorable "lastStableOffset", since 4, default -1;
         /// The leader's log start offset.
         log_start_offset: i64 = ignorable "logStartOffset", since 5, default -1;
-        /// The position at which the sender must truncate its log.
+        /// The position at which the follower must truncate its log.
         diverging_epoch: EpochEndOffsetForm = "divergingEpoch", since 12, tag 0;
         /// The leader that the receiver knows.
         current_leader: LeaderIdAndEpochForm = "currentLeader", since 12, tag 1;
-        /// The checkpoint that the sender must fetch.
+        /// The checkpoint that the follower must fetch.
         snapshot_id: FetchSnapshotIdForm = "snapshotId", since 12, tag 2;
-        /// Always the default value.
         aborted_transactions: Option<Vec<AbortedTransactionForm>> = ignorable "abortedTransactions",
             since 4, default Some(Vec::new());
-        /// Always the default value.
         preferred_read_replica: i32 = "preferredReadReplica", since 11, default -1;
         records: Option<Bytes> = "records", since 0;
     }
 
-    /// The end of an epoch; −1 and −1 for none.
+    /// The end of an epoch; both fields are −1 for none.
     pub struct EpochEndOffsetForm {
         epoch: i32 = "epoch", since 12, default -1;
         end_offset: i64 = "endOffset", since 12, default -1;
     }
 
-    /// A leader with its epoch; −1 and −1 for none.
+    /// A leader with its epoch; both fields are −1 for none.
     pub struct LeaderIdAndEpochForm {
         leader_id: i32 = "leaderId", since 12, default -1;
         leader_epoch: i32 = "leaderEpoch", since 12, default -1;
     }
 
-    /// Id of a checkpoint; −1 and −1 for none.
+    /// Id of a checkpoint; both fields are −1 for none.
     pub struct FetchSnapshotIdForm {
         end_offset: i64 = "endOffset", since 0, default -1;
         epoch: i32 = "epoch", since 0, default -1;
@@ -154,7 +139,6 @@ message! {
         node_id: i32 = "nodeId", since 16;
         host: Arc<str> = "host", since 16;
         port: i32 = "port", since 16;
-        /// Always the default value.
         rack: Option<String> = "rack", since 16;
     }
 }

@@ -8,14 +8,13 @@ use super::describe::rpc;
 use super::errors::Errors;
 use super::node::NodeEndpoint;
 use super::rpc::{
-    Content, METADATA_PARTITION, NodeEndpointForm, Rpc, SnapshotIdForm, WireField as _,
-    at_most_one, check_partition, check_topic, metadata_topic, node_endpoint, only,
+    ContentError, METADATA_PARTITION, NodeEndpointForm, Rpc, SnapshotIdForm, WireField as _,
+    at_most_one, check_partition, check_topic, exactly_one, metadata_topic, node_endpoint,
 };
 
 rpc! {
     /// `FETCH_SNAPSHOT` (KIP-630).
     pub struct FetchSnapshotRequest in FetchSnapshotRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = "clusterId", since 0, tag 0;
         replica_id: i32 = "replicaId", since 0, default -1;
         /// Maximum number of bytes of the checkpoint in the response.
@@ -35,7 +34,7 @@ rpc! {
 /// Response to [`FetchSnapshotRequest`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchSnapshotResponse {
-    /// An error that concerns the whole request.
+    /// The top-level error.
     pub error_code: Errors,
     /// `None` if there is a top-level error.
     pub partition: Option<FetchSnapshotPartitionResponse>,
@@ -47,7 +46,7 @@ pub struct FetchSnapshotResponse {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FetchSnapshotPartitionResponse {
     pub error_code: Errors,
-    /// Id of the checkpoint; −1 and −1 with an error.
+    /// Id of the checkpoint; both fields are −1 with an error.
     pub snapshot_id: OffsetAndEpoch,
     /// Leader that the receiver knows; −1 if unknown.
     pub leader_id: i32,
@@ -75,9 +74,9 @@ impl FetchSnapshotResponse {
 message! {
     /// Response to [`FetchSnapshotRequest`].
     pub struct FetchSnapshotResponseForm {
-        /// Always the default value.
+        /// Unused by Raft.
         throttle_time_ms: i32 = ignorable "throttleTimeMs", since 0;
-        /// An error that concerns the whole request.
+        /// The top-level error.
         error_code: Errors = "errorCode", since 0;
         /// The topic of the metadata log; empty if there is a top-level error.
         topics: Vec<FetchSnapshotResponseTopic> = "topics", since 0;
@@ -130,18 +129,18 @@ impl Rpc for FetchSnapshotResponse {
         FetchSnapshotResponseForm {
             error_code: self.error_code,
             topics: topics.collect(),
-            node_endpoints: NodeEndpointForm::list(self.node_endpoint.as_ref(), 1, version),
+            node_endpoints: NodeEndpointForm::for_version(self.node_endpoint.as_ref(), 1, version),
             ..FetchSnapshotResponseForm::default()
         }
     }
 
-    fn from_form(form: FetchSnapshotResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: FetchSnapshotResponseForm, _: i16) -> Result<Self, ContentError> {
         let mut partition = None;
         if let Some(topic) = at_most_one(form.topics, "topics")? {
             check_topic(&topic.name, "topics[0].name")?;
-            let read = only(topic.partitions, "topics[0].partitions")?;
-            check_partition(read.index, "topics[0].partitions[0].index")?;
-            partition = Some(FetchSnapshotPartitionResponse::from_form(read));
+            let decoded = exactly_one(topic.partitions, "topics[0].partitions")?;
+            check_partition(decoded.index, "topics[0].partitions[0].index")?;
+            partition = Some(FetchSnapshotPartitionResponse::from_form(decoded));
         }
         let leader_id = partition.as_ref().map(|partition| partition.leader_id);
         Ok(FetchSnapshotResponse {

@@ -60,5 +60,5 @@ pub use voters::{
 
 pub(crate) use api_versions::ApiVersionsRequest;
 pub(crate) use describe_quorum::DescribeQuorumRequest;
-pub(crate) use registration::as_they_are;
-pub(crate) use rpc::{Content, Rpc};
+pub(crate) use registration::impl_identity_rpc;
+pub(crate) use rpc::{ContentError, Rpc};

@@ -6,7 +6,6 @@ use crate::Address;
 /// The receiver of a request. A bootstrap server with an unknown id has a negative id, counting down from −2.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Node {
-    /// Node id, or a negative replacement for it.
     pub id: i32,
     pub address: Address,
 }

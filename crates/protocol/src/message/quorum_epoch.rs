@@ -6,15 +6,14 @@ use records::{NodeId, ReplicaKey, Uuid};
 use super::describe::{response, rpc};
 use super::errors::Errors;
 use super::rpc::{
-    Content, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, check_partition, check_topic,
-    metadata_topic, only,
+    ContentError, ListenerForm, METADATA_PARTITION, Rpc, WireField as _, check_partition,
+    check_topic, exactly_one, metadata_topic,
 };
 use crate::Endpoints;
 
 rpc! {
     /// `BEGIN_QUORUM_EPOCH`: a new leader announces itself to the voters.
     pub struct BeginQuorumEpochRequest in BeginQuorumEpochRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// Id of the receiver in the sender's voter set (v1+); else −1.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
@@ -32,7 +31,6 @@ rpc! {
 /// `END_QUORUM_EPOCH`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EndQuorumEpochRequest {
-    /// Cluster id of the sender.
     pub cluster_id: Option<Arc<str>>,
     pub leader_id: i32,
     pub leader_epoch: i32,
@@ -46,7 +44,6 @@ pub struct EndQuorumEpochRequest {
 message! {
     /// `END_QUORUM_EPOCH`.
     pub struct EndQuorumEpochRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// The topic of the metadata log.
         topics: Vec<EndQuorumEpochTopic> = "topics", since 0;
@@ -112,10 +109,10 @@ impl Rpc for EndQuorumEpochRequest {
         }
     }
 
-    fn from_form(form: EndQuorumEpochRequestForm, version: i16) -> Result<Self, Content> {
-        let topic = only(form.topics, "topics")?;
+    fn from_form(form: EndQuorumEpochRequestForm, version: i16) -> Result<Self, ContentError> {
+        let topic = exactly_one(form.topics, "topics")?;
         check_topic(&topic.name, "topics[0].topicName")?;
-        let partition = only(topic.partitions, "topics[0].partitions")?;
+        let partition = exactly_one(topic.partitions, "topics[0].partitions")?;
         check_partition(partition.index, "topics[0].partitions[0].partitionIndex")?;
         let preferred_candidates = if version == 0 {
             let successors = partition.preferred_successors.into_iter();
@@ -153,16 +150,5 @@ response! {
         leader_id: i32 = "leaderId", since 0;
         /// The receiver's epoch.
         leader_epoch: i32 = "leaderEpoch", since 0;
-    }
-}
-
-impl QuorumEpochResponse {
-    /// A response that contains only a top-level error.
-    pub fn failed(error_code: Errors) -> Self {
-        QuorumEpochResponse {
-            error_code,
-            partition: None,
-            node_endpoint: None,
-        }
     }
 }

@@ -2,7 +2,7 @@ use records::Uuid;
 use records::wire::message;
 
 use super::errors::Errors;
-use super::rpc::{Content, Rpc};
+use super::rpc::{ContentError, Rpc};
 
 message! {
     /// `CONTROLLER_REGISTRATION` (KIP-919).
@@ -12,9 +12,9 @@ message! {
         incarnation_id: Uuid = "incarnationId", since 0;
         /// Whether the controller is ready for a migration from `ZooKeeper`.
         zk_migration_ready: bool = "zkMigrationReady", since 0;
-        /// Listeners of the controller. Their order is significant.
+        /// Listeners of the controller. The order is kept in the records.
         listeners: Vec<RegisteredListener> = "listeners", since 0;
-        /// Features that the controller supports. Their order is significant.
+        /// Features that the controller supports. The order is kept in the records.
         features: Vec<RegisteredFeature> = "features", since 0;
     }
 
@@ -30,9 +30,7 @@ message! {
     /// A feature of a [`ControllerRegistrationRequest`].
     pub struct RegisteredFeature {
         name: String = "name", since 0;
-        /// Lowest supported level.
         min_supported_version: i16 = "minSupportedVersion", since 0;
-        /// Highest supported level.
         max_supported_version: i16 = "maxSupportedVersion", since 0;
     }
 
@@ -41,13 +39,12 @@ message! {
         /// How long the receiver throttled the sender, in ms.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
-        /// Explanation of the error.
         error_message: Option<String> = "errorMessage", since 0;
     }
 }
 
-/// Makes each of these messages its own form.
-macro_rules! as_they_are {
+/// Implements [`Rpc`] for messages that are their own wire structs.
+macro_rules! impl_identity_rpc {
     ($($message:ty),*) => {$(
         impl Rpc for $message {
             type Form = Self;
@@ -56,16 +53,16 @@ macro_rules! as_they_are {
                 self.clone()
             }
 
-            fn from_form(form: Self, _: i16) -> Result<Self, Content> {
+            fn from_form(form: Self, _: i16) -> Result<Self, ContentError> {
                 Ok(form)
             }
         }
     )*};
 }
 
-pub(crate) use as_they_are;
+pub(crate) use impl_identity_rpc;
 
-as_they_are!(
+impl_identity_rpc!(
     ControllerRegistrationRequest,
     ControllerRegistrationResponse
 );

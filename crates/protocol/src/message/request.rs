@@ -55,29 +55,29 @@ impl Request {
         if versions.is_some_and(|versions| version >= *versions.end()) {
             return Ok(self);
         }
-        let carried = match &self {
-            Request::Vote(vote) => carried(vote, version).map(Request::Vote),
+        let converted = match &self {
+            Request::Vote(vote) => downgrade(vote, version).map(Request::Vote),
             Request::BeginQuorumEpoch(begin) => {
-                carried(begin, version).map(Request::BeginQuorumEpoch)
+                downgrade(begin, version).map(Request::BeginQuorumEpoch)
             }
-            Request::EndQuorumEpoch(end) => carried(end, version).map(Request::EndQuorumEpoch),
-            Request::Fetch(fetch) => carried(fetch, version).map(Request::Fetch),
-            Request::FetchSnapshot(fetch) => carried(fetch, version).map(Request::FetchSnapshot),
-            Request::AddRaftVoter(add) => carried(add, version).map(Request::AddRaftVoter),
+            Request::EndQuorumEpoch(end) => downgrade(end, version).map(Request::EndQuorumEpoch),
+            Request::Fetch(fetch) => downgrade(fetch, version).map(Request::Fetch),
+            Request::FetchSnapshot(fetch) => downgrade(fetch, version).map(Request::FetchSnapshot),
+            Request::AddRaftVoter(add) => downgrade(add, version).map(Request::AddRaftVoter),
             Request::RemoveRaftVoter(remove) => {
-                carried(remove, version).map(Request::RemoveRaftVoter)
+                downgrade(remove, version).map(Request::RemoveRaftVoter)
             }
             Request::UpdateRaftVoter(update) => {
-                carried(update, version).map(Request::UpdateRaftVoter)
+                downgrade(update, version).map(Request::UpdateRaftVoter)
             }
             Request::ApiVersions | Request::DescribeQuorum => return Ok(self),
         };
-        carried.ok_or(UnsupportedVersion { api, version })
+        converted.ok_or(UnsupportedVersion { api, version })
     }
 }
 
-/// The part of a message that a version can represent; `None` if the version cannot represent the message.
-fn carried<R: Rpc>(message: &R, version: i16) -> Option<R> {
+/// Resets the ignorable fields that `version` lacks; `None` if it lacks a non-ignorable field that is set.
+fn downgrade<R: Rpc>(message: &R, version: i16) -> Option<R> {
     let mut form = message.to_form(version);
     form.reduce(version).ok()?;
     R::from_form(form, version).ok()

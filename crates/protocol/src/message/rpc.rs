@@ -23,12 +23,12 @@ pub(crate) trait Rpc: Sized {
     fn to_form(&self, version: i16) -> Self::Form;
 
     /// Converts a form that was read in `version` to the message.
-    fn from_form(form: Self::Form, version: i16) -> Result<Self, Content>;
+    fn from_form(form: Self::Form, version: i16) -> Result<Self, ContentError>;
 }
 
 /// A valid message that raft does not accept.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) enum Content {
+pub(crate) enum ContentError {
     /// A field with an unexpected value: another topic, several partitions, or an invalid port.
     Field {
         /// Path of the field inside the message.
@@ -40,14 +40,14 @@ pub(crate) enum Content {
     Records(CorruptBatch),
 }
 
-impl Content {
+impl ContentError {
     pub(super) fn new(
         field: &'static str,
         expected: &'static str,
         found: impl fmt::Display,
     ) -> Self {
         let found = found.to_string();
-        Content::Field {
+        ContentError::Field {
             field,
             expected,
             found,
@@ -128,10 +128,7 @@ impl WireField<SnapshotIdForm> for OffsetAndEpoch {
     }
 
     fn from_field(id: SnapshotIdForm) -> Self {
-        OffsetAndEpoch {
-            offset: id.end_offset,
-            epoch: id.epoch,
-        }
+        OffsetAndEpoch::new(id.end_offset, id.epoch)
     }
 }
 
@@ -153,11 +150,15 @@ impl WireField<KRaftVersionFeatureForm> for SupportedVersionRange {
 }
 
 impl NodeEndpointForm {
-    /// The leader's endpoint for a response. Only versions from `first` on contain it. Raft leaves it out of earlier
+    /// The leader's endpoint for a response. Only versions from `min_version` on contain it. Raft leaves it out of earlier
     /// versions, because the schema would refuse it (`4.4:raft/…/RaftUtil.java`).
-    pub(super) fn list(endpoint: Option<&NodeEndpoint>, first: i16, version: i16) -> Vec<Self> {
-        let known = endpoint.filter(|_| version >= first).into_iter();
-        let forms = known.map(|endpoint| NodeEndpointForm {
+    pub(super) fn for_version(
+        endpoint: Option<&NodeEndpoint>,
+        min_version: i16,
+        version: i16,
+    ) -> Vec<Self> {
+        let included = endpoint.filter(|_| version >= min_version).into_iter();
+        let forms = included.map(|endpoint| NodeEndpointForm {
             node_id: endpoint.node_id,
             host: endpoint.address.host.clone(),
             port: endpoint.address.port,
@@ -185,8 +186,8 @@ pub(super) fn node_endpoint<E: Into<NodeEndpoint>>(
     endpoints: Vec<E>,
 ) -> Option<NodeEndpoint> {
     let mut endpoints: Vec<NodeEndpoint> = endpoints.into_iter().map(E::into).collect();
-    let of_leader = |endpoint: &NodeEndpoint| Some(endpoint.node_id) == leader_id;
-    let index = endpoints.iter().position(of_leader).unwrap_or(0);
+    let is_leader = |endpoint: &NodeEndpoint| Some(endpoint.node_id) == leader_id;
+    let index = endpoints.iter().position(is_leader).unwrap_or(0);
     (index < endpoints.len()).then(|| endpoints.swap_remove(index))
 }
 
@@ -197,36 +198,39 @@ pub(super) fn metadata_topic() -> Arc<str> {
 }
 
 /// The single element of an array of topics or partitions. Any other number is an error.
-pub(super) fn only<T>(mut elements: Vec<T>, field: &'static str) -> Result<T, Content> {
+pub(super) fn exactly_one<T>(mut elements: Vec<T>, field: &'static str) -> Result<T, ContentError> {
     let found = elements.len();
     match elements.pop() {
         Some(element) if found == 1 => Ok(element),
-        _ => Err(Content::new(field, "one element", found)),
+        _ => Err(ContentError::new(field, "one element", found)),
     }
 }
 
 /// The single element of an array of topics that may be empty. It is empty if there is a top-level error.
-pub(super) fn at_most_one<T>(elements: Vec<T>, field: &'static str) -> Result<Option<T>, Content> {
+pub(super) fn at_most_one<T>(
+    elements: Vec<T>,
+    field: &'static str,
+) -> Result<Option<T>, ContentError> {
     if elements.is_empty() {
         return Ok(None);
     }
-    only(elements, field).map(Some)
+    exactly_one(elements, field).map(Some)
 }
 
-pub(super) fn check_topic(name: &str, field: &'static str) -> Result<(), Content> {
+pub(super) fn check_topic(name: &str, field: &'static str) -> Result<(), ContentError> {
     match name {
         METADATA_TOPIC => Ok(()),
-        other => Err(Content::new(field, METADATA_TOPIC, other)),
+        other => Err(ContentError::new(field, METADATA_TOPIC, other)),
     }
 }
 
-pub(super) fn check_partition(index: i32, field: &'static str) -> Result<(), Content> {
+pub(super) fn check_partition(index: i32, field: &'static str) -> Result<(), ContentError> {
     match index {
         METADATA_PARTITION => Ok(()),
-        other => Err(Content::new(field, "partition 0", other)),
+        other => Err(ContentError::new(field, "partition 0", other)),
     }
 }
 
-pub(super) fn port(port: i32, field: &'static str) -> Result<u16, Content> {
-    u16::try_from(port).map_err(|_| Content::new(field, "a port", port))
+pub(super) fn port(port: i32, field: &'static str) -> Result<u16, ContentError> {
+    u16::try_from(port).map_err(|_| ContentError::new(field, "a port", port))
 }

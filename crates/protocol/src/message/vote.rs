@@ -8,7 +8,6 @@ use super::errors::Errors;
 rpc! {
     /// VOTE (KIP-595, KIP-853, KIP-996).
     pub struct VoteRequest in VoteRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// Id of the receiver in the sender's voter set (v1+); else −1.
         voter_id: i32 = ignorable "voterId", since 1, default -1;
@@ -42,16 +41,5 @@ response! {
         /// The receiver's epoch.
         leader_epoch: i32 = "leaderEpoch", since 0;
         vote_granted: bool = "voteGranted", since 0;
-    }
-}
-
-impl VoteResponse {
-    /// A response that contains only a top-level error.
-    pub fn failed(error_code: Errors) -> Self {
-        VoteResponse {
-            error_code,
-            partition: None,
-            node_endpoint: None,
-        }
     }
 }

@@ -5,7 +5,7 @@ use records::wire::message;
 
 use super::describe::rpc;
 use super::errors::Errors;
-use super::rpc::{Content, KRaftVersionFeatureForm, ListenerForm, Rpc, port};
+use super::rpc::{ContentError, KRaftVersionFeatureForm, ListenerForm, Rpc, port};
 use crate::{Address, Endpoints, SupportedVersionRange};
 
 rpc! {
@@ -66,7 +66,6 @@ impl VoterChangeResponse {
 rpc! {
     /// `UPDATE_RAFT_VOTER` (KIP-853).
     pub struct UpdateRaftVoterRequest in UpdateRaftVoterRequestForm {
-        /// Cluster id of the sender.
         cluster_id: Option<Arc<str>> = "clusterId", since 0;
         /// The sender's epoch.
         current_leader_epoch: i32 = "currentLeaderEpoch", since 0;
@@ -94,7 +93,7 @@ pub struct UpdateRaftVoterResponse {
 message! {
     /// Response to [`UpdateRaftVoterRequest`].
     pub struct UpdateRaftVoterResponseForm {
-        /// Always the default value.
+        /// Unused by Raft.
         throttle_time_ms: i32 = "throttleTimeMs", since 0;
         error_code: Errors = "errorCode", since 0;
         /// The leader that the receiver knows.
@@ -133,7 +132,7 @@ impl Rpc for UpdateRaftVoterResponse {
         }
     }
 
-    fn from_form(form: UpdateRaftVoterResponseForm, _: i16) -> Result<Self, Content> {
+    fn from_form(form: UpdateRaftVoterResponseForm, _: i16) -> Result<Self, ContentError> {
         let leader = form.current_leader;
         let port = port(leader.port, "currentLeader.port")?;
         let host = Some(leader.host).filter(|host| !host.is_empty());

@@ -51,7 +51,7 @@ impl Api {
         all.into_iter()
     }
 
-    /// The number of the API on the wire.
+    /// The API key.
     pub fn code(self) -> i16 {
         match self {
             Api::Raft(api) => api.code(),
@@ -60,7 +60,7 @@ impl Api {
         }
     }
 
-    /// The API with a number.
+    /// Looks up an API by its key.
     pub fn of_code(code: i16) -> Option<Api> {
         Api::all().find(|api| api.code() == code)
     }
@@ -70,7 +70,6 @@ impl Api {
         self.names()[0]
     }
 
-    /// The request of this API.
     pub fn request(self) -> Kind {
         Kind {
             api: self,
@@ -78,7 +77,6 @@ impl Api {
         }
     }
 
-    /// The response of this API.
     pub fn response(self) -> Kind {
         Kind {
             api: self,

@@ -21,40 +21,41 @@ use crate::message::{
 };
 
 /// Initial buffer size, which is enough for a message without batches.
-pub(super) const USUAL_BYTES: usize = 256;
+pub(super) const INITIAL_CAPACITY: usize = 256;
 
 /// An operation that depends on the type of a message.
-trait Task {
-    type Out;
+trait TypeOperation {
+    type Output;
 
-    fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Out;
+    fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Output;
 }
 
 /// An operation on a message with its own type.
-trait OnMessage {
-    type Out;
+trait MessageOperation {
+    type Output;
 
-    fn run<R: Rpc>(self, message: &R) -> Self::Out;
+    fn run<R: Rpc>(self, message: &R) -> Self::Output;
 }
 
-/// The type of each message, and its variant in [`Message`].
+/// Each row has an API and side, the body type, the [`Message`] variant that wraps a body, and (after `of`) an
+/// expression that borrows the body.
 macro_rules! messages {
-    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } of $own:expr;)*) => {
-        /// Runs a task with the type of a message kind.
-        fn with_type<T: Task>(kind: Kind, task: T) -> T::Out {
+    ($($api:pat, $side:ident: $type:ident = |$body:ident| { $($message:tt)* } of $borrow:expr;)*) => {
+        /// Runs an operation with the Rust type of a message kind.
+        fn with_type<T: TypeOperation>(kind: Kind, operation: T) -> T::Output {
             match (kind.api, kind.side) {
-                $(($api, Side::$side) => task.run::<$type>(|$body| $($message)*),)*
-                (Api::Controller(api), side) => with_controller_type(api, side, task),
+                $(($api, Side::$side) => operation.run::<$type>(|$body| $($message)*),)*
+                (Api::Controller(api), side) => with_controller_type(api, side, operation),
             }
         }
 
-        fn with_message<T: OnMessage>(message: &Message, task: T) -> T::Out {
+        fn with_message<T: MessageOperation>(message: &Message, operation: T) -> T::Output {
             match message {
                 $($($message)* => {
-                    let $body: &$type = $own;
-                    task.run($body)
+                    let $body: &$type = $borrow;
+                    operation.run($body)
                 })*
-                Message::Controller(message) => with_controller_message(message, task),
+                Message::Controller(message) => with_controller_message(message, operation),
             }
         }
     };
@@ -105,16 +106,16 @@ messages! {
 
 macro_rules! controller_messages {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {
-        fn with_controller_type<T: Task>(api: ControllerApi, side: Side, task: T) -> T::Out {
+        fn with_controller_type<T: TypeOperation>(api: ControllerApi, side: Side, operation: T) -> T::Output {
             match (api, side) {
-                $((ControllerApi::$api, Side::Request) => task.run(|body| Message::Controller(ControllerMessage::$request(body))),
-                (ControllerApi::$api, Side::Response) => task.run(|body| Message::Controller(ControllerMessage::$response(body))),)*
+                $((ControllerApi::$api, Side::Request) => operation.run(|body| Message::Controller(ControllerMessage::$request(body))),
+                (ControllerApi::$api, Side::Response) => operation.run(|body| Message::Controller(ControllerMessage::$response(body))),)*
             }
         }
 
-        fn with_controller_message<T: OnMessage>(message: &ControllerMessage, task: T) -> T::Out {
+        fn with_controller_message<T: MessageOperation>(message: &ControllerMessage, operation: T) -> T::Output {
             match message {
-                $(ControllerMessage::$request(body) => task.run(body), ControllerMessage::$response(body) => task.run(body),)*
+                $(ControllerMessage::$request(body) => operation.run(body), ControllerMessage::$response(body) => operation.run(body),)*
             }
         }
     };
@@ -122,29 +123,29 @@ macro_rules! controller_messages {
 
 with_controller_apis!(controller_messages);
 
-struct Write<'a> {
+struct Encode<'a> {
     kind: Kind,
     version: i16,
     unknown: &'a UnknownTaggedFields,
     out: &'a mut Vec<u8>,
 }
 
-impl OnMessage for Write<'_> {
-    type Out = Result<(), EncodeError>;
+impl MessageOperation for Encode<'_> {
+    type Output = Result<(), EncodeError>;
 
-    fn run<R: Rpc>(self, message: &R) -> Self::Out {
+    fn run<R: Rpc>(self, message: &R) -> Self::Output {
         let (kind, version) = (self.kind, self.version);
         let mut form = message.to_form(version);
         if !self.unknown.is_empty() {
-            put_unknown(&mut form, kind, version, self.unknown)?;
+            attach_unknown_fields(&mut form, kind, version, self.unknown)?;
         }
         let written = form.write_fields(kind.api.layout(version), self.out);
-        written.map_err(|error| EncodeError::of(kind, version, &error))
+        written.map_err(|error| EncodeError::from_codec(kind, version, &error))
     }
 }
 
 /// Inserts unknown tagged fields into the structs to which they belong.
-fn put_unknown<F: Described>(
+fn attach_unknown_fields<F: Described>(
     form: &mut F,
     kind: Kind,
     version: i16,
@@ -153,9 +154,9 @@ fn put_unknown<F: Described>(
     let layout = kind.api.layout(version);
     let mut placed: Vec<String> = Vec::new();
     let mut misplaced = None;
-    let mut put = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
+    let mut attach = |path: &Path<'_>, schema, fields: &mut TaggedFields| {
         let within = path.within();
-        let Some((_, given)) = unknown.iter().find(|(place, _)| *place == within) else {
+        let Some((_, given)) = unknown.iter().find(|(location, _)| *location == within) else {
             return;
         };
         if let Some((tag, problem)) = given.problem(schema) {
@@ -165,11 +166,11 @@ fn put_unknown<F: Described>(
         placed.push(within);
     };
     if layout.encoding == Encoding::Flexible {
-        form.each_struct(&Path::Root(kind.name()), layout, &mut put);
+        form.each_struct(&Path::Root(kind.name()), layout, &mut attach);
     }
     let unplaced = unknown
         .iter()
-        .find(|(place, _)| !placed.iter().any(|within| within == place));
+        .find(|(location, _)| !placed.iter().any(|within| within == location));
     if let Some((within, fields)) = unplaced {
         let tag = fields.as_slice().first().map_or(0, |field| field.tag);
         misplaced = Some((within.to_owned(), tag, "no such struct with tagged fields"));
@@ -185,15 +186,15 @@ fn put_unknown<F: Described>(
     }
 }
 
-struct Read<'a> {
+struct Decode<'a> {
     kind: Kind,
     version: i16,
     bytes: &'a Bytes,
     position: usize,
 }
 
-impl<'a> Read<'a> {
-    fn of(
+impl<'a> Decode<'a> {
+    fn new(
         kind: Kind,
         version: i16,
         bytes: &'a Bytes,
@@ -203,7 +204,7 @@ impl<'a> Read<'a> {
             let api = kind.api;
             return Err(DecodeError::NoSuchVersion { api, version });
         }
-        Ok(Read {
+        Ok(Decode {
             kind,
             version,
             bytes,
@@ -220,10 +221,10 @@ impl<'a> Read<'a> {
     }
 }
 
-impl Task for Read<'_> {
-    type Out = Result<(Message, UnknownTaggedFields), DecodeError>;
+impl TypeOperation for Decode<'_> {
+    type Output = Result<(Message, UnknownTaggedFields), DecodeError>;
 
-    fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Out {
+    fn run<R: Rpc>(self, into_message: fn(R) -> Message) -> Self::Output {
         let (kind, version) = (self.kind, self.version);
         let mut form: R::Form = self.form()?;
         let mut unknown = UnknownTaggedFields::none();
@@ -238,31 +239,31 @@ impl Task for Read<'_> {
             &mut take,
         );
         let message = R::from_form(form, version);
-        let message = message.map_err(|content| DecodeError::of(kind, content))?;
+        let message = message.map_err(|content| DecodeError::from_content(kind, content))?;
         Ok((into_message(message), unknown))
     }
 }
 
-struct ShowBytes<'a>(Read<'a>, &'a mut dyn Visitor);
+struct VisitBytes<'a>(Decode<'a>, &'a mut dyn Visitor);
 
-impl Task for ShowBytes<'_> {
-    type Out = Result<(), DecodeError>;
+impl TypeOperation for VisitBytes<'_> {
+    type Output = Result<(), DecodeError>;
 
-    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Out {
-        let ShowBytes(read, visitor) = self;
-        let form: R::Form = read.form()?;
-        form.visit_fields(read.kind.api.layout(read.version), visitor);
+    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Output {
+        let VisitBytes(decoder, visitor) = self;
+        let form: R::Form = decoder.form()?;
+        form.visit_fields(decoder.kind.api.layout(decoder.version), visitor);
         Ok(())
     }
 }
 
-struct Show<'a>(Kind, i16, &'a mut dyn Visitor);
+struct VisitMessage<'a>(Kind, i16, &'a mut dyn Visitor);
 
-impl OnMessage for Show<'_> {
-    type Out = ();
+impl MessageOperation for VisitMessage<'_> {
+    type Output = ();
 
     fn run<R: Rpc>(self, message: &R) {
-        let Show(kind, version, visitor) = self;
+        let VisitMessage(kind, version, visitor) = self;
         let form = message.to_form(version);
         form.visit_fields(kind.api.layout(version), visitor);
     }
@@ -270,10 +271,10 @@ impl OnMessage for Show<'_> {
 
 struct Schema;
 
-impl Task for Schema {
-    type Out = &'static StructSchema;
+impl TypeOperation for Schema {
+    type Output = &'static StructSchema;
 
-    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Out {
+    fn run<R: Rpc>(self, _: fn(R) -> Message) -> Self::Output {
         R::Form::SCHEMA
     }
 }
@@ -294,7 +295,7 @@ pub fn encode_keeping(
     version: i16,
     unknown: &UnknownTaggedFields,
 ) -> Result<Bytes, EncodeError> {
-    let mut out = Vec::with_capacity(USUAL_BYTES);
+    let mut out = Vec::with_capacity(INITIAL_CAPACITY);
     encode_onto(message, version, unknown, &mut out)?;
     Ok(out.into())
 }
@@ -311,7 +312,7 @@ pub(super) fn encode_onto(
         let api = kind.api;
         return Err(EncodeError::NoSuchVersion { api, version });
     }
-    let write = Write {
+    let write = Encode {
         kind,
         version,
         unknown,
@@ -341,10 +342,10 @@ pub(super) fn decode_from(
     bytes: &Bytes,
     position: usize,
 ) -> Result<(Message, UnknownTaggedFields), DecodeError> {
-    with_type(kind, Read::of(kind, version, bytes, position)?)
+    with_type(kind, Decode::new(kind, version, bytes, position)?)
 }
 
-/// Shows the fields of an encoded message without a header to a visitor, with the names of Kafka's JSON. Unknown
+/// Passes the fields of an encoded message without a header to a visitor, with the names of Kafka's JSON. Unknown
 /// tagged fields are not shown.
 pub fn visit(
     kind: Kind,
@@ -352,11 +353,14 @@ pub fn visit(
     bytes: &Bytes,
     visitor: &mut dyn Visitor,
 ) -> Result<(), DecodeError> {
-    with_type(kind, ShowBytes(Read::of(kind, version, bytes, 0)?, visitor))
+    with_type(
+        kind,
+        VisitBytes(Decode::new(kind, version, bytes, 0)?, visitor),
+    )
 }
 
-/// Shows the fields that a message has in a version to a visitor. The result is the same as for [`visit`] with the
+/// Passes the fields that a message has in a version to a visitor. The result is the same as for [`visit`] with the
 /// encoded message.
 pub fn show(message: &Message, version: i16, visitor: &mut dyn Visitor) {
-    with_message(message, Show(message.kind(), version, visitor));
+    with_message(message, VisitMessage(message.kind(), version, visitor));
 }

@@ -1,7 +1,7 @@
 use raft_log::batch::CorruptBatch;
 
 use super::api::{Api, Kind};
-use crate::message::{Content, UnsupportedVersion};
+use crate::message::{ContentError, UnsupportedVersion};
 
 /// A version cannot represent a message.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -45,13 +45,9 @@ pub enum DecodeError {
     /// No release supports this version of the API.
     #[error("{api} has no version {version}")]
     NoSuchVersion { api: Api, version: i16 },
-    /// The number does not belong to a known API.
+    /// The API key is unknown.
     #[error("byte {position}: expected the number of an API, found {found}")]
-    NoSuchApi {
-        /// Position of the number.
-        position: usize,
-        found: i16,
-    },
+    NoSuchApi { position: usize, found: i16 },
     /// The bytes do not encode such a message.
     #[error(transparent)]
     Malformed(#[from] records::DecodeError),
@@ -77,8 +73,7 @@ pub enum DecodeError {
 }
 
 impl EncodeError {
-    /// Converts an error of the codec.
-    pub(super) fn of(kind: Kind, version: i16, error: &records::EncodeError) -> Self {
+    pub(super) fn from_codec(kind: Kind, version: i16, error: &records::EncodeError) -> Self {
         match (error, kind.api) {
             (records::EncodeError::FieldNotInVersion { .. }, Api::Raft(api)) => {
                 EncodeError::Unsupported(UnsupportedVersion { api, version })
@@ -93,9 +88,9 @@ impl EncodeError {
 
 impl DecodeError {
     /// Converts an error for a valid message that raft does not accept.
-    pub(super) fn of(kind: Kind, content: Content) -> Self {
+    pub(super) fn from_content(kind: Kind, content: ContentError) -> Self {
         match content {
-            Content::Field {
+            ContentError::Field {
                 field,
                 expected,
                 found,
@@ -104,7 +99,7 @@ impl DecodeError {
                 expected,
                 found,
             },
-            Content::Records(corrupt) => DecodeError::Records(corrupt),
+            ContentError::Records(corrupt) => DecodeError::Records(corrupt),
         }
     }
 

@@ -22,7 +22,7 @@ use records::TaggedFields;
 use records::wire::{Described, Encoding, Layout, Path, Reader, Wire, read_tagged, write_tagged};
 
 use super::api::Api;
-use super::codec::{USUAL_BYTES, decode_from, encode_onto};
+use super::codec::{INITIAL_CAPACITY, decode_from, encode_onto};
 use super::error::{DecodeError, EncodeError};
 use super::message::Message;
 use super::unknown::UnknownTaggedFields;
@@ -74,9 +74,7 @@ pub struct RequestHeader {
     pub api: Api,
     /// The version of the request and of its response.
     pub version: i16,
-    /// A number that the sender chooses. The response contains the same number.
     pub correlation_id: i32,
-    /// Name of the sender.
     pub client_id: Option<String>,
     /// Tagged fields of a newer header.
     pub unknown_tagged_fields: TaggedFields,
@@ -85,7 +83,6 @@ pub struct RequestHeader {
 /// The fields before a response.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ResponseHeader {
-    /// The number from the request.
     pub correlation_id: i32,
     /// Tagged fields of a newer header.
     pub unknown_tagged_fields: TaggedFields,
@@ -111,11 +108,11 @@ impl Frame<RequestHeader> {
                 found: self.message.kind(),
             });
         }
-        let mut out = begin();
+        let mut out = frame_buffer();
         out.extend_from_slice(&header.api.code().to_be_bytes());
         out.extend_from_slice(&header.version.to_be_bytes());
         out.extend_from_slice(&header.correlation_id.to_be_bytes());
-        let written = header.client_id.write("clientId", HEADER, &mut out);
+        let written = header.client_id.write("clientId", HEADER_LAYOUT, &mut out);
         written.map_err(|error| EncodeError::TooLong {
             kind,
             reason: error.to_string(),
@@ -144,7 +141,7 @@ impl Frame<ResponseHeader> {
     /// The encoded frame, with its size prefix, in the version of the request.
     pub fn encode(&self, version: i16) -> Result<Bytes, EncodeError> {
         let api = self.message.kind().api;
-        let mut out = begin();
+        let mut out = frame_buffer();
         out.extend_from_slice(&self.header.correlation_id.to_be_bytes());
         let encoding = response_header_encoding(api, version);
         write_tagged(&self.header.unknown_tagged_fields, encoding, &mut out);
@@ -210,7 +207,7 @@ impl RequestPrefix {
         form: &impl Described,
         layout: Layout,
     ) -> Result<Bytes, records::EncodeError> {
-        let mut out = begin();
+        let mut out = frame_buffer();
         out.extend_from_slice(&self.correlation_id.to_be_bytes());
         if self.api_key != ApiKey::ApiVersions.code() {
             write_tagged(&TaggedFields::new(), layout.encoding, &mut out);
@@ -230,8 +227,8 @@ fn response_header_encoding(api: Api, version: i16) -> Encoding {
 }
 
 /// A buffer for a frame, with space for its size.
-fn begin() -> Vec<u8> {
-    let mut out = Vec::with_capacity(USUAL_BYTES);
+fn frame_buffer() -> Vec<u8> {
+    let mut out = Vec::with_capacity(INITIAL_CAPACITY);
     out.resize(SIZE_BYTES, 0);
     out
 }
@@ -253,8 +250,8 @@ fn finish<H>(frame: &Frame<H>, version: i16, mut out: Vec<u8>) -> Result<Bytes, 
     Ok(out.into())
 }
 
-/// The header uses plain lengths even if it is flexible, because the fields before it do.
-const HEADER: Layout = Layout {
+/// The client id keeps its `int16` length even in a flexible header.
+const HEADER_LAYOUT: Layout = Layout {
     version: 0,
     encoding: Encoding::Plain,
 };
@@ -263,7 +260,11 @@ fn header_field<T: Wire>(
     name: &'static str,
     input: &mut Reader<'_>,
 ) -> Result<T, records::DecodeError> {
-    T::read(&Path::Field(&Path::Root("header"), name), HEADER, input)
+    T::read(
+        &Path::Field(&Path::Root("header"), name),
+        HEADER_LAYOUT,
+        input,
+    )
 }
 
 fn read_request_header(input: &mut Reader<'_>) -> Result<RequestHeader, DecodeError> {

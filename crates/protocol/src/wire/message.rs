@@ -4,12 +4,10 @@ use crate::message::{
     ControllerRegistrationRequest, ControllerRegistrationResponse, Request, Response,
 };
 
-/// A message between processes.
+/// A wire message. `Request` and `Response` are those of Raft.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Message {
-    /// A request of raft.
     Request(Request),
-    /// An answer of raft.
     Response(Response),
     /// A controller asks the active controller to register it.
     ControllerRegistrationRequest(ControllerRegistrationRequest),

@@ -8,7 +8,7 @@
 //!
 //! If a version does not have a field, its value is lost, as in Kafka. The receiver then reads the default (no
 //! directory id, no endpoint, −1). In two cases the encoder returns [`EncodeError::Unsupported`] instead, because
-//! Kafka's schemas do not allow the field to be ignored: a pre-vote before version 2 of Vote, and an early answer
+//! Kafka's schemas do not allow the field to be ignored: a pre-vote before version 2 of Vote, and `ackWhenCommitted = false`
 //! before version 1 of `AddRaftVoter`. Raft does not use throttle times, fetch sessions, racks, aborted transactions,
 //! the error texts of `DescribeQuorum`, and the list of APIs in `ApiVersions`. They are written with their defaults,
 //! and ignored when read.

@@ -24,12 +24,12 @@ impl UnknownTaggedFields {
 
     /// Adds a field to a struct. Writing requires ascending tags that the schema does not define.
     pub fn push(&mut self, within: &str, tag: u32, data: Bytes) {
-        let place = self.0.iter().position(|(path, _)| path == within);
-        let place = place.unwrap_or_else(|| {
+        let index = self.0.iter().position(|(path, _)| path == within);
+        let index = index.unwrap_or_else(|| {
             self.0.push((within.to_owned(), TaggedFields::new()));
             self.0.len() - 1
         });
-        self.0[place].1.push(tag, data);
+        self.0[index].1.push(tag, data);
     }
 
     /// Adds the fields of a struct that is not in the list yet.

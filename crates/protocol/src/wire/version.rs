@@ -11,31 +11,31 @@ use super::api::Api;
 /// Source: `latestUsableVersion` in `4.4:clients/…/NodeApiVersions.java`.
 pub fn version_for(api: Api, sender: &RaftRules, receiver: &RaftRules) -> Option<i16> {
     let versions_of = |rules: &RaftRules| rules.api_versions.versions(api.code());
-    newest(&versions_of(sender)?, &versions_of(receiver)?)
+    newest_common(&versions_of(sender)?, &versions_of(receiver)?)
 }
 
-/// Like [`version_for`], which knows only the RPCs of raft and the registration of controllers, for every API.
+/// Like [`version_for`], but also covers the controller APIs.
 pub fn version_between(api: Api, sender: &Rules, receiver: &Rules) -> Option<i16> {
     let Api::Controller(_) = api else {
         return version_for(api, &sender.raft, &receiver.raft);
     };
     let versions_of =
         |rules: &Rules| controller_api_versions(rules.release.rule_set().line(), api.code());
-    newest(&versions_of(sender)?, &versions_of(receiver)?)
+    newest_common(&versions_of(sender)?, &versions_of(receiver)?)
 }
 
-fn newest(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Option<i16> {
+fn newest_common(left: &RangeInclusive<i16>, right: &RangeInclusive<i16>) -> Option<i16> {
     let version = (*left.end()).min(*right.end());
     (left.contains(&version) && right.contains(&version)).then_some(version)
 }
 
 /// Whether any release supports this version.
 pub(super) fn exists(api: Api, version: i16) -> bool {
-    let of_controllers = Line::ALL
+    let controller_ranges = Line::ALL
         .iter()
         .filter_map(|line| controller_api_versions(*line, api.code()));
     let mut ranges = RaftApiVersions::versions_of_any(api.code())
         .into_iter()
-        .chain(of_controllers);
+        .chain(controller_ranges);
     ranges.any(|range| range.contains(&version))
 }

@@ -1,4 +1,4 @@
-//! The controller's RPCs: the kafka-protocol crate reads the same bytes, and a typed request survives its frame.
+//! The controller's RPCs: the kafka-protocol crate reads the same bytes, and typed requests round-trip.
 
 use kafka_protocol::messages as theirs;
 use kafka_protocol::protocol::Encodable;
@@ -9,13 +9,13 @@ use records::feature::{Line, VersionRange};
 use records::{NodeId, Uuid};
 use releases::{Release, controller_api_versions};
 
-use crate::library::{Reencode, both};
+use crate::library::{Reencode, reencoder};
 
-/// `None` for the RPC of 4.4 that the crate lacks. It has the versions of 4.0 and, for reassignments, those of 4.1.
-fn library(api: ControllerApi, side: Side) -> Option<Reencode> {
+/// The codec of the kafka-protocol crate; `None` for `UnregisterController` (4.4), which that crate lacks.
+fn reference_codec(api: ControllerApi, side: Side) -> Option<Reencode> {
     macro_rules! pairs {
         ($($api:ident: $request:ident, $response:ident;)*) => {
-            match api { $(ControllerApi::$api => Some(both::<theirs::$request, theirs::$response>(side)),)* _ => None }
+            match api { $(ControllerApi::$api => Some(reencoder::<theirs::$request, theirs::$response>(side)),)* _ => None }
         };
     }
     pairs! {
@@ -126,7 +126,7 @@ pub(crate) fn requests() -> Vec<ControllerRequest> {
 /// One request for each variant that [`requests`] lacks.
 pub(crate) fn content_requests() -> Vec<ControllerRequest> {
     let text = |text: &str| text.to_owned();
-    let checked = Execution::ValidateOnly;
+    let dry_run = Execution::ValidateOnly;
     let mut topic = ConfiguredTopic::new(NewTopic {
         name: text("orders"),
         partitions: -1,
@@ -142,8 +142,8 @@ pub(crate) fn content_requests() -> Vec<ControllerRequest> {
     let quotas = vec![(text("a"), Some(1.5.into())), (text("b"), None)];
     let upsertion = ScramUpsertion::new("a", 2, 4096, "salt".into(), "hunter2".into());
     vec![
-        ControllerRequest::CreateConfiguredTopics(CreateTopics::new(vec![topic], checked)),
-        ControllerRequest::CreatePartitions(CreatePartitions::new(partitions, checked)),
+        ControllerRequest::CreateConfiguredTopics(CreateTopics::new(vec![topic], dry_run)),
+        ControllerRequest::CreatePartitions(CreatePartitions::new(partitions, dry_run)),
         alter_configs(&[
             ConfigOperation::Delete,
             ConfigOperation::Append,
@@ -159,7 +159,7 @@ pub(crate) fn content_requests() -> Vec<ControllerRequest> {
         )]),
         ControllerRequest::AlterClientQuotas(AlterClientQuotas::new(
             vec![(entity.into(), quotas)],
-            checked,
+            dry_run,
         )),
         ControllerRequest::AlterScramCredentials(AlterScramCredentials::new(
             vec![(text("b"), 1)],
@@ -193,10 +193,10 @@ fn debug_output_has_no_passwords() {
 #[test]
 fn a_request_keeps_its_form_in_transit() {
     let rules = Release::V4_4_0.rules();
-    let short = requests()
+    let shorthands = requests()
         .into_iter()
         .filter(|request| request.general_form().is_some());
-    for request in short
+    for request in shorthands
         .chain([alter_configs(&[ConfigOperation::Set])])
         .map(Box::new)
     {
@@ -207,7 +207,7 @@ fn a_request_keeps_its_form_in_transit() {
 }
 
 #[test]
-fn every_request_survives_its_bytes_and_the_library_agrees() {
+fn requests_round_trip_and_match_kafka_protocol() {
     let requests = [requests(), content_requests()].concat();
     let apis: Vec<_> = requests.iter().filter_map(ControllerApi::of).collect();
     assert_eq!(apis.len(), requests.len());
@@ -231,7 +231,7 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
                 let general = request.general_form().unwrap_or(request.clone());
                 assert_eq!(form.into_request(), Ok(general));
             }
-            if let Some(reencode) = library(api, Side::Request)
+            if let Some(reencode) = reference_codec(api, Side::Request)
                 .filter(|_| versions(Line::V4_1).any(|supported| supported == version))
             {
                 assert_eq!(
@@ -244,7 +244,7 @@ fn every_request_survives_its_bytes_and_the_library_agrees() {
     }
 }
 
-fn check(api: ControllerApi, response: &impl Encodable) {
+fn assert_round_trip(api: ControllerApi, response: &impl Encodable) {
     for version in controller_api_versions(Line::V4_1, api as i16).unwrap() {
         let mut bytes = Vec::new();
         response.encode(&mut bytes, version).unwrap();
@@ -258,35 +258,35 @@ fn check(api: ControllerApi, response: &impl Encodable) {
 }
 
 #[test]
-fn responses_about_content_are_read_and_written_back() {
+fn acl_partition_quota_and_scram_responses_round_trip() {
     use theirs::{
         alter_client_quotas_response as quotas, alter_user_scram_credentials_response as scram,
         create_acls_response as created, create_partitions_response as partitions,
         delete_acls_response as deleted,
     };
     let results = vec![created::AclCreationResult::default()];
-    check(
+    assert_round_trip(
         ControllerApi::CreateAcls,
         &theirs::CreateAclsResponse::default().with_results(results),
     );
     let filter = deleted::DeleteAclsFilterResult::default()
         .with_matching_acls(vec![deleted::DeleteAclsMatchingAcl::default()]);
-    check(
+    assert_round_trip(
         ControllerApi::DeleteAcls,
         &theirs::DeleteAclsResponse::default().with_filter_results(vec![filter]),
     );
     let results = vec![partitions::CreatePartitionsTopicResult::default()];
-    check(
+    assert_round_trip(
         ControllerApi::CreatePartitions,
         &theirs::CreatePartitionsResponse::default().with_results(results),
     );
     let entry = quotas::EntryData::default().with_entity(vec![quotas::EntityData::default()]);
-    check(
+    assert_round_trip(
         ControllerApi::AlterClientQuotas,
         &theirs::AlterClientQuotasResponse::default().with_entries(vec![entry]),
     );
     let results = vec![scram::AlterUserScramCredentialsResult::default()];
-    check(
+    assert_round_trip(
         ControllerApi::AlterUserScramCredentials,
         &theirs::AlterUserScramCredentialsResponse::default().with_results(results),
     );
@@ -294,30 +294,30 @@ fn responses_about_content_are_read_and_written_back() {
 
 /// The library writes a response with one element in each array. `schemas` covers the responses of the other RPCs.
 #[test]
-fn responses_of_the_library_are_read_and_written_back() {
+fn topic_config_and_election_responses_round_trip() {
     use theirs::{
         alter_partition_reassignments_response as moved, elect_leaders_response as elected,
     };
     let deleted = theirs::delete_topics_response::DeletableTopicResult::default();
-    check(
+    assert_round_trip(
         ControllerApi::DeleteTopics,
         &theirs::DeleteTopicsResponse::default().with_responses(vec![deleted]),
     );
     let altered =
         theirs::incremental_alter_configs_response::AlterConfigsResourceResponse::default();
-    check(
+    assert_round_trip(
         ControllerApi::IncrementalAlterConfigs,
         &theirs::IncrementalAlterConfigsResponse::default().with_responses(vec![altered]),
     );
     let topic = elected::ReplicaElectionResult::default()
         .with_partition_result(vec![elected::PartitionResult::default()]);
-    check(
+    assert_round_trip(
         ControllerApi::ElectLeaders,
         &theirs::ElectLeadersResponse::default().with_replica_election_results(vec![topic]),
     );
     let topic = moved::ReassignableTopicResponse::default()
         .with_partitions(vec![moved::ReassignablePartitionResponse::default()]);
-    check(
+    assert_round_trip(
         ControllerApi::AlterPartitionReassignments,
         &theirs::AlterPartitionReassignmentsResponse::default().with_responses(vec![topic]),
     );

@@ -49,7 +49,7 @@ fn node_3() -> NodeEndpoint {
 }
 
 /// The newest recording of a sample.
-fn read(kind: &str, name: &str) -> Message {
+fn decode_sample(kind: &str, name: &str) -> Message {
     let all = recorded::all().into_iter();
     let found = all.filter(|r| r.kind.to_string() == kind && r.name == name && r.written.is_ok());
     let newest = found.max_by_key(|r| r.version);
@@ -59,13 +59,15 @@ fn read(kind: &str, name: &str) -> Message {
 }
 
 #[track_caller]
-fn is_request(kind: &str, name: &str, expected: Request) {
-    assert_eq!(read(kind, name), Message::Request(expected));
+fn assert_request(name: &str, expected: Request) {
+    let expected = Message::Request(expected);
+    assert_eq!(decode_sample(expected.kind().name(), name), expected);
 }
 
 #[track_caller]
-fn is_response(kind: &str, name: &str, expected: Response) {
-    assert_eq!(read(kind, name), Message::Response(expected));
+fn assert_response(name: &str, expected: Response) {
+    let expected = Message::Response(expected);
+    assert_eq!(decode_sample(expected.kind().name(), name), expected);
 }
 
 #[test]
@@ -81,11 +83,11 @@ fn votes() {
         last_offset: 1_234_567_890_123,
         pre_vote: false,
     };
-    is_request("VoteRequest", "candidate", Request::Vote(vote.clone()));
+    assert_request("candidate", Request::Vote(vote.clone()));
     vote.pre_vote = true;
     vote.last_offset = 0;
     vote.last_offset_epoch = 0;
-    is_request("VoteRequest", "prospective", Request::Vote(vote));
+    assert_request("prospective", Request::Vote(vote));
     let partition = VotePartitionResponse {
         error_code: Errors::FENCED_LEADER_EPOCH,
         leader_id: 3,
@@ -97,17 +99,13 @@ fn votes() {
         partition: Some(partition),
         node_endpoint: Some(node_3()),
     };
-    is_response(
-        "VoteResponse",
-        "rejected, leader known",
-        Response::Vote(rejected),
-    );
+    assert_response("rejected, leader known", Response::Vote(rejected));
     let failed = VoteResponse::failed(Errors::INCONSISTENT_CLUSTER_ID);
-    is_response("VoteResponse", "top level error", Response::Vote(failed));
+    assert_response("top level error", Response::Vote(failed));
 }
 
 #[test]
-fn beginnings_and_ends_of_epochs() {
+fn begin_and_end_quorum_epoch() {
     let begin = BeginQuorumEpochRequest {
         cluster_id: Some(CLUSTER.into()),
         voter_id: 2,
@@ -116,11 +114,7 @@ fn beginnings_and_ends_of_epochs() {
         leader_epoch: 5,
         leader_endpoints: listeners(),
     };
-    is_request(
-        "BeginQuorumEpochRequest",
-        "leader",
-        Request::BeginQuorumEpoch(begin),
-    );
+    assert_request("leader", Request::BeginQuorumEpoch(begin));
     let end = EndQuorumEpochRequest {
         cluster_id: Some(CLUSTER.into()),
         leader_id: 1,
@@ -131,11 +125,7 @@ fn beginnings_and_ends_of_epochs() {
         ],
         leader_endpoints: listeners(),
     };
-    is_request(
-        "EndQuorumEpochRequest",
-        "resigned leader",
-        Request::EndQuorumEpoch(end),
-    );
+    assert_request("resigned leader", Request::EndQuorumEpoch(end));
     let partition = QuorumEpochPartitionResponse {
         error_code: Errors::FENCED_LEADER_EPOCH,
         leader_id: 3,
@@ -147,16 +137,8 @@ fn beginnings_and_ends_of_epochs() {
         node_endpoint: Some(node_3()),
     };
     let name = "fenced, leader known";
-    is_response(
-        "BeginQuorumEpochResponse",
-        name,
-        Response::BeginQuorumEpoch(fenced.clone()),
-    );
-    is_response(
-        "EndQuorumEpochResponse",
-        name,
-        Response::EndQuorumEpoch(fenced),
-    );
+    assert_response(name, Response::BeginQuorumEpoch(fenced.clone()));
+    assert_response(name, Response::EndQuorumEpoch(fenced));
 }
 
 #[test]
@@ -172,13 +154,13 @@ fn fetches() {
         last_fetched_epoch: 4,
         high_watermark: 40,
     };
-    is_request("FetchRequest", "follower", Request::Fetch(fetch));
-    let Message::Response(Response::Fetch(two)) =
-        read("FetchResponse", "two batches, leader known")
+    assert_request("follower", Request::Fetch(fetch));
+    let Message::Response(Response::Fetch(two_batches)) =
+        decode_sample("FetchResponse", "two batches, leader known")
     else {
         panic!("a fetch response");
     };
-    let records = two.partition.as_ref().unwrap().records.clone();
+    let records = two_batches.partition.as_ref().unwrap().records.clone();
     let offsets: Vec<_> = records
         .iter()
         .map(|b| (b.base_offset(), b.last_offset()))
@@ -204,31 +186,21 @@ fn fetches() {
             node_endpoint: Some(node_3()),
         })
     };
-    is_response(
-        "FetchResponse",
-        "two batches, leader known",
-        response(&partition),
-    );
+    assert_response("two batches, leader known", response(&partition));
     partition.records.clear();
-    partition.snapshot_id = Some(OffsetAndEpoch {
-        offset: 1000,
-        epoch: 4,
-    });
-    is_response("FetchResponse", "snapshot first", response(&partition));
+    partition.snapshot_id = Some(OffsetAndEpoch::new(1000, 4));
+    assert_response("snapshot first", response(&partition));
     partition.snapshot_id = None;
     partition.diverging_epoch = Some(DivergingEpoch {
         epoch: 4,
         end_offset: 30,
     });
-    is_response("FetchResponse", "diverging", response(&partition));
+    assert_response("diverging", response(&partition));
 }
 
 #[test]
 fn snapshot_chunks() {
-    let snapshot_id = OffsetAndEpoch {
-        offset: 1000,
-        epoch: 4,
-    };
+    let snapshot_id = OffsetAndEpoch::new(1000, 4);
     let fetch = FetchSnapshotRequest {
         cluster_id: Some(CLUSTER.into()),
         replica_id: 1,
@@ -238,11 +210,7 @@ fn snapshot_chunks() {
         snapshot_id,
         position: 4096,
     };
-    is_request(
-        "FetchSnapshotRequest",
-        "follower",
-        Request::FetchSnapshot(fetch),
-    );
+    assert_request("follower", Request::FetchSnapshot(fetch));
     let chunk: Vec<u8> = (0..200).collect();
     let partition = FetchSnapshotPartitionResponse {
         error_code: Errors::NONE,
@@ -258,20 +226,12 @@ fn snapshot_chunks() {
         partition: Some(partition),
         node_endpoint: None,
     };
-    is_response(
-        "FetchSnapshotResponse",
-        "a piece",
-        Response::FetchSnapshot(response),
-    );
+    assert_response("a piece", Response::FetchSnapshot(response));
 }
 
 #[test]
-fn the_state_of_the_quorum() {
-    is_request(
-        "DescribeQuorumRequest",
-        "the only partition",
-        Request::DescribeQuorum,
-    );
+fn describe_quorum() {
+    assert_request("the only partition", Request::DescribeQuorum);
     let state = |replica: ReplicaKey| ReplicaStateInfo {
         replica,
         log_end_offset: 100 + i64::from(replica.id.0),
@@ -298,11 +258,7 @@ fn the_state_of_the_quorum() {
         partition: Some(partition),
         nodes: vec![voter(1, listeners()), voter(2, Endpoints::empty())],
     };
-    is_response(
-        "DescribeQuorumResponse",
-        "leader",
-        Response::DescribeQuorum(response),
-    );
+    assert_response("leader", Response::DescribeQuorum(response));
 }
 
 #[test]
@@ -316,17 +272,13 @@ fn changes_of_voters() {
         ack_when_committed: false,
     };
     let name = "acknowledged when appended";
-    is_request("AddRaftVoterRequest", name, Request::AddRaftVoter(add));
+    assert_request(name, Request::AddRaftVoter(add));
     let remove = RemoveRaftVoterRequest {
         cluster_id: Some(CLUSTER.into()),
         voter_id: 4,
         voter_directory_id: directory(3),
     };
-    is_request(
-        "RemoveRaftVoterRequest",
-        "a voter",
-        Request::RemoveRaftVoter(remove),
-    );
+    assert_request("a voter", Request::RemoveRaftVoter(remove));
     let update = UpdateRaftVoterRequest {
         cluster_id: Some(CLUSTER.into()),
         current_leader_epoch: 5,
@@ -335,51 +287,38 @@ fn changes_of_voters() {
         listeners: listeners(),
         kraft_version_feature: SupportedVersionRange { min: 0, max: 1 },
     };
-    is_request(
-        "UpdateRaftVoterRequest",
-        "a voter",
-        Request::UpdateRaftVoter(update),
-    );
-    let words =
+    assert_request("a voter", Request::UpdateRaftVoter(update));
+    let message =
         "The voter id for ReplicaKey(id=4) is already part of the set of voters [1, 2, 3, 4] …";
-    let refused = VoterChangeResponse::because(Errors::DUPLICATE_VOTER, words.to_owned());
+    let refused = VoterChangeResponse::because(Errors::DUPLICATE_VOTER, message.to_owned());
     let name = "refused in words";
-    is_response(
-        "AddRaftVoterResponse",
-        name,
-        Response::AddRaftVoter(refused.clone()),
-    );
-    is_response(
-        "RemoveRaftVoterResponse",
-        name,
-        Response::RemoveRaftVoter(refused),
-    );
+    assert_response(name, Response::AddRaftVoter(refused.clone()));
+    assert_response(name, Response::RemoveRaftVoter(refused));
     let mut updated = UpdateRaftVoterResponse {
         error_code: Errors::NONE,
         leader_id: 1,
         leader_epoch: 5,
         leader_address: Some(Address::new("controller-1.example", 9093)),
     };
-    let kind = "UpdateRaftVoterResponse";
-    is_response(kind, "done", Response::UpdateRaftVoter(updated.clone()));
+    assert_response("done", Response::UpdateRaftVoter(updated.clone()));
     updated.error_code = Errors::NOT_LEADER_OR_FOLLOWER;
     updated.leader_id = -1;
     updated.leader_epoch = 7;
     updated.leader_address = None;
-    is_response(kind, "leader not known", Response::UpdateRaftVoter(updated));
+    assert_response("leader not known", Response::UpdateRaftVoter(updated));
     let failed = UpdateRaftVoterResponse::failed(Errors::INVALID_REQUEST);
-    is_response(kind, "top level error", Response::UpdateRaftVoter(failed));
+    assert_response("top level error", Response::UpdateRaftVoter(failed));
 }
 
 #[test]
 fn versions_and_registrations() {
-    is_request("ApiVersionsRequest", "a client", Request::ApiVersions);
+    assert_request("a client", Request::ApiVersions);
     let versions = ApiVersionsResponse {
         error_code: Errors::NONE,
         kraft_version: Some(SupportedVersionRange { min: 0, max: 1 }),
     };
     let name = "kraft.version from 0";
-    is_response("ApiVersionsResponse", name, Response::ApiVersions(versions));
+    assert_response(name, Response::ApiVersions(versions));
     let listener = |name: &str, host: &str, port, security_protocol| RegisteredListener {
         name: name.to_owned(),
         host: host.to_owned(),
@@ -408,16 +347,16 @@ fn versions_and_registrations() {
         ..ControllerRegistrationRequest::default()
     };
     assert_eq!(
-        read("ControllerRegistrationRequest", "a controller"),
+        decode_sample("ControllerRegistrationRequest", "a controller"),
         Message::ControllerRegistrationRequest(registration)
     );
     let response = ControllerRegistrationResponse {
-        error_code: Errors(41),
+        error_code: Errors::NOT_CONTROLLER,
         error_message: Some("The active controller appears to be node 1.".to_owned()),
         ..ControllerRegistrationResponse::default()
     };
     assert_eq!(
-        read("ControllerRegistrationResponse", "not the controller"),
+        decode_sample("ControllerRegistrationResponse", "not the controller"),
         Message::ControllerRegistrationResponse(response)
     );
 }

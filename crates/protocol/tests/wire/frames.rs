@@ -102,7 +102,7 @@ fn the_header_of_api_versions_has_no_tagged_fields() {
 }
 
 #[test]
-fn header_and_message_agree() {
+fn a_header_for_another_api_is_rejected() {
     let mut frame = request();
     frame.header.api = ApiKey::Vote.into();
     let error = frame.encode().unwrap_err();
@@ -114,31 +114,31 @@ fn header_and_message_agree() {
 }
 
 #[test]
-fn errors_of_headers_name_the_place() {
-    let words = |bytes: &'static [u8]| {
+fn header_errors_include_the_position() {
+    let error_text = |bytes: &'static [u8]| {
         let error = Frame::<RequestHeader>::decode(&Bytes::from_static(bytes));
         error.unwrap_err().to_string()
     };
     assert_eq!(
-        words(&[0, 3, 0, 12]),
+        error_text(&[0, 3, 0, 12]),
         "byte 0: expected the number of an API, found 3"
     );
-    assert_eq!(words(&[0, 52, 0, 9]), "Vote has no version 9");
+    assert_eq!(error_text(&[0, 52, 0, 9]), "Vote has no version 9");
     assert_eq!(
-        words(&[0, 52, 0, 1, 0, 0]),
+        error_text(&[0, 52, 0, 1, 0, 0]),
         "byte 4: header.correlationId: expected 4 more bytes, found 2"
     );
     assert_eq!(
-        words(&[0, 52, 0, 1, 0, 0, 0, 1, 0, 9, b'x']),
+        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0, 9, b'x']),
         "byte 10: header.clientId: expected 9 more bytes, found 1"
     );
     assert_eq!(
-        words(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xfe]),
+        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xfe]),
         "byte 8: header.clientId: expected a length of −1 or more, found -2"
     );
     // Positions in the message count from the start of the frame.
     assert_eq!(
-        words(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]),
+        error_text(&[0, 52, 0, 1, 0, 0, 0, 1, 0xff, 0xff, 0, 0, 0, 0]),
         "byte 12: VoteRequest.voterId: expected 4 more bytes, found 2"
     );
 }

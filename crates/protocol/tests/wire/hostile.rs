@@ -58,7 +58,7 @@ fn memory_is_counted() {
 }
 
 #[test]
-fn a_message_cut_short_is_an_error_where_it_ends() {
+fn truncated_messages_are_rejected() {
     for (kind, version, bytes) in samples() {
         read(kind, version, &bytes).unwrap();
         for len in 0..bytes.len() {
@@ -76,7 +76,7 @@ fn a_message_cut_short_is_an_error_where_it_ends() {
 }
 
 #[test]
-fn a_message_with_more_behind_it_is_an_error() {
+fn trailing_bytes_are_rejected() {
     for (kind, version, bytes) in samples() {
         let longer = Bytes::from([&bytes[..], &[0]].concat());
         let error = read(kind, version, &longer).unwrap_err();
@@ -91,7 +91,7 @@ fn a_message_with_more_behind_it_is_an_error() {
 }
 
 #[test]
-fn changed_bytes_do_no_harm() {
+fn mutated_bytes_do_not_panic() {
     for (kind, version, bytes) in samples() {
         for at in 0..bytes.len() {
             for value in [0, 1, 0x7f, 0x80, 0xff, bytes[at].wrapping_add(1)] {
@@ -107,7 +107,7 @@ fn changed_bytes_do_no_harm() {
 /// Writes the largest possible length over each position of a message, as a varint, an `int32` and an `int16`.
 #[test]
 fn huge_lengths_do_not_allocate() {
-    let claims: [&[u8]; 5] = [
+    let lengths: [&[u8]; 5] = [
         &[0xff, 0xff, 0xff, 0xff, 0x0f],
         &[0xff, 0xff, 0xff, 0xff, 0xff, 0xff],
         &[0x80, 0x80, 0x80, 0x80, 0x04],
@@ -116,8 +116,8 @@ fn huge_lengths_do_not_allocate() {
     ];
     for (kind, version, bytes) in samples() {
         for at in 0..bytes.len() {
-            for claim in claims {
-                let crafted = [&bytes[..at], claim, &bytes[at + 1..]].concat();
+            for length in lengths {
+                let crafted = [&bytes[..at], length, &bytes[at + 1..]].concat();
                 let _ = read(kind, version, &crafted.into());
             }
         }
@@ -125,9 +125,9 @@ fn huge_lengths_do_not_allocate() {
 }
 
 #[test]
-fn any_bytes_do_no_harm() {
+fn random_bytes_do_not_panic() {
     for kind in strategies::kinds() {
-        for version in versions::of(kind.api) {
+        for version in versions::supported(kind.api) {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
             // Small values often make plausible lengths.
             let byte = prop_oneof![3 => 0..6_u8, 1 => any::<u8>()];
@@ -157,7 +157,7 @@ fn many_small_elements_are_bounded() {
 }
 
 #[test]
-fn frames_of_any_bytes_do_no_harm() {
+fn random_frames_do_not_panic() {
     proptest!(ProptestConfig::with_cases(2_000), |(
         code in prop_oneof![Just(1_i16), Just(52), Just(55), Just(59), Just(80), any::<i16>()],
         version in -1..20_i16,
@@ -175,32 +175,32 @@ fn frames_of_any_bytes_do_no_harm() {
 #[test]
 fn errors_include_the_position() {
     let api = protocol::wire::Api::from(protocol::message::ApiKey::Vote);
-    let words = |bytes: &'static [u8]| {
+    let error_text = |bytes: &'static [u8]| {
         let error = read(api.request(), 0, &Bytes::from_static(bytes));
         error.unwrap_err().to_string()
     };
     assert_eq!(
-        words(&[0, 2, 9, b'a', b'b', b'c']),
+        error_text(&[0, 2, 9, b'a', b'b', b'c']),
         "byte 3: VoteRequest.topics[0].topicName: expected 8 more bytes, found 3"
     );
     assert_eq!(
-        words(&[0, 0xff, 0xff, 0xff, 0xff, 0x0f]),
+        error_text(&[0, 0xff, 0xff, 0xff, 0xff, 0x0f]),
         "byte 6: VoteRequest.topics: expected 12884901882 more bytes, found 0"
     );
     assert_eq!(
-        words(&[0, 0, 0]),
+        error_text(&[0, 0, 0]),
         "byte 1: VoteRequest.topics: expected a value, found null"
     );
     assert_eq!(
-        words(&[2, 0xff, 1, 0]),
+        error_text(&[2, 0xff, 1, 0]),
         "byte 1: VoteRequest.clusterId: expected UTF-8, found byte 0xff"
     );
     assert_eq!(
-        words(&[0, 0x80, 0x80, 0x80, 0x80, 0x80, 1]),
+        error_text(&[0, 0x80, 0x80, 0x80, 0x80, 0x80, 1]),
         "byte 1: VoteRequest.topics: expected a varint of at most 5 bytes, found a longer one"
     );
     assert_eq!(
-        words(&[0, 1, 1, 9, 3, 0]),
+        error_text(&[0, 1, 1, 9, 3, 0]),
         "byte 5: VoteRequest.tagged fields: expected 3 more bytes, found 1"
     );
 }

@@ -6,23 +6,23 @@ use records::Uuid;
 use records::visit::{Secrecy, Visitor};
 use serde_json::{Map, Value};
 
-enum Open {
+enum Container {
     Struct(Map<String, Value>, Option<&'static str>),
     Array(Vec<Value>),
 }
 
 #[derive(Default)]
 struct Json {
-    open: Vec<Open>,
-    done: Option<Value>,
+    stack: Vec<Container>,
+    root: Option<Value>,
 }
 
 impl Json {
     fn put(&mut self, value: Value) {
-        match self.open.last_mut() {
-            None => self.done = Some(value),
-            Some(Open::Array(values)) => values.push(value),
-            Some(Open::Struct(fields, name)) => {
+        match self.stack.last_mut() {
+            None => self.root = Some(value),
+            Some(Container::Array(values)) => values.push(value),
+            Some(Container::Struct(fields, name)) => {
                 let name = name.take().expect("a value follows its name");
                 fields.insert(name.to_owned(), value);
             }
@@ -32,29 +32,29 @@ impl Json {
 
 impl Visitor for Json {
     fn begin_struct(&mut self) {
-        self.open.push(Open::Struct(Map::new(), None));
+        self.stack.push(Container::Struct(Map::new(), None));
     }
 
     fn end_struct(&mut self) {
-        let Some(Open::Struct(fields, None)) = self.open.pop() else {
+        let Some(Container::Struct(fields, None)) = self.stack.pop() else {
             panic!("a struct ends that did not begin");
         };
         self.put(Value::Object(fields));
     }
 
     fn field(&mut self, field: &'static str, _: Secrecy) {
-        let Some(Open::Struct(_, name)) = self.open.last_mut() else {
+        let Some(Container::Struct(_, name)) = self.stack.last_mut() else {
             panic!("a field outside a struct");
         };
         assert_eq!(name.replace(field), None);
     }
 
     fn begin_array(&mut self, len: usize) {
-        self.open.push(Open::Array(Vec::with_capacity(len)));
+        self.stack.push(Container::Array(Vec::with_capacity(len)));
     }
 
     fn end_array(&mut self) {
-        let Some(Open::Array(values)) = self.open.pop() else {
+        let Some(Container::Array(values)) = self.stack.pop() else {
             panic!("an array ends that did not begin");
         };
         self.put(Value::Array(values));
@@ -91,10 +91,10 @@ impl Visitor for Json {
 }
 
 /// The fields of a message with Kafka's names.
-pub(crate) fn of(kind: Kind, version: i16, bytes: &Bytes) -> Value {
+pub(crate) fn from_wire(kind: Kind, version: i16, bytes: &Bytes) -> Value {
     let mut json = Json::default();
     wire::visit(kind, version, bytes, &mut json)
         .unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
-    assert!(json.open.is_empty());
-    json.done.expect("a message is a struct")
+    assert!(json.stack.is_empty());
+    json.root.expect("a message is a struct")
 }

@@ -25,49 +25,54 @@ fn reencode<T: Decodable + Encodable>(mut bytes: Bytes, version: i16) -> Result<
 
 pub(crate) type Reencode = fn(Bytes, i16) -> Result<Bytes, String>;
 
-pub(crate) fn both<Q: Decodable + Encodable, A: Decodable + Encodable>(side: Side) -> Reencode {
+pub(crate) fn reencoder<Req: Decodable + Encodable, Resp: Decodable + Encodable>(
+    side: Side,
+) -> Reencode {
     match side {
-        Side::Request => reencode::<Q>,
-        Side::Response => reencode::<A>,
+        Side::Request => reencode::<Req>,
+        Side::Response => reencode::<Resp>,
     }
 }
 
-fn theirs(kind: Kind) -> Reencode {
+fn reference_codec(kind: Kind) -> Reencode {
     let Api::Raft(api) = kind.api else {
-        return both::<theirs::ControllerRegistrationRequest, theirs::ControllerRegistrationResponse>(
-            kind.side,
-        );
+        return reencoder::<
+            theirs::ControllerRegistrationRequest,
+            theirs::ControllerRegistrationResponse,
+        >(kind.side);
     };
-    let of_api = match api {
-        ApiKey::Fetch => both::<theirs::FetchRequest, theirs::FetchResponse>,
-        ApiKey::ApiVersions => both::<theirs::ApiVersionsRequest, theirs::ApiVersionsResponse>,
-        ApiKey::Vote => both::<theirs::VoteRequest, theirs::VoteResponse>,
+    let for_side = match api {
+        ApiKey::Fetch => reencoder::<theirs::FetchRequest, theirs::FetchResponse>,
+        ApiKey::ApiVersions => reencoder::<theirs::ApiVersionsRequest, theirs::ApiVersionsResponse>,
+        ApiKey::Vote => reencoder::<theirs::VoteRequest, theirs::VoteResponse>,
         ApiKey::BeginQuorumEpoch => {
-            both::<theirs::BeginQuorumEpochRequest, theirs::BeginQuorumEpochResponse>
+            reencoder::<theirs::BeginQuorumEpochRequest, theirs::BeginQuorumEpochResponse>
         }
         ApiKey::EndQuorumEpoch => {
-            both::<theirs::EndQuorumEpochRequest, theirs::EndQuorumEpochResponse>
+            reencoder::<theirs::EndQuorumEpochRequest, theirs::EndQuorumEpochResponse>
         }
         ApiKey::DescribeQuorum => {
-            both::<theirs::DescribeQuorumRequest, theirs::DescribeQuorumResponse>
+            reencoder::<theirs::DescribeQuorumRequest, theirs::DescribeQuorumResponse>
         }
         ApiKey::FetchSnapshot => {
-            both::<theirs::FetchSnapshotRequest, theirs::FetchSnapshotResponse>
+            reencoder::<theirs::FetchSnapshotRequest, theirs::FetchSnapshotResponse>
         }
-        ApiKey::AddRaftVoter => both::<theirs::AddRaftVoterRequest, theirs::AddRaftVoterResponse>,
+        ApiKey::AddRaftVoter => {
+            reencoder::<theirs::AddRaftVoterRequest, theirs::AddRaftVoterResponse>
+        }
         ApiKey::RemoveRaftVoter => {
-            both::<theirs::RemoveRaftVoterRequest, theirs::RemoveRaftVoterResponse>
+            reencoder::<theirs::RemoveRaftVoterRequest, theirs::RemoveRaftVoterResponse>
         }
         ApiKey::UpdateRaftVoter => {
-            both::<theirs::UpdateRaftVoterRequest, theirs::UpdateRaftVoterResponse>
+            reencoder::<theirs::UpdateRaftVoterRequest, theirs::UpdateRaftVoterResponse>
         }
     };
-    of_api(kind.side)
+    for_side(kind.side)
 }
 
 /// The crate has no versions before Fetch 4, and ends at `AddRaftVoter` 0 and `ApiVersions` 4. The module `recorded`
 /// compares the missing versions with Kafka's own bytes.
-fn has(api: Api, version: i16) -> bool {
+fn is_supported_by_reference(api: Api, version: i16) -> bool {
     match api {
         Api::Raft(ApiKey::Fetch) => version >= 4,
         Api::Raft(ApiKey::AddRaftVoter) => version == 0,
@@ -80,14 +85,16 @@ fn has(api: Api, version: i16) -> bool {
 fn the_library_reads_and_writes_the_same_bytes() {
     let mut compared = 0;
     for kind in strategies::kinds() {
-        for version in versions::of(kind.api).filter(|version| has(kind.api, *version)) {
+        for version in versions::supported(kind.api)
+            .filter(|version| is_supported_by_reference(kind.api, *version))
+        {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(64));
             let result = runner.run(&strategies::message(kind), |message| {
                 let bytes = match wire::encode(&message, version) {
                     Err(EncodeError::Unsupported(_)) => return Ok(()),
                     bytes => bytes.map_err(|error| TestCaseError::fail(error.to_string()))?,
                 };
-                let reencode = theirs(kind)(bytes.clone(), version);
+                let reencode = reference_codec(kind)(bytes.clone(), version);
                 prop_assert_eq!(reencode.as_ref(), Ok(&bytes));
                 let read = wire::decode(kind, version, &bytes);
                 prop_assert_eq!(wire::decode(kind, version, &reencode.unwrap()), read);

@@ -1,5 +1,5 @@
-//! Tests of the encoding. They compare it with the bytes of Kafka's own classes and with the table of facts, decode
-//! what was encoded, and try invalid bytes.
+//! Tests the wire encoding against bytes recorded from Kafka and the schemas in `tests/facts`, with round trips, and
+//! with malformed input.
 
 #![allow(clippy::unwrap_used, reason = "tests end at what does not work")]
 

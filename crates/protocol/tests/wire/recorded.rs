@@ -28,7 +28,7 @@ pub(crate) struct Recorded {
 
 impl Recorded {
     /// The name of this line in the message of a failing test.
-    pub(crate) fn place(&self) -> String {
+    pub(crate) fn label(&self) -> String {
         format!("{} {} \"{}\"", self.kind, self.version, self.name)
     }
 }
@@ -71,25 +71,25 @@ fn unhex(text: &str) -> Bytes {
 }
 
 #[test]
-fn read_and_written_again_are_the_same_bytes() {
+fn recorded_bytes_round_trip() {
     let mut count = 0;
     for recorded in all() {
         let Ok((_, bytes, _)) = &recorded.written else {
             continue;
         };
-        let place = recorded.place();
+        let label = recorded.label();
         let (message, unknown) = wire::decode_keeping(recorded.kind, recorded.version, bytes)
-            .unwrap_or_else(|error| panic!("{place}: {error}"));
-        assert_eq!(message.kind(), recorded.kind, "{place}");
+            .unwrap_or_else(|error| panic!("{label}: {error}"));
+        assert_eq!(message.kind(), recorded.kind, "{label}");
         assert_eq!(
             unknown.is_empty(),
             !recorded.name.contains("unknown tagged fields")
                 || recorded.kind.api.name() == "Fetch" && recorded.version < 12,
-            "{place}"
+            "{label}"
         );
         let again = wire::encode_keeping(&message, recorded.version, &unknown)
-            .unwrap_or_else(|error| panic!("{place}: {error}"));
-        assert_eq!(&again[..], &bytes[..], "{place}");
+            .unwrap_or_else(|error| panic!("{label}: {error}"));
+        assert_eq!(&again[..], &bytes[..], "{label}");
         count += 1;
     }
     assert!(count > 300, "only {count} messages were compared");
@@ -98,15 +98,20 @@ fn read_and_written_again_are_the_same_bytes() {
 #[test]
 fn fields_have_the_names_and_values_that_kafka_shows() {
     for recorded in all() {
-        if let Ok((_, bytes, shown)) = &recorded.written {
-            let ours = json::of(recorded.kind, recorded.version, bytes);
-            assert_eq!(&renamed(shown), &ours, "{}", recorded.place());
+        if let Ok((_, bytes, kafka_json)) = &recorded.written {
+            let ours = json::from_wire(recorded.kind, recorded.version, bytes);
+            assert_eq!(
+                &normalize_vote_fields(kafka_json),
+                &ours,
+                "{}",
+                recorded.label()
+            );
         }
     }
 }
 
 /// 3.9 names the sender of a vote request "candidate"; the bytes are the same.
-fn renamed(json: &Value) -> Value {
+fn normalize_vote_fields(json: &Value) -> Value {
     let text = json.to_string();
     let text = text.replace("candidateEpoch", "replicaEpoch");
     let candidates = text.contains("preferredCandidates");
@@ -125,13 +130,13 @@ fn headers_are_the_same_bytes() {
         let Ok((header, bytes, _)) = &recorded.written else {
             continue;
         };
-        let (api, version, place) = (recorded.kind.api, recorded.version, recorded.place());
+        let (api, version, label) = (recorded.kind.api, recorded.version, recorded.label());
         let (message, unknown_tagged_fields) =
             wire::decode_keeping(recorded.kind, version, bytes).unwrap();
         let size = (header.len() + bytes.len()) as i32;
         let whole = [&size.to_be_bytes()[..], header, bytes].concat();
         let payload = Bytes::copy_from_slice(&whole[4..]);
-        let (written, read) = match recorded.kind.side {
+        let (written, round_trips) = match recorded.kind.side {
             Side::Request => {
                 let frame = Frame {
                     header: RequestHeader {
@@ -160,8 +165,8 @@ fn headers_are_the_same_bytes() {
                 (frame.encode(version).unwrap(), read == frame)
             }
         };
-        assert_eq!(&written[..], &whole[..], "{place}");
-        assert!(read, "{place}: read another frame");
+        assert_eq!(&written[..], &whole[..], "{label}");
+        assert!(round_trips, "{label}: read another frame");
     }
 }
 
@@ -183,7 +188,7 @@ fn unrepresentable_values_are_rejected() {
             assert!(
                 matches!(result, Err(EncodeError::Unsupported(_))),
                 "{}: {result:?}",
-                recorded.place()
+                recorded.label()
             );
             refused += 1;
         }
@@ -226,13 +231,13 @@ fn an_older_version_is_written_as_kafka_writes_it() {
             continue;
         }
         let ours = wire::encode(message, recorded.version)
-            .unwrap_or_else(|error| panic!("{}: {error}", recorded.place()));
+            .unwrap_or_else(|error| panic!("{}: {error}", recorded.label()));
         // This sample was given to Kafka with the minimum 1. A server omits a feature with the minimum 0 (KAFKA-17492).
         if recorded.name == "kraft.version from 0" && recorded.version == 3 {
             assert_eq!(ours[..], [0, 0, 1, 0, 0, 0, 0, 0]);
             continue;
         }
-        assert_eq!(&ours[..], &bytes[..], "{}", recorded.place());
+        assert_eq!(&ours[..], &bytes[..], "{}", recorded.label());
         count += 1;
     }
     assert!(count > 200, "only {count} messages were compared");

@@ -1,4 +1,4 @@
-//! A response becomes the payload from which it was made, in every API and version.
+//! Encoding a response and decoding it with `reply` restores the payload, in every API and version.
 
 use std::collections::BTreeMap;
 
@@ -46,7 +46,7 @@ pub(crate) fn read(
     }
 }
 
-/// The reason is the one that a response without a message gives, so that it survives every version.
+/// Uses the name of the code as the reason, so that the error round-trips in versions without an error message.
 pub(crate) fn refused<T>(error: ErrorCode) -> Result<T, ApiError> {
     Err(ApiError::new(error, error.name()))
 }
@@ -120,48 +120,48 @@ pub(crate) fn result(
     part: &Result<(), ApiError>,
 ) -> ControllerResponse {
     use ControllerRequest as Req;
-    use ControllerResponse as Done;
+    use ControllerResponse as Resp;
     let (name, part) = (|| "orders".to_owned(), || part.clone());
     let named = |names: [&str; 2]| names.map(|name| (name.to_owned(), part())).to_vec();
-    let partitions = |all: [i32; 2]| {
+    let partitions = |items: [i32; 2]| {
         let outcome_of = |partition| PartitionOutcome {
             partition,
             outcome: part(),
         };
-        all.map(outcome_of).to_vec()
+        items.map(outcome_of).to_vec()
     };
     let topic = |partitions| {
         let (name, outcome) = (name(), part().map(|()| created(version, partitions)));
-        Done::TopicsCreated(vec![CreatedTopic { name, outcome }])
+        Resp::TopicsCreated(vec![CreatedTopic { name, outcome }])
     };
     match request {
         Req::CreateTopics(_) => topic(3),
         Req::CreateConfiguredTopics(_) => topic(1),
-        Req::DeleteTopics(_) => Done::TopicsDeleted(vec![(name(), part())]),
-        Req::CreatePartitions(_) => Done::PartitionsCreated(named(["b", "a"])),
-        Req::AlterScramCredentials(_) => Done::ScramCredentialsAltered(named(["b", "a"])),
-        Req::SetConfigs(body) => Done::Configs {
+        Req::DeleteTopics(_) => Resp::TopicsDeleted(vec![(name(), part())]),
+        Req::CreatePartitions(_) => Resp::PartitionsCreated(named(["b", "a"])),
+        Req::AlterScramCredentials(_) => Resp::ScramCredentialsAltered(named(["b", "a"])),
+        Req::SetConfigs(body) => Resp::Configs {
             resource: body.resource.clone(),
             outcome: part(),
         },
         Req::AlterConfigs(body) => {
-            Done::ConfigsAltered(vec![(body.resources[0].0.clone(), part())])
+            Resp::ConfigsAltered(vec![(body.resources[0].0.clone(), part())])
         }
         Req::AlterClientQuotas(body) => {
-            Done::ClientQuotasAltered(vec![(body.entries[0].0.clone(), part())])
+            Resp::ClientQuotasAltered(vec![(body.entries[0].0.clone(), part())])
         }
-        Req::CreateAcls(_) => Done::AclsCreated(vec![part()]),
+        Req::CreateAcls(_) => Resp::AclsCreated(vec![part()]),
         Req::DeleteAcls(_) => {
             let acl = Acl::new((2, name(), 3), ("User:b".to_owned(), "*".to_owned(), 5, 2));
-            Done::AclsDeleted(vec![part().map(|()| vec![acl])])
+            Resp::AclsDeleted(vec![part().map(|()| vec![acl])])
         }
-        Req::ElectLeaders(_) => Done::LeadersElected(vec![(name(), partitions([0, 2]))]),
-        Req::Reassign(body) => Done::Reassigned {
+        Req::ElectLeaders(_) => Resp::LeadersElected(vec![(name(), partitions([0, 2]))]),
+        Req::Reassign(body) => Resp::Reassigned {
             replication_factor: body.replication_factor,
             topics: vec![(name(), partitions([0, 1]))],
         },
         Req::AssignReplicas(_) => {
-            Done::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
+            Resp::ReplicasAssigned(vec![(ID, vec![(ID, partitions([1, 2]))])])
         }
         Req::AlterPartition(_) => {
             let outcome = part().map(|()| PartitionState {
@@ -171,7 +171,7 @@ pub(crate) fn result(
                 recovery_state: i8::from(version > 0),
                 partition_epoch: 4,
             });
-            Done::PartitionsAltered(vec![(
+            Resp::PartitionsAltered(vec![(
                 ID,
                 vec![PartitionOutcome {
                     partition: 1,
@@ -180,7 +180,7 @@ pub(crate) fn result(
             )])
         }
         Req::UpdateFeatures(_) if version < 2 => {
-            Done::Features([(name(), part().map_err(RequestError::Refused))].into())
+            Resp::Features([(name(), part().map_err(RequestError::Refused))].into())
         }
         _ => result_without_parts(request),
     }
@@ -188,26 +188,26 @@ pub(crate) fn result(
 
 fn result_without_parts(request: &ControllerRequest) -> ControllerResponse {
     use ControllerRequest as Req;
-    use ControllerResponse as Done;
+    use ControllerResponse as Resp;
     match request {
-        Req::UpdateFeatures(_) => Done::FeaturesUpdated,
-        Req::RegisterBroker(_) => Done::BrokerRegistered { epoch: 17 },
-        Req::AllocateProducerIds { .. } => Done::ProducerIds {
+        Req::UpdateFeatures(_) => Resp::FeaturesUpdated,
+        Req::RegisterBroker(_) => Resp::BrokerRegistered { epoch: 17 },
+        Req::AllocateProducerIds { .. } => Resp::ProducerIds {
             first: 2000,
             count: 1000,
         },
-        Req::BrokerHeartbeat(_) => Done::Heartbeat(HeartbeatReply {
+        Req::BrokerHeartbeat(_) => Resp::Heartbeat(HeartbeatReply {
             is_caught_up: true,
             is_fenced: false,
             in_controlled_shutdown: true,
             should_shut_down: false,
         }),
-        _ => Done::Done,
+        _ => Resp::Done,
     }
 }
 
 #[test]
-fn every_result_survives_its_frame() {
+fn results_round_trip() {
     for (request, version, form) in cases() {
         for part in [Ok(()), refused(ErrorCode::InvalidConfig)] {
             let result = result(&request, version, &part);
@@ -218,7 +218,7 @@ fn every_result_survives_its_frame() {
 }
 
 #[test]
-fn a_broker_that_may_stop_or_wants_to_serve_is_in_no_controlled_shutdown() {
+fn controlled_shutdown_is_inferred_only_while_waiting_to_stop() {
     let is_heartbeat = |request: &_| matches!(request, ControllerRequest::BrokerHeartbeat(_));
     for (wish, stops) in [
         (RequestedBrokerState::Serve, false),
@@ -252,15 +252,15 @@ fn topics_are_in_the_order_of_the_request() {
     };
     let deleted = |order: [usize; 3]| {
         let outcomes = [Ok(()), refused(ErrorCode::UnknownTopicOrPartition), Ok(())];
-        let all = order.map(|at| (names[at].clone(), outcomes[at].clone()));
-        ControllerResponse::TopicsDeleted(all.to_vec())
+        let items = order.map(|at| (names[at].clone(), outcomes[at].clone()));
+        ControllerResponse::TopicsDeleted(items.to_vec())
     };
     let created_in_order = |order: [usize; 3]| {
-        let all = order.map(|at| CreatedTopic {
+        let items = order.map(|at| CreatedTopic {
             name: names[at].clone(),
             outcome: Ok(created(6, at)),
         });
-        ControllerResponse::TopicsCreated(all.to_vec())
+        ControllerResponse::TopicsCreated(items.to_vec())
     };
     let check = |request: ControllerRequest, sent, expected| {
         let form = ControllerMessage::of_request(&request, 6).unwrap();
@@ -330,7 +330,7 @@ fn a_registration_keeps_its_outcome() {
         registration,
     };
     for outcome in [
-        Ok(ControllerResponse::Done),
+        Ok(ControllerResponse::Resp),
         Err(RequestError::NotController { active: None }),
         Err(RequestError::TimedOut),
         Err(ApiError::new(ErrorCode::UnsupportedVersion, "too old").into()),
@@ -384,9 +384,9 @@ fn finalized_features_omit_kraft_version() {
 }
 
 #[test]
-fn the_raft_responses_that_kafka_wrote_get_the_number_of_the_request() {
+fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     let (mut runner, mut apis) = (TestRunner::deterministic(), Vec::new());
-    for recorded in recorded::all() {
+    for recorded in recorded::items() {
         let (kind, version) = (recorded.kind, recorded.version);
         let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
             (kind.api, kind.side, &recorded.written)
@@ -398,7 +398,7 @@ fn the_raft_responses_that_kafka_wrote_get_the_number_of_the_request() {
         let (Message::Request(request), Message::Response(response)) =
             (requested.unwrap().current(), read)
         else {
-            panic!("{}", recorded.place());
+            panic!("{}", recorded.label());
         };
         let correlation_id = 1234;
         let request = Payload::RaftRequest {
@@ -414,7 +414,7 @@ fn the_raft_responses_that_kafka_wrote_get_the_number_of_the_request() {
             reply(&request, kind.api, version, &frame).ok(),
             unknown.is_empty().then_some(expected),
             "{}",
-            recorded.place()
+            recorded.label()
         );
         apis.push(api);
     }

@@ -17,11 +17,11 @@ use crate::replies::{Outcome, cases, decode_features, frame, read, refused, resu
 /// The first request of an API, in the newest version.
 fn case(api: ControllerApi) -> (ControllerRequest, i16, ControllerMessage) {
     let all = cases().into_iter();
-    let of_api = all.filter(|(request, ..)| ControllerApi::of(request) == Some(api));
-    of_api.min_by_key(|(_, version, _)| -version).unwrap()
+    let matching = all.filter(|(request, ..)| ControllerApi::of(request) == Some(api));
+    matching.min_by_key(|(_, version, _)| -version).unwrap()
 }
 
-fn failed(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
+fn decode_failure(api: ControllerApi, code: Errors) -> Result<Outcome, WireFault> {
     let (request, version, form) = case(api);
     read(
         &request,
@@ -37,7 +37,7 @@ fn assert_fault(read: Result<impl Debug, WireFault>, text: &str) {
 }
 
 /// Kafka repeats the code in each partition, which is the only place for it in version 0 of `ELECT_LEADERS`.
-fn failure(
+fn failure_response(
     (request, version, form): &(ControllerRequest, i16, ControllerMessage),
     code: Errors,
 ) -> ControllerMessage {
@@ -59,14 +59,14 @@ fn a_code_is_kept_or_is_a_fault() {
         let (request, version, _) = &case;
         let codes = Errors::ALL.iter().copied().chain([Errors(999)]);
         for code in codes.filter(|code| *code != Errors::NONE) {
-            let place = format!("{} {version} {code}", request.name());
-            let kept = match read(request, *version, failure(&case, code)) {
+            let label = format!("{} {version} {code}", request.name());
+            let kept = match read(request, *version, failure_response(&case, code)) {
                 Ok(Err(error)) => error_code(&error),
-                Ok(Ok(response)) => response.first_error().expect(&place).error.into(),
+                Ok(Ok(response)) => response.first_error().expect(&label).error.into(),
                 Err(fault) => {
                     assert!(
                         ErrorCode::ALL.iter().all(|known| known.code() != code.0),
-                        "{place}"
+                        "{label}"
                     );
                     assert!(
                         fault.to_string().contains(&format!("({})", code.0)),
@@ -75,7 +75,7 @@ fn a_code_is_kept_or_is_a_fault() {
                     continue;
                 }
             };
-            assert_eq!(kept, code, "{place}");
+            assert_eq!(kept, code, "{label}");
         }
     }
 }
@@ -84,7 +84,7 @@ fn a_code_is_kept_or_is_a_fault() {
 fn any_request_can_fail_as_a_whole() {
     for case in cases() {
         let error = |code| {
-            read(&case.0, case.1, failure(&case, code))
+            read(&case.0, case.1, failure_response(&case, code))
                 .unwrap()
                 .unwrap_err()
         };
@@ -111,40 +111,47 @@ fn a_request_that_is_too_large_fails_as_a_whole() {
                 | Req::DeleteAcls(_)
                 | Req::AlterScramCredentials(_)
         );
-        let outcome = read(&case.0, case.1, failure(&case, Errors::POLICY_VIOLATION));
+        let outcome = read(
+            &case.0,
+            case.1,
+            failure_response(&case, Errors::POLICY_VIOLATION),
+        );
         assert_eq!(outcome.unwrap().is_err(), has_limit, "{}", case.0.name());
     }
 }
 
 #[test]
-fn errors_have_the_variant_of_the_model_and_the_message() {
-    use ControllerApi as Of;
+fn errors_keep_their_variant_and_message() {
+    use ControllerApi as Rpc;
     let refusal = |code| RequestError::Refused(ApiError::new(code, "why"));
     let stale = refused::<()>(ErrorCode::StaleBrokerEpoch).unwrap_err();
     let (reason, controller) = ("INVALID_REGISTRATION".to_owned(), NodeId(3));
     for (api, error) in [
-        (Of::CreateTopics, RequestError::Unknown("why".to_owned())),
-        (Of::UpdateFeatures, refusal(ErrorCode::InvalidUpdateVersion)),
-        (Of::DeleteAcls, refusal(ErrorCode::InvalidRequest)),
-        (Of::BrokerHeartbeat, stale.into()),
+        (Rpc::CreateTopics, RequestError::Unknown("why".to_owned())),
         (
-            Of::BrokerRegistration,
+            Rpc::UpdateFeatures,
+            refusal(ErrorCode::InvalidUpdateVersion),
+        ),
+        (Rpc::DeleteAcls, refusal(ErrorCode::InvalidRequest)),
+        (Rpc::BrokerHeartbeat, stale.into()),
+        (
+            Rpc::BrokerRegistration,
             RequestError::InvalidRegistration { reason },
         ),
         (
-            Of::UnregisterController,
+            Rpc::UnregisterController,
             RequestError::ControllerIdNotRegistered { controller },
         ),
         (
-            Of::UnregisterController,
+            Rpc::UnregisterController,
             RequestError::InvalidRequest {
                 reason: "why".to_owned(),
             },
         ),
     ] {
-        assert_eq!(failed(api, error_code(&error)), Ok(Err(error)));
+        assert_eq!(decode_failure(api, error_code(&error)), Ok(Err(error)));
     }
-    let outcome = failed(Of::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
+    let outcome = decode_failure(Rpc::CreateTopics, Errors::TOPIC_ALREADY_EXISTS);
     assert_eq!(
         outcome.unwrap().unwrap().first_error().unwrap().reason,
         "why"
@@ -152,7 +159,7 @@ fn errors_have_the_variant_of_the_model_and_the_message() {
 }
 
 #[test]
-fn the_errors_of_parts_stay_with_them() {
+fn item_errors_do_not_fail_the_request() {
     let check = |request: &ControllerRequest, version, result: ControllerResponse| {
         let form = ControllerMessage::of_request(request, version).unwrap();
         assert_eq!(
@@ -186,10 +193,10 @@ fn the_errors_of_parts_stay_with_them() {
 
 /// Changes a successful response of an API, and expects a fault with this text.
 macro_rules! assert_changed_is_fault {
-    ($api:ident, $response:ident, |$it:ident| $change:expr, $text:literal) => {{
+    ($api:ident, $response:ident, |$body:ident| $change:expr, $text:literal) => {{
         let (request, version, form) = case(ControllerApi::$api);
         let mut response = form.response(&result(&request, version, &Ok(()))).unwrap();
-        if let ControllerMessage::$response($it) = &mut response {
+        if let ControllerMessage::$response($body) = &mut response {
             $change;
         }
         assert_fault(read(&request, version, response), $text);
@@ -277,7 +284,7 @@ fn unrepresentable_content_is_a_fault() {
     assert_changed_is_fault!(
         CreateTopics,
         CreateTopicsResponse,
-        |form| form.topics[0].topic_config_error_code = Errors(29),
+        |form| form.topics[0].topic_config_error_code = Errors::TOPIC_AUTHORIZATION_FAILED,
         "topicConfigErrorCode"
     );
     assert_changed_is_fault!(
@@ -289,13 +296,13 @@ fn unrepresentable_content_is_a_fault() {
     assert_changed_is_fault!(
         DeleteAcls,
         DeleteAclsResponse,
-        |form| form.filter_results[0].matching_acls[0].error_code = Errors(-1),
+        |form| form.filter_results[0].matching_acls[0].error_code = Errors::UNKNOWN_SERVER_ERROR,
         "matchingAcls"
     );
     assert_changed_is_fault!(
         CreatePartitions,
         CreatePartitionsResponse,
-        |form| form.results[0].error_code = Errors(7),
+        |form| form.results[0].error_code = Errors::REQUEST_TIMED_OUT,
         "REQUEST_TIMED_OUT"
     );
     assert_changed_is_fault!(
@@ -352,7 +359,10 @@ fn the_response_of_another_api_is_a_fault() {
 
     let vote = frame(
         0,
-        Message::Response(Response::failed(ApiKey::Vote, Errors::INVALID_REQUEST)),
+        Message::Response(Response::decode_failure(
+            ApiKey::Vote,
+            Errors::INVALID_REQUEST,
+        )),
     );
     for request in [
         Payload::RaftRequest {

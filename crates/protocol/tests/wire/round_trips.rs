@@ -11,8 +11,8 @@ use releases::Release;
 
 use crate::{strategies, versions};
 
-/// The request that the receiver gets, according to the table of facts.
-fn carried_of_request(request: &mut Request, version: i16) {
+/// Resets the fields that `version` lacks, according to `tests/facts/kraft_rpcs.tsv`.
+fn downgrade_request(request: &mut Request, version: i16) {
     match request {
         Request::Vote(vote) if version < 1 => {
             vote.voter_id = -1;
@@ -53,8 +53,7 @@ fn carried_of_request(request: &mut Request, version: i16) {
     }
 }
 
-/// The response that the receiver gets, according to the table of facts.
-fn carried_of_response(response: &mut Response, version: i16) {
+fn downgrade_response(response: &mut Response, version: i16) {
     match response {
         Response::Vote(vote) if version < 1 => vote.node_endpoint = None,
         Response::BeginQuorumEpoch(epoch) | Response::EndQuorumEpoch(epoch) if version < 1 => {
@@ -108,11 +107,11 @@ fn reported_range(api: &ApiVersionsResponse, version: i16) -> Option<SupportedVe
         .filter(|range| version >= 4 || (version == 3 && range.min != 0))
 }
 
-fn carried(message: &Message, version: i16) -> Message {
+fn downgraded(message: &Message, version: i16) -> Message {
     let mut message = message.clone();
     match &mut message {
-        Message::Request(request) => carried_of_request(request, version),
-        Message::Response(response) => carried_of_response(response, version),
+        Message::Request(request) => downgrade_request(request, version),
+        Message::Response(response) => downgrade_response(response, version),
         _ => {}
     }
     message
@@ -130,7 +129,7 @@ fn is_unrepresentable(message: &Message, version: i16) -> bool {
 #[test]
 fn messages_round_trip() {
     for kind in strategies::kinds() {
-        for version in versions::of(kind.api) {
+        for version in versions::supported(kind.api) {
             let mut runner = TestRunner::new(ProptestConfig::with_cases(48));
             let result = runner.run(&strategies::message(kind), |message| {
                 let bytes = match wire::encode(&message, version) {
@@ -143,7 +142,7 @@ fn messages_round_trip() {
                 };
                 prop_assert!(!is_unrepresentable(&message, version));
                 let read = wire::decode(kind, version, &bytes);
-                prop_assert_eq!(read.as_ref(), Ok(&carried(&message, version)));
+                prop_assert_eq!(read.as_ref(), Ok(&downgraded(&message, version)));
                 // Encoding the decoded message again must give the same bytes.
                 let again = wire::encode(&read.unwrap(), version);
                 prop_assert_eq!(again.as_ref(), Ok(&bytes));
@@ -174,11 +173,11 @@ fn at_version_matches_encoding_and_decoding() {
                 let Message::Request(request) = &message else {
                     return Ok(());
                 };
-                let with = wire::encode(&message, version)
+                let via_wire = wire::encode(&message, version)
                     .ok()
                     .map(|bytes| wire::decode(kind, version, &bytes).unwrap());
-                let without = request.clone().at_version(version).ok();
-                prop_assert_eq!(with, without.map(Message::Request));
+                let direct = request.clone().at_version(version).ok();
+                prop_assert_eq!(via_wire, direct.map(Message::Request));
                 Ok(())
             });
             result.unwrap_or_else(|error| panic!("{kind} {version}: {error}"));
@@ -189,7 +188,7 @@ fn at_version_matches_encoding_and_decoding() {
 #[test]
 fn unsupported_versions_are_rejected() {
     for kind in strategies::kinds() {
-        let range = versions::of(kind.api);
+        let range = versions::supported(kind.api);
         for version in [range.start() - 1, range.end() + 1, i16::MIN, i16::MAX] {
             let none = bytes::Bytes::new();
             let read = wire::decode(kind, version, &none);

@@ -1,4 +1,4 @@
-//! Compares the descriptions with the facts that were read from the released jars.
+//! Compares our schemas with `FACTS`, a table extracted from the released Kafka jars.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -56,15 +56,18 @@ fn facts() -> Fields {
         };
         // A field of a struct exists only in the versions of the struct.
         let path = value("field").to_lowercase();
-        let within = path
+        let parent = path
             .rsplit_once('.')
-            .map(|(within, _)| within.trim_end_matches("[]").to_owned());
-        let of_struct = within.and_then(|within| versions.get(&(kind, within)));
-        let own = common(parsed(value("versions")), *of_struct.unwrap_or(&ALWAYS));
-        versions.insert((kind, path.clone()), own);
+            .map(|(parent, _)| parent.trim_end_matches("[]").to_owned());
+        let parent_range = parent.and_then(|parent| versions.get(&(kind, parent)));
+        let range = intersect(
+            parse_range(value("versions")),
+            *parent_range.unwrap_or(&ALL_VERSIONS),
+        );
+        versions.insert((kind, path.clone()), range);
         fields.entry(kind).or_default().push(format!(
             "{path}: {array}{element_type} {} {nullable} {} {}",
-            words(own),
+            format_range(range),
             value("tag"),
             value("ignorable")
         ));
@@ -73,9 +76,9 @@ fn facts() -> Fields {
 }
 
 /// First and last version of a field that exists in all versions.
-const ALWAYS: (i16, i16) = (0, i16::MAX);
+const ALL_VERSIONS: (i16, i16) = (0, i16::MAX);
 
-fn parsed(versions: &str) -> (i16, i16) {
+fn parse_range(versions: &str) -> (i16, i16) {
     let number = |text: &str| text.parse::<i16>().expect("a version");
     match (versions.strip_suffix('+'), versions.split_once('-')) {
         (Some(first), _) => (number(first), i16::MAX),
@@ -84,11 +87,11 @@ fn parsed(versions: &str) -> (i16, i16) {
     }
 }
 
-fn common(left: (i16, i16), right: (i16, i16)) -> (i16, i16) {
+fn intersect(left: (i16, i16), right: (i16, i16)) -> (i16, i16) {
     (left.0.max(right.0), left.1.min(right.1))
 }
 
-fn words(versions: (i16, i16)) -> String {
+fn format_range(versions: (i16, i16)) -> String {
     match versions {
         (only, last) if only == last => only.to_string(),
         (first, i16::MAX) => format!("{first}+"),
@@ -97,9 +100,9 @@ fn words(versions: (i16, i16)) -> String {
 }
 
 /// A struct that several messages share exists in the versions of the field that contains it.
-fn table(shape: &StructSchema, within: &str, of_field: (i16, i16), rows: &mut Vec<String>) {
+fn push_rows(shape: &StructSchema, parent: &str, parent_range: (i16, i16), rows: &mut Vec<String>) {
     for field in shape.fields {
-        let path = format!("{within}{}", field.name.to_lowercase());
+        let path = format!("{parent}{}", field.name.to_lowercase());
         let (kind, nullable) = match field.kind {
             FieldKind::Nullable(kind) => (*kind, "nullable"),
             kind => (kind, "-"),
@@ -112,21 +115,21 @@ fn table(shape: &StructSchema, within: &str, of_field: (i16, i16), rows: &mut Ve
             FieldKind::Struct(_) => "Struct".to_owned(),
             other => format!("{other:?}"),
         };
-        let versions = common((field.since, field.until), of_field);
-        let version_range = words(versions);
+        let versions = intersect((field.since, field.until), parent_range);
+        let version_range = format_range(versions);
         let tag = field.tag.map_or("-".to_owned(), |tag| tag.to_string());
         let ignorable = if field.ignorable { "yes" } else { "-" };
         rows.push(format!(
             "{path}: {array}{name} {version_range} {nullable} {tag} {ignorable}"
         ));
         if let FieldKind::Struct(inner) = element {
-            table(inner, &format!("{path}{array}."), versions, rows);
+            push_rows(inner, &format!("{path}{array}."), versions, rows);
         }
     }
 }
 
 #[test]
-fn the_table_is_as_the_facts_say() {
+fn schemas_match_the_released_jars() {
     let mut facts = facts();
     let mut differences = String::new();
     for api in Api::all() {
@@ -138,7 +141,7 @@ fn the_table_is_as_the_facts_say() {
                 continue;
             }
             let mut rows = Vec::new();
-            table(schema(kind), "", ALWAYS, &mut rows);
+            push_rows(schema(kind), "", ALL_VERSIONS, &mut rows);
             // The facts list the fields that only 3.9 has last, and `facts` leaves them out.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
             if rows != expected {
@@ -150,7 +153,7 @@ fn the_table_is_as_the_facts_say() {
 }
 
 #[test]
-fn versions_become_flexible_where_the_facts_say() {
+fn flexible_versions_match_the_released_jars() {
     let header: Vec<&str> = FACTS
         .lines()
         .next()

@@ -8,10 +8,7 @@ use protocol::wire::{self, Message};
 fn response(error_code: Errors) -> Response {
     let partition = FetchSnapshotPartitionResponse {
         error_code,
-        snapshot_id: OffsetAndEpoch {
-            offset: 0,
-            epoch: 0,
-        },
+        snapshot_id: OffsetAndEpoch::new(0, 0),
         leader_id: 1,
         leader_epoch: 1,
         size: 0,
@@ -26,7 +23,7 @@ fn response(error_code: Errors) -> Response {
 }
 
 #[test]
-fn refusals_of_fetch_snapshot_leave_as_server_errors() {
+fn fetch_snapshot_partition_errors_are_sent_as_server_errors() {
     let sent = as_sent(response(Errors::SNAPSHOT_NOT_FOUND));
     let bytes = wire::encode(&Message::Response(sent), 1).unwrap();
     // A real controller answered with the same bytes.

@@ -1,4 +1,4 @@
-//! Random messages of each kind. Their values can be distinguished from missing values.
+//! Proptest strategies for each kind of message.
 
 use std::sync::Arc;
 
@@ -21,7 +21,15 @@ use protocol::wire::{
 };
 use protocol::{Address, Endpoints, ListenerName, SupportedVersionRange};
 use raft_log::batch::{Batch, BatchBuilder};
+use records::wire::TaggedFields;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+
+/// Builds the strategy for a struct from a strategy for each field.
+macro_rules! strategy {
+    ($name:ident { $($field:ident: $strategy:expr,)+ }) => {
+        ($($strategy,)+).prop_map(|($($field,)+)| $name { $($field,)+ })
+    };
+}
 
 fn uuid() -> impl Strategy<Value = Uuid> {
     prop_oneof![
@@ -38,7 +46,7 @@ fn error() -> impl Strategy<Value = Errors> {
     any::<i16>().prop_map(Errors)
 }
 
-fn words() -> impl Strategy<Value = Option<String>> {
+fn error_message() -> impl Strategy<Value = Option<String>> {
     option::of(".{0,40}")
 }
 
@@ -67,7 +75,7 @@ fn key() -> impl Strategy<Value = ReplicaKey> {
     (any::<i32>(), uuid()).prop_map(|(id, directory)| ReplicaKey::new(NodeId(id), directory))
 }
 
-/// A random pair that does not mean "none".
+/// Never (-1, -1), which means "absent" on the wire.
 fn offset_and_epoch() -> impl Strategy<Value = OffsetAndEpoch> {
     (0..i64::MAX, -1..i32::MAX).prop_map(|(offset, epoch)| OffsetAndEpoch { offset, epoch })
 }
@@ -89,217 +97,160 @@ fn batches() -> impl Strategy<Value = Vec<Batch>> {
 }
 
 fn vote_request() -> impl Strategy<Value = VoteRequest> {
-    let sender = (any::<i32>(), any::<i32>(), any::<i32>(), uuid(), uuid());
-    let log = (any::<i32>(), any::<i64>(), any::<bool>());
-    (cluster(), sender, log).prop_map(|(cluster_id, sender, log)| VoteRequest {
-        cluster_id,
-        voter_id: sender.0,
-        replica_epoch: sender.1,
-        replica_id: sender.2,
-        replica_directory_id: sender.3,
-        voter_directory_id: sender.4,
-        last_offset_epoch: log.0,
-        last_offset: log.1,
-        pre_vote: log.2,
+    strategy!(VoteRequest {
+        cluster_id: cluster(),
+        voter_id: any::<i32>(),
+        replica_epoch: any::<i32>(),
+        replica_id: any::<i32>(),
+        replica_directory_id: uuid(),
+        voter_directory_id: uuid(),
+        last_offset_epoch: any::<i32>(),
+        last_offset: any::<i64>(),
+        pre_vote: any::<bool>(),
     })
 }
 
 fn vote_response() -> impl Strategy<Value = VoteResponse> {
-    let partition = (error(), any::<i32>(), any::<i32>(), any::<bool>());
-    let partition = partition.prop_map(|p| VotePartitionResponse {
-        error_code: p.0,
-        leader_id: p.1,
-        leader_epoch: p.2,
-        vote_granted: p.3,
+    let partition = strategy!(VotePartitionResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        vote_granted: any::<bool>(),
     });
-    (error(), option::of(partition), endpoint()).prop_map(
-        |(error_code, partition, node_endpoint)| VoteResponse {
-            error_code,
-            partition,
-            node_endpoint,
-        },
-    )
+    strategy!(VoteResponse {
+        error_code: error(),
+        partition: option::of(partition),
+        node_endpoint: endpoint(),
+    })
 }
 
 fn begin_request() -> impl Strategy<Value = BeginQuorumEpochRequest> {
-    let numbers = (any::<i32>(), any::<i32>(), any::<i32>());
-    (cluster(), numbers, uuid(), endpoints()).prop_map(|(cluster_id, n, id, endpoints)| {
-        BeginQuorumEpochRequest {
-            cluster_id,
-            voter_id: n.0,
-            voter_directory_id: id,
-            leader_id: n.1,
-            leader_epoch: n.2,
-            leader_endpoints: endpoints,
-        }
+    strategy!(BeginQuorumEpochRequest {
+        cluster_id: cluster(),
+        voter_id: any::<i32>(),
+        voter_directory_id: uuid(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        leader_endpoints: endpoints(),
     })
 }
 
 fn end_request() -> impl Strategy<Value = EndQuorumEpochRequest> {
-    let sender = (any::<i32>(), any::<i32>());
-    (cluster(), sender, vec(key(), 0..4), endpoints()).prop_map(
-        |(cluster_id, sender, keys, endpoints)| EndQuorumEpochRequest {
-            cluster_id,
-            leader_id: sender.0,
-            leader_epoch: sender.1,
-            preferred_candidates: keys,
-            leader_endpoints: endpoints,
-        },
-    )
+    strategy!(EndQuorumEpochRequest {
+        cluster_id: cluster(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        preferred_candidates: vec(key(), 0..4),
+        leader_endpoints: endpoints(),
+    })
 }
 
 fn epoch_response() -> impl Strategy<Value = QuorumEpochResponse> {
-    let partition = (error(), any::<i32>(), any::<i32>());
-    let partition = partition.prop_map(|p| QuorumEpochPartitionResponse {
-        error_code: p.0,
-        leader_id: p.1,
-        leader_epoch: p.2,
+    let partition = strategy!(QuorumEpochPartitionResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
     });
-    (error(), option::of(partition), endpoint()).prop_map(
-        |(error_code, partition, node_endpoint)| QuorumEpochResponse {
-            error_code,
-            partition,
-            node_endpoint,
-        },
-    )
+    strategy!(QuorumEpochResponse {
+        error_code: error(),
+        partition: option::of(partition),
+        node_endpoint: endpoint(),
+    })
 }
 
 fn fetch_request() -> impl Strategy<Value = FetchRequest> {
-    let numbers = (
-        any::<i32>(),
-        any::<i32>(),
-        any::<i32>(),
-        any::<i32>(),
-        any::<i32>(),
-    );
-    let offsets = (any::<i64>(), any::<i64>());
-    (cluster(), numbers, offsets, uuid()).prop_map(|(cluster_id, n, o, id)| FetchRequest {
-        cluster_id,
-        replica_id: n.0,
-        replica_directory_id: id,
-        max_wait_ms: n.1,
-        max_bytes: n.2,
-        current_leader_epoch: n.3,
-        fetch_offset: o.0,
-        last_fetched_epoch: n.4,
-        high_watermark: o.1,
+    strategy!(FetchRequest {
+        cluster_id: cluster(),
+        replica_id: any::<i32>(),
+        replica_directory_id: uuid(),
+        max_wait_ms: any::<i32>(),
+        max_bytes: any::<i32>(),
+        current_leader_epoch: any::<i32>(),
+        fetch_offset: any::<i64>(),
+        last_fetched_epoch: any::<i32>(),
+        high_watermark: any::<i64>(),
     })
 }
 
 fn fetch_response() -> impl Strategy<Value = FetchResponse> {
-    let numbers = (
-        error(),
-        any::<i64>(),
-        any::<i64>(),
-        any::<i32>(),
-        any::<i32>(),
-    );
-    let other = (
-        option::of(offset_and_epoch()),
-        option::of(offset_and_epoch()),
-        batches(),
-    );
-    let partition = (numbers, other).prop_map(|(n, (diverging, snapshot_id, records))| {
-        FetchPartitionResponse {
-            error_code: n.0,
-            high_watermark: n.1,
-            log_start_offset: n.2,
-            diverging_epoch: diverging.map(|id| DivergingEpoch {
-                epoch: id.epoch,
-                end_offset: id.offset,
-            }),
-            leader_id: n.3,
-            leader_epoch: n.4,
-            snapshot_id,
-            records,
-            cut: Bytes::new(),
-        }
+    let diverging = strategy!(DivergingEpoch {
+        epoch: -1..i32::MAX,
+        end_offset: 0..i64::MAX,
     });
-    (error(), option::of(partition), endpoint()).prop_map(
-        |(error_code, partition, node_endpoint)| FetchResponse {
-            error_code,
-            partition,
-            node_endpoint,
-        },
-    )
+    let partition = strategy!(FetchPartitionResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        high_watermark: any::<i64>(),
+        log_start_offset: any::<i64>(),
+        diverging_epoch: option::of(diverging),
+        snapshot_id: option::of(offset_and_epoch()),
+        records: batches(),
+        cut: Just(Bytes::new()),
+    });
+    strategy!(FetchResponse {
+        error_code: error(),
+        partition: option::of(partition),
+        node_endpoint: endpoint(),
+    })
 }
 
 fn fetch_snapshot_request() -> impl Strategy<Value = FetchSnapshotRequest> {
-    let numbers = (any::<i32>(), any::<i32>(), any::<i32>(), any::<i64>());
-    (cluster(), numbers, offset_and_epoch(), uuid()).prop_map(|(cluster_id, n, snapshot_id, id)| {
-        FetchSnapshotRequest {
-            cluster_id,
-            replica_id: n.0,
-            replica_directory_id: id,
-            max_bytes: n.1,
-            current_leader_epoch: n.2,
-            snapshot_id,
-            position: n.3,
-        }
+    strategy!(FetchSnapshotRequest {
+        cluster_id: cluster(),
+        replica_id: any::<i32>(),
+        replica_directory_id: uuid(),
+        max_bytes: any::<i32>(),
+        current_leader_epoch: any::<i32>(),
+        snapshot_id: offset_and_epoch(),
+        position: any::<i64>(),
     })
 }
 
 fn fetch_snapshot_response() -> impl Strategy<Value = FetchSnapshotResponse> {
-    let numbers = (
-        error(),
-        any::<i32>(),
-        any::<i32>(),
-        any::<i64>(),
-        any::<i64>(),
-    );
-    let partition = (numbers, offset_and_epoch(), vec(any::<u8>(), 0..100));
-    let partition = partition.prop_map(|(n, snapshot_id, bytes)| FetchSnapshotPartitionResponse {
-        error_code: n.0,
-        snapshot_id,
-        leader_id: n.1,
-        leader_epoch: n.2,
-        size: n.3,
-        position: n.4,
-        unaligned_records: Bytes::from(bytes),
+    let partition = strategy!(FetchSnapshotPartitionResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        snapshot_id: offset_and_epoch(),
+        size: any::<i64>(),
+        position: any::<i64>(),
+        unaligned_records: vec(any::<u8>(), 0..100).prop_map(Bytes::from),
     });
-    (error(), option::of(partition), endpoint()).prop_map(
-        |(error_code, partition, node_endpoint)| FetchSnapshotResponse {
-            error_code,
-            partition,
-            node_endpoint,
-        },
-    )
+    strategy!(FetchSnapshotResponse {
+        error_code: error(),
+        partition: option::of(partition),
+        node_endpoint: endpoint(),
+    })
 }
 
 fn replica_states() -> impl Strategy<Value = Vec<ReplicaStateInfo>> {
-    let state = (key(), any::<i64>(), any::<i64>(), any::<i64>());
-    let state = state.prop_map(|s| ReplicaStateInfo {
-        replica: s.0,
-        log_end_offset: s.1,
-        last_fetch_timestamp: s.2,
-        last_caught_up_timestamp: s.3,
+    let state = strategy!(ReplicaStateInfo {
+        replica: key(),
+        log_end_offset: any::<i64>(),
+        last_fetch_timestamp: any::<i64>(),
+        last_caught_up_timestamp: any::<i64>(),
     });
     vec(state, 0..4)
 }
 
 fn describe_response() -> impl Strategy<Value = DescribeQuorumResponse> {
-    let numbers = (error(), any::<i32>(), any::<i32>(), any::<i64>());
-    let partition =
-        (numbers, replica_states(), replica_states()).prop_map(|(n, current_voters, observers)| {
-            DescribeQuorumPartitionResponse {
-                error_code: n.0,
-                leader_id: n.1,
-                leader_epoch: n.2,
-                high_watermark: n.3,
-                current_voters,
-                observers,
-            }
-        });
-    let node = (any::<i32>(), endpoints()).prop_map(|(id, listeners)| VoterListeners {
-        node_id: NodeId(id),
-        listeners,
+    let partition = strategy!(DescribeQuorumPartitionResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        high_watermark: any::<i64>(),
+        current_voters: replica_states(),
+        observers: replica_states(),
     });
-    (error(), option::of(partition), vec(node, 0..3)).prop_map(|(error_code, partition, nodes)| {
-        DescribeQuorumResponse {
-            error_code,
-            partition,
-            nodes,
-        }
+    let node = strategy!(VoterListeners {
+        node_id: any::<i32>().prop_map(NodeId),
+        listeners: endpoints(),
+    });
+    strategy!(DescribeQuorumResponse {
+        error_code: error(),
+        partition: option::of(partition),
+        nodes: vec(node, 0..3),
     })
 }
 
@@ -315,97 +266,83 @@ fn api_versions_response() -> impl Strategy<Value = ApiVersionsResponse> {
 }
 
 fn add_request() -> impl Strategy<Value = AddRaftVoterRequest> {
-    let numbers = (any::<i32>(), any::<i32>(), any::<bool>());
-    (cluster(), numbers, uuid(), endpoints()).prop_map(|(cluster_id, n, id, listeners)| {
-        AddRaftVoterRequest {
-            cluster_id,
-            timeout_ms: n.0,
-            voter_id: n.1,
-            voter_directory_id: id,
-            listeners,
-            ack_when_committed: n.2,
-        }
+    strategy!(AddRaftVoterRequest {
+        cluster_id: cluster(),
+        timeout_ms: any::<i32>(),
+        voter_id: any::<i32>(),
+        voter_directory_id: uuid(),
+        listeners: endpoints(),
+        ack_when_committed: any::<bool>(),
     })
 }
 
 fn remove_request() -> impl Strategy<Value = RemoveRaftVoterRequest> {
-    (cluster(), any::<i32>(), uuid()).prop_map(|(cluster_id, voter_id, id)| {
-        RemoveRaftVoterRequest {
-            cluster_id,
-            voter_id,
-            voter_directory_id: id,
-        }
+    strategy!(RemoveRaftVoterRequest {
+        cluster_id: cluster(),
+        voter_id: any::<i32>(),
+        voter_directory_id: uuid(),
     })
 }
 
 fn update_request() -> impl Strategy<Value = UpdateRaftVoterRequest> {
-    let numbers = (any::<i32>(), any::<i32>());
-    (cluster(), numbers, uuid(), endpoints(), range()).prop_map(
-        |(cluster_id, n, id, listeners, kraft_version_feature)| UpdateRaftVoterRequest {
-            cluster_id,
-            current_leader_epoch: n.0,
-            voter_id: n.1,
-            voter_directory_id: id,
-            listeners,
-            kraft_version_feature,
-        },
-    )
+    strategy!(UpdateRaftVoterRequest {
+        cluster_id: cluster(),
+        current_leader_epoch: any::<i32>(),
+        voter_id: any::<i32>(),
+        voter_directory_id: uuid(),
+        listeners: endpoints(),
+        kraft_version_feature: range(),
+    })
 }
 
 fn voter_response() -> impl Strategy<Value = VoterChangeResponse> {
-    (error(), words()).prop_map(|(error_code, error_message)| VoterChangeResponse {
+    (error(), error_message()).prop_map(|(error_code, error_message)| VoterChangeResponse {
         error_code,
         error_message,
     })
 }
 
 fn update_response() -> impl Strategy<Value = UpdateRaftVoterResponse> {
-    let numbers = (error(), any::<i32>(), any::<i32>());
-    (numbers, option::of(address())).prop_map(|(n, leader_address)| UpdateRaftVoterResponse {
-        error_code: n.0,
-        leader_id: n.1,
-        leader_epoch: n.2,
-        leader_address,
+    strategy!(UpdateRaftVoterResponse {
+        error_code: error(),
+        leader_id: any::<i32>(),
+        leader_epoch: any::<i32>(),
+        leader_address: option::of(address()),
     })
 }
 
 fn registration() -> impl Strategy<Value = ControllerRegistrationRequest> {
-    let listener = (".{0,12}", "[a-z.]{0,20}", any::<u16>(), any::<i16>());
-    let listener = listener.prop_map(|l| RegisteredListener {
-        name: l.0,
-        host: l.1,
-        port: l.2,
-        security_protocol: l.3,
-        ..RegisteredListener::default()
+    let listener = strategy!(RegisteredListener {
+        name: ".{0,12}",
+        host: "[a-z.]{0,20}",
+        port: any::<u16>(),
+        security_protocol: any::<i16>(),
+        unknown_tagged_fields: Just(TaggedFields::new()),
     });
-    let feature = ("[a-z.]{0,20}", any::<i16>(), any::<i16>());
-    let feature = feature.prop_map(|f| RegisteredFeature {
-        name: f.0,
-        min_supported_version: f.1,
-        max_supported_version: f.2,
-        ..RegisteredFeature::default()
+    let feature = strategy!(RegisteredFeature {
+        name: "[a-z.]{0,20}",
+        min_supported_version: any::<i16>(),
+        max_supported_version: any::<i16>(),
+        unknown_tagged_fields: Just(TaggedFields::new()),
     });
-    let sender = (any::<i32>(), uuid(), any::<bool>());
-    (sender, vec(listener, 0..4), vec(feature, 0..6)).prop_map(|(sender, listeners, features)| {
-        ControllerRegistrationRequest {
-            controller_id: sender.0,
-            incarnation_id: sender.1,
-            zk_migration_ready: sender.2,
-            listeners,
-            features,
-            ..ControllerRegistrationRequest::default()
-        }
+    strategy!(ControllerRegistrationRequest {
+        controller_id: any::<i32>(),
+        incarnation_id: uuid(),
+        zk_migration_ready: any::<bool>(),
+        listeners: vec(listener, 0..4),
+        features: vec(feature, 0..6),
+        unknown_tagged_fields: Just(TaggedFields::new()),
     })
 }
 
-fn registered() -> impl Strategy<Value = ControllerRegistrationResponse> {
-    (error(), words()).prop_map(
-        |(error_code, error_message)| ControllerRegistrationResponse {
+fn registration_response() -> impl Strategy<Value = ControllerRegistrationResponse> {
+    (error(), error_message()).prop_map(|(error_code, error_message)| {
+        ControllerRegistrationResponse {
             error_code,
             error_message,
             ..ControllerRegistrationResponse::default()
-        },
-    )
+        }
+    })
 }
 
 fn raft_request(api: ApiKey) -> BoxedStrategy<Request> {
@@ -459,7 +396,7 @@ pub(crate) fn message(kind: Kind) -> BoxedStrategy<Message> {
         (Api::ControllerRegistration, Side::Request) => registration()
             .prop_map(Message::ControllerRegistrationRequest)
             .boxed(),
-        (Api::ControllerRegistration, Side::Response) => registered()
+        (Api::ControllerRegistration, Side::Response) => registration_response()
             .prop_map(Message::ControllerRegistrationResponse)
             .boxed(),
     }

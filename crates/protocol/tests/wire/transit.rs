@@ -5,7 +5,7 @@ use releases::Release;
 use protocol::payload::Payload;
 use protocol::transit::through_bytes;
 
-fn sent(request: Request) -> Payload {
+fn payload(request: Request) -> Payload {
     Payload::RaftRequest {
         correlation_id: 7,
         request,
@@ -13,7 +13,7 @@ fn sent(request: Request) -> Payload {
 }
 
 fn fetch(high_watermark: i64) -> Payload {
-    sent(Request::Fetch(FetchRequest {
+    payload(Request::Fetch(FetchRequest {
         cluster_id: Some("c2NlbmFyaW8tY2x1c3Rlcg".into()),
         replica_id: 2,
         replica_directory_id: Uuid::from_bytes([9; 16]),
@@ -34,9 +34,9 @@ fn ignorable_fields_are_dropped() {
 }
 
 #[test]
-fn required_fields_reach_the_receiver() {
+fn an_unrepresentable_request_passes_unchanged() {
     let (old, new) = (Release::V3_9_2.rules(), Release::V4_4_0.rules());
-    let pre_vote = sent(Request::Vote(VoteRequest {
+    let pre_vote = payload(Request::Vote(VoteRequest {
         cluster_id: None,
         voter_id: 2,
         replica_epoch: 5,

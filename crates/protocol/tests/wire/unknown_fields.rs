@@ -34,7 +34,7 @@ fn unknown_fields_keep_their_paths() {
         }
         tags.sort_unstable();
         let expected: Vec<u32> = (100..).take(tags.len()).collect();
-        assert_eq!(tags, expected, "{}", recorded.place());
+        assert_eq!(tags, expected, "{}", recorded.label());
     }
     assert!(found > 60, "only {found} structs");
 }
@@ -51,8 +51,7 @@ fn a_field_goes_to_the_struct_it_names() {
     );
 }
 
-/// If a later version defines a tag, it is unknown in earlier versions only for Kafka's newer schemas. Their reader
-/// throws an exception, so the tag is refused here too.
+/// Kafka rejects a tag that its schema defines only for later versions, and so do we.
 #[test]
 fn a_tag_of_another_version_is_refused() {
     let fetch = recorded::all().into_iter().find(|r| {
@@ -65,12 +64,12 @@ fn a_tag_of_another_version_is_refused() {
     };
     assert_eq!(read.high_watermark, 40);
     let error = wire::decode(kind, 17, &bytes).unwrap_err();
-    let words = error.to_string();
+    let text = error.to_string();
     assert!(
-        words.ends_with(
+        text.ends_with(
             "FetchRequest.topics[0].partitions[0].highWatermark: expected a tag that this version has, found tag 1"
         ),
-        "{words}"
+        "{text}"
     );
 }
 

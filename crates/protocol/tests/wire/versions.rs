@@ -8,7 +8,7 @@ use releases::raft::RaftApiVersions;
 use releases::{RaftRules, Release, RuleSet};
 
 /// The versions that at least one release supports.
-pub(crate) fn of(api: Api) -> RangeInclusive<i16> {
+pub(crate) fn supported(api: Api) -> RangeInclusive<i16> {
     RaftApiVersions::versions_of_any(api.code()).expect("an API of the wire")
 }
 
@@ -49,16 +49,19 @@ fn the_newest_version_that_both_speak() {
 
 const FACTS: &str = include_str!("../../../../tests/facts/kraft_rpcs.tsv");
 
-/// The versions of an API that the jars of a line support, according to the table of facts.
-fn in_the_table(api: Api, release: Release) -> RangeInclusive<i16> {
+/// The versions of an API that the released jars support, according to `FACTS`.
+fn released_versions(api: Api, release: Release) -> RangeInclusive<i16> {
     let line = match release.rule_set() {
         RuleSet::Kip1170 => RuleSet::V4_4,
         line => line,
     };
     let mut rows = FACTS.lines().map(|row| row.split('\t').collect::<Vec<_>>());
     let header = rows.next().expect("a header");
-    let at = |name: &str| header.iter().position(|column| *column == name);
-    let (key, valid) = (at("api_key"), at(&format!("valid_{line}")));
+    let column_index = |name: &str| header.iter().position(|column| *column == name);
+    let (key, valid) = (
+        column_index("api_key"),
+        column_index(&format!("valid_{line}")),
+    );
     let (key, valid) = (key.expect("a column"), valid.expect("a column"));
     let row = rows.find(|row| row[0] == "api" && row[key] == api.code().to_string());
     let range = row.expect("a row of the API")[valid];
@@ -67,7 +70,7 @@ fn in_the_table(api: Api, release: Release) -> RangeInclusive<i16> {
 }
 
 #[test]
-fn every_pair_of_releases_talks_in_the_highest_version_that_the_table_gives_both() {
+fn all_release_pairs_negotiate_their_highest_common_version() {
     for local in Release::ALL {
         for remote in Release::ALL {
             for api in Api::all().filter(|api| api.name() != "UnregisterController") {
@@ -76,7 +79,10 @@ fn every_pair_of_releases_talks_in_the_highest_version_that_the_table_gives_both
                     assert_eq!(version_between(api, &local.rules(), &remote.rules()), None);
                     continue;
                 }
-                let (a, b) = (in_the_table(api, local), in_the_table(api, remote));
+                let (a, b) = (
+                    released_versions(api, local),
+                    released_versions(api, remote),
+                );
                 let highest = *a.end().min(b.end());
                 assert!(a.contains(&highest) && b.contains(&highest));
                 let version = version_between(api, &local.rules(), &remote.rules());

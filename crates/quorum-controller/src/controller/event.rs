@@ -6,12 +6,10 @@ use crate::request::{ControllerRequest, RequestId};
 /// An event in the queue of the controller.
 #[derive(Clone, Debug)]
 pub(super) enum ControllerEvent {
-    /// An event from raft.
     Raft(Event),
     /// The first write of an epoch.
     CompleteActivation,
     Request(RequestId, ControllerRequest),
-    /// A periodic task.
     Task(PeriodicTask),
 }
 
@@ -20,18 +18,18 @@ pub(super) enum ControllerEvent {
 pub enum EventKind {
     HandleCommit,
     HandleLoadSnapshot,
-    /// The zero checkpoint.
+    /// Raft delivered the zero checkpoint, which holds bootstrap records.
     HandleLoadBootstrap,
     /// Raft reported another leader or epoch.
     HandleLeaderChange,
     /// The first write of an epoch.
     CompleteActivation,
     Request(RequestId),
-    /// A periodic task.
     Task(PeriodicTask),
 }
 
 impl ControllerEvent {
+    /// `None` for `BeginShutdown`, which is never queued.
     pub(super) fn kind(&self) -> Option<EventKind> {
         Some(match self {
             ControllerEvent::Raft(Event::Commit(_)) => EventKind::HandleCommit,

@@ -17,12 +17,9 @@ use crate::heartbeats::Heartbeats;
 use crate::request::RequestError;
 use crate::sessions::BrokerIdAndEpoch;
 
-const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch {
-    offset: 0,
-    epoch: 0,
-};
+const ZERO_CHECKPOINT: OffsetAndEpoch = OffsetAndEpoch::new(0, 0);
 
-/// The inner error is a fault that Kafka counts, and after which an active controller renounces.
+/// The inner error is a non-fatal fault, after which an active controller renounces leadership.
 pub(super) type CommitOutcome = Result<Result<(), String>, FatalFault>;
 
 impl Controller {
@@ -47,8 +44,8 @@ impl Controller {
     pub(super) fn commit_batches(&mut self, now: Time, batches: &[Batch]) -> CommitOutcome {
         let active = self.is_active();
         for batch in batches {
-            if let Err(counted) = self.commit_batch(now, batch, active)? {
-                return Ok(Err(counted));
+            if let Err(fault) = self.commit_batch(now, batch, active)? {
+                return Ok(Err(fault));
             }
         }
         Ok(Ok(()))
@@ -96,10 +93,10 @@ impl Controller {
             return Ok(Err(error.to_string()));
         }
         if active {
-            let done = self
+            let completed = self
                 .deferred
                 .complete_up_to(self.offsets.last_stable_offset());
-            for (request, answer) in done.into_iter().flatten() {
+            for (request, answer) in completed.into_iter().flatten() {
                 self.reply(request, answer);
             }
         }
@@ -116,7 +113,7 @@ impl Controller {
         if is_bootstrap {
             return self.load_bootstrap(reader);
         }
-        self.refuse_while_active(reader)?;
+        self.ensure_standby(reader)?;
         self.load_through_cache(now, reader)
     }
 
@@ -158,7 +155,7 @@ impl Controller {
 
     /// Uses the zero checkpoint as the source of bootstrap records. It replays no records and changes no offsets.
     pub(super) fn load_bootstrap(&mut self, reader: &SnapshotReader) -> Result<(), FatalFault> {
-        self.refuse_while_active(reader)?;
+        self.ensure_standby(reader)?;
         let failed = |reason| FatalFault::Checkpoint {
             snapshot: reader.snapshot_id,
             reason,
@@ -180,13 +177,13 @@ impl Controller {
                 "both the zero checkpoint and {path} hold bootstrap records; those of the zero \
                  checkpoint are used, although formatting never leaves both"
             );
-            self.warn(text);
+            self.warnings.push(text);
         }
         self.bootstrap = found;
         Ok(())
     }
 
-    fn refuse_while_active(&self, reader: &SnapshotReader) -> Result<(), FatalFault> {
+    fn ensure_standby(&self, reader: &SnapshotReader) -> Result<(), FatalFault> {
         match self.claim_epoch {
             Some(epoch) => Err(FatalFault::CheckpointWhileActive {
                 snapshot: reader.snapshot_id,
@@ -202,8 +199,8 @@ impl Controller {
         new_leader: LeaderAndEpoch,
         raft: &mut impl RaftClient,
     ) -> Result<(), FatalFault> {
-        let leads = new_leader.is_leader(self.config.node_id);
-        match (self.is_active(), leads) {
+        let is_leader = new_leader.is_leader(self.config.node_id);
+        match (self.is_active(), is_leader) {
             (true, true) => {
                 self.claim_epoch = Some(new_leader.epoch);
                 Ok(())
@@ -223,7 +220,7 @@ impl Controller {
         self.offsets
             .activate(next_write_offset)
             .map_err(FatalFault::Claim)?;
-        self.begin_heartbeats(now);
+        self.init_heartbeats(now);
         // The queue refuses the event only if the node is shutting down. Then the activation is not needed.
         let _ = match self.rules.safeguards.activation_is_first {
             Safeguard::Present => self.queue.prepend(now, ControllerEvent::CompleteActivation),
@@ -261,15 +258,15 @@ impl Controller {
         Ok(())
     }
 
-    fn begin_heartbeats(&mut self, now: Time) {
+    fn init_heartbeats(&mut self, now: Time) {
         let mut heartbeats = Heartbeats::new(&self.rules.replication, self.config.session_timeout);
         for (id, _) in self.offsets.state().registration_offsets.in_order() {
-            if let Some(known) = self.image().cluster().broker(*id) {
+            if let Some(registration) = self.image().cluster().broker(*id) {
                 let broker = BrokerIdAndEpoch {
                     id: *id,
-                    epoch: known.broker_epoch,
+                    epoch: registration.broker_epoch,
                 };
-                heartbeats.begin(now, broker, known.fenced);
+                heartbeats.add_existing(now, broker, registration.fenced);
             }
         }
         self.heartbeats = Some(heartbeats);

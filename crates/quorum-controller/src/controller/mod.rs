@@ -59,6 +59,7 @@ pub struct Controller {
     rng: ControllerRng,
     balance_schedule: TaskSchedule,
     unclean_schedule: TaskSchedule,
+    /// Writes that await their commit, each with its reply; `None` for an internal write.
     deferred: DeferredEvents<Option<(RequestId, RequestResult)>>,
     claim_epoch: Option<i32>,
     /// Whether this process has replayed any metadata record, committed or not. It never becomes false again: see
@@ -67,10 +68,10 @@ pub struct Controller {
     replies: VecDeque<Reply>,
     activations: Vec<Activation>,
     faults: Vec<CountedFault>,
-    survived: Vec<FatalFault>,
+    survived_faults: Vec<FatalFault>,
     warnings: Vec<String>,
     next_request: u64,
-    ended: bool,
+    halted: bool,
     cache: ReplayCache,
 }
 
@@ -106,24 +107,24 @@ impl Controller {
             replies: VecDeque::new(),
             activations: Vec::new(),
             faults: Vec::new(),
-            survived: Vec::new(),
+            survived_faults: Vec::new(),
             warnings: Vec::new(),
             next_request: 0,
-            ended: false,
+            halted: false,
             cache: ReplayCache::default(),
             config,
             rules,
         }
     }
 
-    /// The same controller with other random numbers.
+    /// Replaces the random number generator.
     #[must_use]
     pub fn with_rng(mut self, rng: ControllerRng) -> Self {
         self.rng = rng;
         self
     }
 
-    /// The random numbers, so that the caller can read the draws.
+    /// The random number generator, from which a caller can read the log of draws.
     pub fn rng_mut(&mut self) -> &mut ControllerRng {
         &mut self.rng
     }
@@ -146,8 +147,8 @@ impl Controller {
     ///
     /// # Errors
     ///
-    /// Fails for a heartbeat if this controller does not record the times of heartbeats. The request is then not
-    /// added to the queue.
+    /// Returns `NotController` for a heartbeat on a standby, in releases that track heartbeats on arrival. The request
+    /// is then not queued.
     pub fn handle_request(
         &mut self,
         now: Time,
@@ -162,7 +163,7 @@ impl Controller {
         }
         let id = RequestId(self.next_request);
         self.next_request += 1;
-        self.note_heartbeat(now, &request);
+        self.track_heartbeat(now, &request);
         if let Err(Rejected(_)) = self
             .queue
             .append(now, ControllerEvent::Request(id, request))
@@ -173,7 +174,7 @@ impl Controller {
     }
 
     /// The time of a heartbeat counts from its arrival, even if the controller's thread handles it later.
-    fn note_heartbeat(&mut self, now: Time, request: &ControllerRequest) {
+    fn track_heartbeat(&mut self, now: Time, request: &ControllerRequest) {
         if let (Some(heartbeats), ControllerRequest::BrokerHeartbeat(heartbeat)) =
             (&mut self.heartbeats, request)
         {
@@ -181,13 +182,13 @@ impl Controller {
                 id: heartbeat.broker_id,
                 epoch: heartbeat.broker_epoch,
             };
-            heartbeats.note(now, broker);
+            heartbeats.update_contact_time(now, broker);
         }
     }
 
     /// The time at which `poll_event` can run the next event.
     pub fn next_event_at(&self) -> Option<Time> {
-        if self.ended {
+        if self.halted {
             None
         } else {
             self.queue.next_at()
@@ -200,7 +201,7 @@ impl Controller {
         now: Time,
         raft: &mut impl RaftClient,
     ) -> Result<Option<EventKind>, FatalFault> {
-        if self.ended {
+        if self.halted {
             return Ok(None);
         }
         let Some(event) = self.queue.pop(now) else {
@@ -211,7 +212,7 @@ impl Controller {
             (Ok(()), _) => Ok(kind),
             (Err(fault), FaultPolicy::EndsProcess) => {
                 tracing::error!("meets a fatal fault: {fault}");
-                self.ended = true;
+                self.halted = true;
                 Err(fault)
             }
             (Err(fault), FaultPolicy::Logged) => {
@@ -224,15 +225,15 @@ impl Controller {
     /// Continues after a fatal fault. Kafka's thread does this if the fault handler does not end the process.
     fn survive_fault(&mut self, fault: FatalFault, raft: &mut impl RaftClient) {
         tracing::error!("outlives a fatal fault: {fault}");
-        self.survived.push(fault);
+        self.survived_faults.push(fault);
         if self.is_active()
             && let Err(fault) = self.renounce(raft)
         {
-            self.survived.push(fault);
+            self.survived_faults.push(fault);
         }
     }
 
-    /// The next answer.
+    /// Takes the next reply, if one is ready.
     pub fn poll_reply(&mut self) -> Option<Reply> {
         self.replies.pop_front()
     }
@@ -248,7 +249,7 @@ impl Controller {
 
     /// Fatal faults that did not end the process: see [`ControllerConfig::fatal_faults`].
     pub fn survived_faults(&self) -> &[FatalFault] {
-        &self.survived
+        &self.survived_faults
     }
 
     /// Warnings for an operator.
@@ -296,9 +297,8 @@ impl Controller {
         self.view().metadata_version()
     }
 
-    /// The input of the control managers, in addition to a request: the state, and the data that only the active
-    /// controller has.
-    fn parts(&mut self) -> Result<(View<'_>, ActiveState<'_>), WriteFailure> {
+    /// Borrows the view and the mutable leader state together. Fails on a standby.
+    fn active_state(&mut self) -> Result<(View<'_>, ActiveState<'_>), WriteFailure> {
         let Some(heartbeats) = &mut self.heartbeats else {
             let text = "the active controller keeps no heartbeats".to_owned();
             return Err(WriteFailure::Unexpected(text));
@@ -357,9 +357,9 @@ impl Controller {
                 features.metadata_version().is_none()
             }
         };
-        let counts = self.offsets.transaction_start_offset().is_some()
+        let counts_open_transaction = self.offsets.transaction_start_offset().is_some()
             && mutant!(self.rules, OpenBootstrapCounts);
-        if empty && !counts {
+        if empty && !counts_open_transaction {
             LogContent::Empty
         } else {
             LogContent::NotEmpty
@@ -410,9 +410,5 @@ impl Controller {
             event: event.to_owned(),
             text,
         });
-    }
-
-    fn warn(&mut self, text: String) {
-        self.warnings.push(text);
     }
 }

@@ -16,9 +16,9 @@ use crate::result::{ControllerResult, MoreWork, WriteFailure};
 use crate::{broker_control, election};
 
 /// Delay before the next run of a task that has more to do.
-const SOON: Time = Time::from_millis(10);
+const IMMEDIATE_DELAY: Time = Time::from_millis(10);
 /// Delay before the next run of a task that failed.
-const AFTER_FAILURE: Time = Time::from_millis(300_000);
+const FAILURE_DELAY: Time = Time::from_millis(300_000);
 
 impl Controller {
     fn schedule(&mut self, task: PeriodicTask, deadline: Time) {
@@ -64,9 +64,9 @@ impl Controller {
         match self.rules.controller.periodic_tasks {
             PeriodicTasks::TaskManager => {
                 let delay = match &outcome {
-                    Ok((_, MoreWork::Maybe)) => Some(SOON),
+                    Ok((_, MoreWork::Maybe)) => Some(IMMEDIATE_DELAY),
                     Ok((_, MoreWork::No)) => task.period(&self.config),
-                    Err(_) => Some(AFTER_FAILURE),
+                    Err(_) => Some(FAILURE_DELAY),
                 };
                 if let Some(delay) = delay {
                     self.schedule(task, now + delay);
@@ -108,7 +108,7 @@ impl Controller {
                 Ok((vec![record], MoreWork::No))
             }
             PeriodicTask::MaybeFenceStaleBroker => {
-                let (view, active) = self.parts()?;
+                let (view, active) = self.active_state()?;
                 broker_control::fence_one_stale_broker(view, active.heartbeats, now)
             }
             PeriodicTask::ElectPreferred => election::balance_leaders(self.view()),
@@ -122,7 +122,7 @@ impl Controller {
         let task = PeriodicTask::WriteNoOpRecord;
         if let Some(interval) = self.config.max_idle_interval
             && !self.queue.is_scheduled(task)
-            && self.version_has_no_op()
+            && self.view().supports(Capability::NoOpRecord)
         {
             self.schedule(task, now + interval);
         }
@@ -138,7 +138,7 @@ impl Controller {
                 let heartbeats = self
                     .heartbeats
                     .as_ref()
-                    .filter(|_| task.is_wanted(&self.config));
+                    .filter(|_| task.is_enabled(&self.config));
                 let next = heartbeats.and_then(Heartbeats::next_expiry);
                 match next {
                     Some(deadline) => self.schedule(task, deadline.max(now)),
@@ -154,7 +154,7 @@ impl Controller {
             PeriodicTasks::TaskManager => {}
             PeriodicTasks::DeferredEvents => {
                 let delay = |schedule, interval| match schedule {
-                    TaskSchedule::Immediately => SOON,
+                    TaskSchedule::Immediately => IMMEDIATE_DELAY,
                     TaskSchedule::Deferred | TaskSchedule::Scheduled => interval,
                 };
                 if let Some(interval) = PeriodicTask::ElectPreferred.period(&self.config)
@@ -168,7 +168,7 @@ impl Controller {
                 if let Some(interval) = PeriodicTask::ElectUnclean.period(&self.config)
                     && self.rules.replication.unclean_elections == UncleanElections::Configurable
                     && self.unclean_schedule != TaskSchedule::Scheduled
-                    && self.offsets.state().in_sync.some_are_without_leader()
+                    && self.offsets.state().in_sync.has_leaderless_partitions()
                 {
                     let delay = delay(self.unclean_schedule, interval);
                     self.schedule(PeriodicTask::ElectUnclean, now + delay);
@@ -179,12 +179,12 @@ impl Controller {
     }
 
     /// In 3.9, the active controller starts or stops writing `NoOpRecord`s when the metadata.version changes.
-    pub(super) fn after_own_record(&mut self, now: Time, record: &VersionedRecord) {
+    pub(super) fn update_no_op_schedule(&mut self, now: Time, record: &VersionedRecord) {
         match (self.rules.controller.periodic_tasks, &record.record) {
             (PeriodicTasks::DeferredEvents, MetadataRecord::FeatureLevel(feature))
                 if feature.name == METADATA_VERSION =>
             {
-                if self.version_has_no_op() {
+                if self.view().supports(Capability::NoOpRecord) {
                     self.schedule_no_op(now);
                 } else {
                     self.queue.cancel(PeriodicTask::WriteNoOpRecord);
@@ -192,9 +192,5 @@ impl Controller {
             }
             _ => {}
         }
-    }
-
-    fn version_has_no_op(&self) -> bool {
-        self.view().can(Capability::NoOpRecord)
     }
 }

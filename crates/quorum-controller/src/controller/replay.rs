@@ -46,14 +46,14 @@ impl Controller {
             MetadataRecord::ClearElr(cleared)
                 if safeguards.cleared_elr_leaves_index.is_present() =>
             {
-                self.offsets
-                    .state_mut()
-                    .forget_eligible(&cleared.topic_name);
+                self.offsets.state_mut().unindex_elrs(&cleared.topic_name);
             }
             MetadataRecord::RemoveTopic(removed)
                 if safeguards.deleted_partition_leaves_index.is_present() =>
             {
-                self.offsets.state_mut().forget_directories(removed);
+                self.offsets
+                    .state_mut()
+                    .unindex_empty_isr_partitions(removed);
             }
             _ => {}
         }
@@ -66,16 +66,16 @@ impl Controller {
         self.image().cluster().broker(NodeId(broker)).is_some()
     }
 
-    /// Updates the active controller's knowledge of brokers from its own records.
+    /// Keeps the heartbeat state in line with broker registration records. Does nothing on a standby.
     fn update_heartbeats(&mut self, now: Time, record: &MetadataRecord, was_registered: bool) {
         let Some(mut heartbeats) = self.heartbeats.take() else {
             return;
         };
-        let fencing = |id: i32| {
-            let known = self.image().cluster().broker(NodeId(id));
-            known.is_none_or(|known| known.fenced)
+        let is_fenced = |id: i32| {
+            let broker = self.image().cluster().broker(NodeId(id));
+            broker.is_none_or(|broker| broker.fenced)
         };
-        let mut register = |id: i32| heartbeats.register(now, NodeId(id), fencing(id));
+        let mut register = |id: i32| heartbeats.register(now, NodeId(id), is_fenced(id));
         match record {
             MetadataRecord::RegisterBroker(record) => {
                 let id = NodeId(record.broker_id);

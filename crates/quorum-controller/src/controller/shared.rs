@@ -1,4 +1,4 @@
-//! Standby controllers that replay the same shared files share the resulting state.
+//! Caches replay results, so that standby controllers that read identical files share the resulting state.
 
 use std::sync::Arc;
 
@@ -38,10 +38,10 @@ impl Controller {
     ) -> CommitOutcome {
         while let Some((count, bytes)) = self.cache.shared_prefix(batches) {
             let (shared, rest) = batches.split_at(count);
-            if let Err(counted) = self.cached(&bytes, (), |controller| {
+            if let Err(fault) = self.cached(&bytes, (), |controller| {
                 controller.commit_batches(now, shared)
             })? {
-                return Ok(Err(counted));
+                return Ok(Err(fault));
             }
             batches = rest;
         }
@@ -64,7 +64,7 @@ impl Controller {
             &reader.bytes,
             (reader.snapshot_id, reader.file.clone()),
             |controller| {
-                match files.and_then(|files| controller.clone().with_decoded(now, reader, &files)) {
+                match files.and_then(|files| controller.clone().bulk_load(now, reader, &files)) {
                     Some(loaded) => *controller = loaded,
                     None => controller.replay_snapshot(now, reader)?,
                 }
@@ -73,8 +73,9 @@ impl Controller {
         )
     }
 
-    /// A new controller after [`Self::replay_snapshot`], if that has no fault.
-    fn with_decoded(
+    /// A faster [`Self::replay_snapshot`] for a new controller. `None` means that the caller must fall back to a
+    /// replay.
+    fn bulk_load(
         mut self,
         now: Time,
         reader: &SnapshotReader,
@@ -83,7 +84,9 @@ impl Controller {
         let decoded = DecodedCheckpoint::of(files, &reader.bytes)?;
         let hash = self.rules.replication.partition_hash;
         // Only the tables with partitions as keys differ between releases.
-        let common = files.cached(&reader.bytes, (), || ControlState::of_bulk(&decoded));
+        let common = files.cached(&reader.bytes, (), || {
+            ControlState::from_topics_and_acls(&decoded)
+        });
         let state = files.cached(&reader.bytes, hash, || {
             common.with_partition_tables(&decoded, hash)
         });
@@ -196,7 +199,7 @@ mod tests {
     }
 
     #[test]
-    fn a_decoded_checkpoint_gives_the_tables_of_a_replay_in_the_same_order() {
+    fn bulk_load_matches_replay_including_table_order() {
         let (reader, mut files) = (checkpoint(), SharedFiles::default());
         files.insert(&reader.bytes);
         for release in [Release::V3_9_2, Release::V4_4_0] {
@@ -206,25 +209,25 @@ mod tests {
             let mut replayed = Controller::new(config, rules, bootstrap);
             let decoded = replayed
                 .clone()
-                .with_decoded(Time::ZERO, &reader, &files)
+                .bulk_load(Time::ZERO, &reader, &files)
                 .unwrap();
             replayed.replay_snapshot(Time::ZERO, &reader).unwrap();
             let [found, expected] = [&decoded, &replayed].map(|controller| {
                 let state = controller.offsets.state();
-                let of_broker = |id| {
+                let broker_indexes = |id| {
                     (
-                        state.in_sync.of(id),
+                        state.in_sync.partitions(id),
                         state.in_sync.leads(id),
-                        state.eligible.of(id),
+                        state.eligible.partitions(id),
                         state.in_directory(directory(id)),
                     )
                 };
                 (
                     &state.image,
                     &state.acls,
-                    &state.ambiguous_names,
+                    &state.colliding_names,
                     state.imbalanced.in_order(),
-                    [-1, 1, 2, 3, 4, 5].map(of_broker),
+                    [-1, 1, 2, 3, 4, 5].map(broker_indexes),
                 )
             });
             assert_eq!(found, expected);

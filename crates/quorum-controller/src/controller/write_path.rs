@@ -67,8 +67,8 @@ impl Controller {
             return Err(WriteFailure::NotController.into());
         };
         self.check_pre_migration(event)?;
-        let (result, answer) = self.generate(now, epoch, event, raft)?;
-        let (waits_for, end) = if result.records.is_empty() {
+        let (result, answer) = self.generate_records(now, epoch, event, raft)?;
+        let (awaited_offset, last_offset) = if result.records.is_empty() {
             // The request only read the latest state. Its answer must wait until this state is committed.
             let next = self.offsets.next_write_offset().unwrap_or(0);
             (self.deferred.highest_pending_offset(), next - 1)
@@ -76,9 +76,9 @@ impl Controller {
             let last = self.append_records(now, epoch, &result, raft)?;
             (Some(last), last)
         };
-        self.after_write(now, event, &answer, end);
+        self.after_write(now, event, &answer, last_offset);
         let answer = request_id(event).map(|id| (id, answer));
-        match waits_for.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
+        match awaited_offset.filter(|_| !mutant!(self.rules, AnswerBeforeCommit)) {
             Some(offset) => {
                 self.deferred
                     .add(offset, answer)
@@ -93,13 +93,13 @@ impl Controller {
         Ok(())
     }
 
-    /// Updates after a write that ends at this offset.
+    /// Schedules the follow-up work of a write.
     fn after_write(
         &mut self,
         now: Time,
         event: &ControllerEvent,
         answer: &RequestResult,
-        end: i64,
+        last_offset: i64,
     ) {
         if let ControllerEvent::CompleteActivation = event {
             self.start_periodic_tasks(now);
@@ -111,7 +111,7 @@ impl Controller {
             && reply.in_controlled_shutdown
             && let Some(heartbeats) = &mut self.heartbeats
         {
-            heartbeats.begin_controlled_shutdown(heartbeat.broker_id, end);
+            heartbeats.begin_controlled_shutdown(heartbeat.broker_id, last_offset);
         }
         self.schedule_elections(now);
     }
@@ -119,7 +119,7 @@ impl Controller {
     /// Before the data of `ZooKeeper` has arrived, 3.9 accepts only a few requests (`RUNS_IN_PREMIGRATION` in
     /// `3.9:…/QuorumController.java`).
     fn check_pre_migration(&self, event: &ControllerEvent) -> Result<(), WriteFailure> {
-        let is_served = match event {
+        let is_allowed = match event {
             ControllerEvent::CompleteActivation | ControllerEvent::Raft(_) => true,
             ControllerEvent::Task(task) => *task == PeriodicTask::WriteNoOpRecord,
             ControllerEvent::Request(_, request) => matches!(
@@ -132,7 +132,7 @@ impl Controller {
         };
         match self.rules.controller.zk_migration {
             ZkMigration::Supported
-                if !is_served && self.image().features().zk_migration_state() == PRE_MIGRATION =>
+                if !is_allowed && self.image().features().zk_migration_state() == PRE_MIGRATION =>
             {
                 Err(WriteFailure::NotController)
             }
@@ -140,7 +140,7 @@ impl Controller {
         }
     }
 
-    fn generate(
+    fn generate_records(
         &mut self,
         now: Time,
         epoch: i32,
@@ -170,14 +170,14 @@ impl Controller {
             }
             ControllerEvent::Task(task) => self.run_task(now, *task)?,
             ControllerEvent::Request(_, request) => {
-                return Ok(self.serve(now, epoch, request, raft)?);
+                return Ok(self.dispatch_request(now, epoch, request, raft)?);
             }
             ControllerEvent::Raft(_) => ControllerResult::atomic(Vec::new()),
         };
         Ok((result, Ok(ControllerResponse::Done)))
     }
 
-    fn serve(
+    fn dispatch_request(
         &mut self,
         now: Time,
         epoch: i32,
@@ -186,7 +186,7 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let view = self.view();
         let done = |result| (result, ControllerResponse::Done);
-        Ok(answered(match request {
+        Ok(with_ok_response(match request {
             ControllerRequest::RegisterController(registration) => {
                 done(cluster_control::register_controller(view, registration)?)
             }
@@ -207,7 +207,7 @@ impl Controller {
             }
             ControllerRequest::CreateConfiguredTopics(body) => self.create_topics(body)?,
             ControllerRequest::CreatePartitions(body) => {
-                let (view, active) = self.parts()?;
+                let (view, active) = self.active_state()?;
                 partition_control::create_partitions(view, active.heartbeats, active.rng, body)?
             }
             ControllerRequest::DeleteTopics(names) => {
@@ -256,8 +256,8 @@ impl Controller {
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
         let next_offset = self.offsets.next_write_offset();
         let kraft_version = raft.kraft_version();
-        let (view, active) = self.parts()?;
-        let done = broker_control::register_broker(
+        let (view, active) = self.active_state()?;
+        let outcome = broker_control::register_broker(
             view,
             active.heartbeats,
             now,
@@ -266,7 +266,7 @@ impl Controller {
             next_offset,
         )?;
         self.reschedule_fencing(now);
-        Ok(answered(done))
+        Ok(with_ok_response(outcome))
     }
 
     fn process_heartbeat(
@@ -274,17 +274,17 @@ impl Controller {
         now: Time,
         heartbeat: &BrokerHeartbeat,
     ) -> Result<(ControllerResult, RequestResult), WriteFailure> {
-        let (view, active) = self.parts()?;
-        let done = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
+        let (view, active) = self.active_state()?;
+        let outcome = broker_control::process_heartbeat(view, active.heartbeats, now, heartbeat)?;
         self.reschedule_fencing(now);
-        Ok(answered(done))
+        Ok(with_ok_response(outcome))
     }
 
     fn create_topics(
         &mut self,
         request: &CreateTopics,
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-        let (view, active) = self.parts()?;
+        let (view, active) = self.active_state()?;
         topic_control::create_topics(view, active.heartbeats, active.rng, request)
     }
 
@@ -292,7 +292,7 @@ impl Controller {
         &mut self,
         acls: &[AclBinding],
     ) -> Result<(ControllerResult, ControllerResponse), WriteFailure> {
-        let (view, active) = self.parts()?;
+        let (view, active) = self.active_state()?;
         let (result, response) = acl_control::create_acls(view, &mut active.rng.ids, acls)?;
         // The replay then inserts each id again, which can grow the table and so change the order of deletions.
         if AdminRules::of(self.rules.release).inserts_before_replay {
@@ -335,8 +335,8 @@ impl Controller {
         // As in Kafka, if the number of records is a multiple of the limit, the last append is empty, and raft
         // refuses it (`appendRecords`, 3.9 to 4.4).
         let mut rest = records.as_slice();
-        let is_fixed = self.rules.safeguards.last_append_has_records.is_present();
-        while rest.len() > limit || (rest.len() == limit && !is_fixed) {
+        let skips_empty_append = self.rules.safeguards.last_append_has_records.is_present();
+        while rest.len() > limit || (rest.len() == limit && !skips_empty_append) {
             self.append_batch(now, epoch, &rest[..limit], raft)?;
             rest = &rest[limit..];
         }
@@ -352,10 +352,15 @@ impl Controller {
         records: &[VersionedRecord],
         raft: &mut impl RaftClient,
     ) -> Result<i64, WriteError> {
-        // A controller that predicts its offsets replays before it appends, so even a failed append counts (KAFKA-20839).
-        let predicts = !self.rules.safeguards.offsets_come_from_raft.is_present();
-        self.has_ever_replayed |= predicts;
-        let appended = match self.offsets.next_write_offset().filter(|_| predicts) {
+        // A controller that predicts its offsets replays before it appends, so even a failed append sets
+        // `has_ever_replayed` (KAFKA-20839).
+        let predicts_offsets = !self.rules.safeguards.offsets_come_from_raft.is_present();
+        self.has_ever_replayed |= predicts_offsets;
+        let appended = match self
+            .offsets
+            .next_write_offset()
+            .filter(|_| predicts_offsets)
+        {
             Some(base_offset) => raft.prepare_append_at(now, epoch, base_offset, records),
             None => raft.prepare_append(now, epoch, records),
         };
@@ -371,7 +376,7 @@ impl Controller {
                     base_offset,
                     reason,
                 })?;
-            self.after_own_record(now, record);
+            self.update_no_op_schedule(now, record);
         }
         raft.schedule_prepared_append(now).map_err(append_failure)?;
         self.offsets
@@ -416,7 +421,7 @@ impl Controller {
     }
 }
 
-fn answered(
+fn with_ok_response(
     (result, response): (ControllerResult, ControllerResponse),
 ) -> (ControllerResult, RequestResult) {
     (result, Ok(response))

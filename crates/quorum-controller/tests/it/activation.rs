@@ -1,24 +1,17 @@
 //! Tests the records and messages of an activation, for each rule and release.
 
-use crate::support::{FakeRaft, PATH, TestEnv, config};
-use image::feature_record;
+use crate::support::{
+    FakeRaft, PATH, TRANSACTION, TestEnv, activation_error, config, elr, version,
+};
 use listener::Event;
 use quorum_controller::{
-    ActivationRefusal, ControllerConfig, FatalFault, LogContent, Shape, ZkMigrationConfig,
+    ActivationRefusal, ControllerConfig, LogContent, Shape, ZkMigrationConfig,
 };
 use records::metadata::{
     BeginTransactionRecord, MetadataRecord, NoOpRecord, UserScramCredentialRecord, VersionedRecord,
     ZkMigrationStateRecord,
 };
 use releases::{Release, Rules};
-
-fn version(level: i16) -> VersionedRecord {
-    feature_record("metadata.version", level)
-}
-
-fn elr() -> VersionedRecord {
-    feature_record("eligible.leader.replicas.version", 1)
-}
 
 fn begin() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())
@@ -29,19 +22,6 @@ fn activated(release: Release, records: Vec<VersionedRecord>) -> TestEnv {
     env.lead(1).unwrap();
     env
 }
-
-fn refused(env: &mut TestEnv) -> ActivationRefusal {
-    match env.lead(1).unwrap_err() {
-        FatalFault::Activation(refusal) => refusal,
-        other => panic!("{other}"),
-    }
-}
-
-const TRANSACTION: [&str; 3] = [
-    "BeginTransactionRecord",
-    "FeatureLevelRecord",
-    "EndTransactionRecord",
-];
 
 #[test]
 fn an_empty_log_gets_the_bootstrap_records_in_a_transaction() {
@@ -131,7 +111,7 @@ fn eligible_leader_replicas_bring_a_cluster_wide_config_from_4_0_on() {
 }
 
 #[test]
-fn a_log_with_content_gets_nothing() {
+fn a_non_empty_log_is_not_bootstrapped() {
     for release in [Release::V4_0_2, Release::V4_1_2, Release::V4_4_0] {
         let mut env = TestEnv::new(release, vec![version(21)]);
         env.raft.replicate(1, &[version(21)]);
@@ -192,7 +172,7 @@ fn a_partial_bootstrap_transaction_without_a_version_starts_again_from_4_1_on() 
     // 3.9 assumes its oldest version, which has no transactions.
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
     env.raft.replicate(1, &[begin()]);
-    let text = refused(&mut env).to_string();
+    let text = activation_error(&mut env).to_string();
     assert!(
         text.contains("began at offset 0") && text.contains("3.0-IV1"),
         "{text}"
@@ -232,7 +212,7 @@ fn interrupted(rules: &Rules, level: i16) -> TestEnv {
 
 #[test]
 fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
-    for (release, level, before) in [
+    for (release, level, assumed_level) in [
         (Release::V3_9_2, 21, Some(1)),
         (Release::V4_0_2, 25, Some(25)),
     ] {
@@ -241,7 +221,7 @@ fn kafka_20839_an_interrupted_first_activation_is_never_repeated() {
         assert_eq!(env.controller.image().features().metadata_version(), None);
         assert_eq!(
             env.controller.metadata_version().map(|version| version.0),
-            before
+            assumed_level
         );
         let fixed = interrupted(&release.rules().without("KAFKA-20839").unwrap(), level);
         assert_eq!(
@@ -262,25 +242,34 @@ fn the_migration_from_zookeeper_in_3_9() {
         ..config()
     };
     let rules = Release::V3_9_2.rules();
-    let with = |level: i16| TestEnv::with(&rules, config.clone(), vec![version(level)]);
-    let mut env = with(21);
+    let env_at = |level: i16| TestEnv::with(&rules, config.clone(), vec![version(level)]);
+    let mut env = env_at(21);
     env.lead(1).unwrap();
     assert_eq!(env.controller.image().features().zk_migration_state(), 1);
     assert!(env.message().contains("pre-migration mode"));
     assert!(
-        matches!(refused(&mut with(12)), ActivationRefusal::ZkMigration(_)),
+        matches!(
+            activation_error(&mut env_at(12)),
+            ActivationRefusal::ZkMigration(_)
+        ),
         "no transactions"
     );
-    let mut env = with(21);
+    let mut env = env_at(21);
     env.raft.replicate(1, &[version(21)]);
     assert!(
-        matches!(refused(&mut env), ActivationRefusal::ZkMigration(_)),
+        matches!(
+            activation_error(&mut env),
+            ActivationRefusal::ZkMigration(_)
+        ),
         "created without ZooKeeper"
     );
-    let mut env = with(21);
+    let mut env = env_at(21);
     env.raft.replicate(1, &[version(7)]);
     assert!(
-        matches!(refused(&mut env), ActivationRefusal::ZkMigration(_)),
+        matches!(
+            activation_error(&mut env),
+            ActivationRefusal::ZkMigration(_)
+        ),
         "too old"
     );
     let state = |zk_migration_state| {
@@ -292,7 +281,7 @@ fn the_migration_from_zookeeper_in_3_9() {
             },
         )
     };
-    let mut env = with(21);
+    let mut env = env_at(21);
     env.raft.replicate(1, &[version(21), state(2)]);
     env.lead(2).unwrap();
     assert_eq!(env.raft.names().len(), 2, "stays in migration");
@@ -350,8 +339,8 @@ fn many_bootstrap_records_are_split_in_a_transaction_and_refused_without() {
         .map(raft_log::batch::Batch::count)
         .collect();
     assert_eq!(sizes, [1, 4, 4, 2]);
-    // There are too many records for one append, but they must not be split. This counts as a fault, not as a failed
-    // decision, and the controller renounces.
+    // Without transactions, the records must fit into one append. Exceeding the limit is a non-fatal fault, and the
+    // controller renounces leadership.
     let mut env = TestEnv::with(&rules, config.clone(), records(12));
     env.lead(1).unwrap();
     assert_eq!(env.raft.resigned, [1]);

@@ -1,6 +1,5 @@
-//! Tests what Kafka's server does before it calls the controller, which no schedule can compare.
+//! Tests the validation in Kafka's `ControllerApis`, which the differential tests against the Java controller bypass.
 
-use image::feature_record;
 use quorum_controller::request::{
     AlterConfigs, ConfigChange, ConfigOperation, CreatePartitions, Execution, NewPartitions,
     ResourceKind,
@@ -8,16 +7,11 @@ use quorum_controller::request::{
 use quorum_controller::{ConfigResource, ControllerRequest, ErrorCode, NewTopic};
 use releases::Release;
 
-use crate::support::TestEnv;
+use crate::support::active;
 
 /// The first error of a request, and the number of its records.
 fn outcome(request: ControllerRequest) -> (Option<ErrorCode>, usize) {
-    let mut env = TestEnv::new(
-        Release::V4_4_0,
-        vec![feature_record("metadata.version", 21)],
-    );
-    env.lead(1).unwrap();
-    env.commit_all().unwrap();
+    let mut env = active(Release::V4_4_0, 21);
     let before = env.raft.records().len();
     env.submit(request);
     env.run().unwrap();

@@ -1,6 +1,8 @@
 //! Tests the source of the bootstrap records, and the refusals, for each release.
 
-use crate::support::{TestEnv, config, legacy, zero_checkpoint};
+use crate::support::{
+    TRANSACTION, TestEnv, activation_error, config, elr, legacy, version, zero_checkpoint,
+};
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
@@ -8,27 +10,6 @@ use quorum_controller::{
 };
 use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
-
-fn version(level: i16) -> VersionedRecord {
-    feature_record("metadata.version", level)
-}
-
-fn elr() -> VersionedRecord {
-    feature_record("eligible.leader.replicas.version", 1)
-}
-
-fn refused(env: &mut TestEnv) -> ActivationRefusal {
-    match env.lead(1).unwrap_err() {
-        FatalFault::Activation(refusal) => refusal,
-        other => panic!("{other}"),
-    }
-}
-
-const TRANSACTION: [&str; 3] = [
-    "BeginTransactionRecord",
-    "FeatureLevelRecord",
-    "EndTransactionRecord",
-];
 
 #[test]
 fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
@@ -42,10 +23,10 @@ fn a_control_only_zero_checkpoint_leaves_the_log_empty() {
 
 #[test]
 fn metadata_in_the_zero_checkpoint_release_by_release() {
-    let other = [version(21), feature_record("transaction.version", 0)];
+    let records = [version(21), feature_record("transaction.version", 0)];
     // Up to 4.2 these records count as committed, so nothing is written.
     let mut env = TestEnv::new(Release::V4_2_1, vec![version(25)]);
-    env.deliver(Event::LoadSnapshot(zero_checkpoint(&other)));
+    env.deliver(Event::LoadSnapshot(zero_checkpoint(&records)));
     env.lead(1).unwrap();
     assert_eq!(env.raft.names(), Vec::<&str>::new());
     assert_eq!(
@@ -54,20 +35,20 @@ fn metadata_in_the_zero_checkpoint_release_by_release() {
     );
     // 4.3 ignores them.
     let mut env = TestEnv::new(Release::V4_3_1, vec![version(25)]);
-    env.deliver(Event::LoadBootstrap(zero_checkpoint(&other)));
+    env.deliver(Event::LoadBootstrap(zero_checkpoint(&records)));
     assert_eq!(env.controller.next_event_at(), None, "closed at once");
     env.lead(1).unwrap();
     assert!(env.message().contains("4.0-IV3"));
-    // In 4.4 they replace the records of the file. The drafts do the same, with a warning.
+    // In 4.4 they replace the records of the file. The KIP-1170 drafts do the same, with a warning.
     for (release, event, warnings) in [
         (
             Release::V4_4_0,
-            Event::LoadBootstrap(zero_checkpoint(&other)),
+            Event::LoadBootstrap(zero_checkpoint(&records)),
             0,
         ),
         (
             Release::Kip1170,
-            Event::LoadSnapshot(zero_checkpoint(&other)),
+            Event::LoadSnapshot(zero_checkpoint(&records)),
             1,
         ),
     ] {
@@ -77,36 +58,24 @@ fn metadata_in_the_zero_checkpoint_release_by_release() {
         assert!(env.message().ends_with(
             "2 bootstrap record(s) at metadata.version 3.9-IV0 from the zero checkpoint, in a metadata transaction"
         ));
-        assert_eq!(
-            env.controller.activations()[0]
-                .source
-                .as_ref()
-                .unwrap()
-                .kind(),
-            "zero-checkpoint"
-        );
+        let source = env.controller.activations()[0].source.as_ref().unwrap();
+        assert_eq!(source.kind(), "zero-checkpoint");
         assert_eq!(env.controller.warnings().len(), warnings, "{release}");
     }
 }
 
 #[test]
-fn the_drafts_keep_the_legacy_file_where_the_zero_checkpoint_has_no_metadata() {
+fn kip_1170_falls_back_to_the_legacy_file() {
     let mut env = TestEnv::new(Release::Kip1170, vec![version(25)]);
     env.deliver(Event::LoadSnapshot(zero_checkpoint(&[])));
     env.lead(1).unwrap();
-    assert_eq!(
-        env.controller.activations()[0]
-            .source
-            .as_ref()
-            .unwrap()
-            .kind(),
-        "legacy-file"
-    );
+    let source = env.controller.activations()[0].source.as_ref().unwrap();
+    assert_eq!(source.kind(), "legacy-file");
     assert_eq!(env.controller.warnings(), [] as [&str; 0]);
 }
 
 #[test]
-fn a_zero_checkpoint_with_metadata_but_no_version_ends_4_4() {
+fn a_zero_checkpoint_without_a_version_is_fatal_in_4_4() {
     let scram = VersionedRecord::new(
         0,
         UserScramCredentialRecord {
@@ -160,7 +129,7 @@ fn levels_are_refused_at_start_or_at_activation() {
     ] {
         let mut env = TestEnv::new(release, vec![version(level)]);
         assert!(
-            matches!(refused(&mut env), ActivationRefusal::Bootstrap(_)),
+            matches!(activation_error(&mut env), ActivationRefusal::Bootstrap(_)),
             "{release}"
         );
         let mut env = TestEnv::new(release, vec![version(level)]);
@@ -170,7 +139,7 @@ fn levels_are_refused_at_start_or_at_activation() {
 }
 
 #[test]
-fn a_known_level_that_is_not_for_production_ends_the_process_at_its_replay() {
+fn an_unstable_level_is_fatal_on_replay() {
     let mut env = TestEnv::new(Release::V4_4_0, vec![version(34)]);
     let fault = env.lead(1).unwrap_err();
     assert!(

@@ -4,7 +4,7 @@ use determinism::Time;
 use image::feature_record;
 use listener::{AppendError, CommittedBatches, Event, LeaderAndEpoch};
 
-use crate::support::{NODE, TestEnv, checkpoint, config};
+use crate::support::{NODE, TestEnv, active, checkpoint, config, version};
 use quorum_controller::{
     ControllerConfig, ControllerRegistration, ControllerRequest, ControllerResponse, Endpoint,
     EventKind, FatalFault, PeriodicTask, RequestError,
@@ -17,17 +17,6 @@ use records::metadata::{
 };
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::Release;
-
-fn version(level: i16) -> VersionedRecord {
-    feature_record("metadata.version", level)
-}
-
-fn active(release: Release, level: i16) -> TestEnv {
-    let mut env = TestEnv::new(release, vec![version(level)]);
-    env.lead(1).unwrap();
-    env.commit_all().unwrap();
-    env
-}
 
 fn registration() -> ControllerRequest {
     ControllerRequest::RegisterController(ControllerRegistration {
@@ -54,9 +43,9 @@ fn activation_runs_before_requests_that_wait_already() {
     env.commit_all().unwrap();
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     let id = env.submit(registration());
-    let ran = env.run().unwrap();
+    let events = env.run().unwrap();
     assert_eq!(
-        ran,
+        events,
         [
             EventKind::HandleLeaderChange,
             EventKind::CompleteActivation,
@@ -88,7 +77,7 @@ fn an_answer_waits_for_the_commit() {
 }
 
 #[test]
-fn a_registration_needs_a_metadata_version_that_knows_it() {
+fn registration_requires_a_supporting_metadata_version() {
     let mut env = active(Release::V4_4_0, 14);
     env.submit(registration());
     env.run().unwrap();
@@ -199,7 +188,7 @@ fn the_stable_offset_stays_before_an_open_transaction() {
 }
 
 #[test]
-fn a_controller_that_wrote_the_end_of_a_transaction_takes_its_committed_half_for_stable() {
+fn a_half_committed_transaction_counts_as_stable_on_its_writer() {
     // `OffsetControlManager` uses the transactions that were replayed, not those that were committed (3.9 to 4.4).
     // Here the end of a transaction is replayed before its first half is committed. If the controller then loses the
     // leadership, half a transaction stays in memory. The next leader writes an abort, which finds no open
@@ -243,7 +232,7 @@ fn renouncing_inside_an_open_transaction_undoes_its_replayed_part() {
     // The controller is active only for a moment, and cannot append the abort any more.
     env.raft.lead(2);
     env.commit_all().unwrap();
-    env.raft.refuse = Some(AppendError::NotLeader { epoch: 2 });
+    env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 2 });
     env.deliver(Event::LeaderChange(env.raft.leader_and_epoch));
     env.run().unwrap();
     assert_eq!(*env.controller.image(), stable);
@@ -260,10 +249,7 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
     env.raft
         .replicate(1, &[version(33), feature_record("group.version", 1)]);
     env.commit_all().unwrap();
-    let id = OffsetAndEpoch {
-        offset: 9,
-        epoch: 4,
-    };
+    let id = OffsetAndEpoch::new(9, 4);
     env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(30)])));
     env.run().unwrap();
     let offsets = env.controller.offsets();
@@ -285,13 +271,7 @@ fn a_snapshot_replaces_everything_and_its_exclusive_end_counts_as_committed() {
 #[test]
 fn a_checkpoint_while_active_ends_the_process() {
     let mut env = active(Release::V4_4_0, 33);
-    let reader = checkpoint(
-        OffsetAndEpoch {
-            offset: 9,
-            epoch: 4,
-        },
-        &[version(30)],
-    );
+    let reader = checkpoint(OffsetAndEpoch::new(9, 4), &[version(30)]);
     env.deliver(Event::LoadSnapshot(reader.clone()));
     assert!(matches!(
         env.run(),
@@ -322,10 +302,7 @@ fn a_replay_error_is_fatal_on_a_standby() {
         "{fault}"
     );
     let mut env = TestEnv::new(Release::V4_0_2, vec![version(25)]);
-    let id = OffsetAndEpoch {
-        offset: 3,
-        epoch: 1,
-    };
+    let id = OffsetAndEpoch::new(3, 1);
     env.deliver(Event::LoadSnapshot(checkpoint(
         id,
         &[version(25), version(33)],
@@ -345,7 +322,7 @@ fn a_replay_error_is_fatal_on_a_standby() {
 }
 
 #[test]
-fn no_op_records_come_every_interval_from_one_after_the_activation() {
+fn no_op_records_are_written_once_per_idle_interval() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
         let interval = Time::from_millis(500);
         let config = ControllerConfig {
@@ -390,7 +367,7 @@ fn release_3_9_writes_no_op_records_only_where_the_version_has_them() {
 #[test]
 fn a_failed_append_is_a_fault_and_a_failover() {
     let mut env = active(Release::V4_4_0, 33);
-    env.raft.refuse = Some(AppendError::TooManyBatches { waiting: 10 });
+    env.raft.next_append_error = Some(AppendError::TooManyBatches { waiting: 10 });
     env.submit(registration());
     env.run().unwrap();
     assert!(matches!(
@@ -403,7 +380,7 @@ fn a_failed_append_is_a_fault_and_a_failover() {
         ([1].as_slice(), false)
     );
     let mut env = active(Release::V4_4_0, 33);
-    env.raft.refuse = Some(AppendError::NotLeader { epoch: 1 });
+    env.raft.next_append_error = Some(AppendError::NotLeader { epoch: 1 });
     env.submit(registration());
     env.run().unwrap();
     assert!(

@@ -1,6 +1,6 @@
 //! Tests the changes of finalized features.
 
-use crate::support::{NODE, TestEnv, config};
+use crate::support::{NODE, TestEnv, active, config};
 use image::feature_record;
 use quorum_controller::request::{Execution, FeatureUpdate, UpgradeType};
 use quorum_controller::{
@@ -10,12 +10,7 @@ use records::NodeId;
 use records::metadata::{BrokerFeature, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
 
-fn active(release: Release, level: i16) -> TestEnv {
-    let mut env = TestEnv::new(release, vec![feature_record("metadata.version", level)]);
-    env.lead(1).unwrap();
-    env.commit_all().unwrap();
-    env
-}
+const UPDATED: Result<ControllerResponse, RequestError> = Ok(ControllerResponse::FeaturesUpdated);
 
 fn update(
     env: &mut TestEnv,
@@ -55,24 +50,15 @@ fn reason(outcome: Result<ControllerResponse, RequestError>) -> String {
 #[test]
 fn an_upgrade_is_written_and_takes_effect() {
     let mut env = active(Release::V4_4_0, 25);
-    assert_eq!(
-        upgrade(&mut env, "metadata.version", 33),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(upgrade(&mut env, "metadata.version", 33), UPDATED);
     assert_eq!(
         env.controller.metadata_version().map(|version| version.0),
         Some(33)
     );
-    assert_eq!(
-        upgrade(&mut env, "group.version", 1),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(upgrade(&mut env, "group.version", 1), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 1);
     let off = [("group.version", 0, UpgradeType::SafeDowngrade)];
-    assert_eq!(
-        update(&mut env, &off, Execution::Apply),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(update(&mut env, &off, Execution::Apply), UPDATED);
     assert_eq!(env.controller.image().features().level("group.version"), 0);
 }
 
@@ -81,10 +67,7 @@ fn a_dry_run_writes_nothing() {
     let mut env = active(Release::V4_4_0, 25);
     let before = env.raft.names().len();
     let updates = [("metadata.version", 33, UpgradeType::Upgrade)];
-    assert_eq!(
-        update(&mut env, &updates, Execution::ValidateOnly),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(update(&mut env, &updates, Execution::ValidateOnly), UPDATED);
     assert_eq!(env.raft.names().len(), before);
 }
 
@@ -132,10 +115,7 @@ fn an_incompatible_broker_blocks_an_upgrade() {
         reason(upgrade(&mut env, "metadata.version", 33))
             .contains("broker 5 supports levels 7 to 25 only")
     );
-    assert_eq!(
-        upgrade(&mut env, "metadata.version", 25),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(upgrade(&mut env, "metadata.version", 25), UPDATED);
 }
 
 #[test]
@@ -155,7 +135,7 @@ fn every_controller_of_the_quorum_has_to_be_registered() {
 }
 
 #[test]
-fn one_refused_feature_stops_all_from_4_0_on() {
+fn one_invalid_update_fails_the_request_since_4_0() {
     let updates = [
         ("metadata.version", 99, UpgradeType::Upgrade),
         ("kraft.version", 1, UpgradeType::Upgrade),
@@ -182,19 +162,13 @@ fn one_refused_feature_stops_all_from_4_0_on() {
 #[test]
 fn kraft_version_goes_through_raft_from_4_1_on() {
     let mut env = active(Release::V4_1_2, 27);
-    assert_eq!(
-        upgrade(&mut env, "kraft.version", 1),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(env.raft.kraft_version, 1);
     assert_eq!(env.raft.names().last(), Some(&"NoOpRecord"));
     let down = [("kraft.version", 0, UpgradeType::SafeDowngrade)];
     assert!(reason(update(&mut env, &down, Execution::Apply)).contains("cannot go down"));
     let mut env = active(Release::V4_0_2, 25);
-    assert_eq!(
-        upgrade(&mut env, "kraft.version", 1),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(upgrade(&mut env, "kraft.version", 1), UPDATED);
     assert_eq!(
         env.raft.kraft_version, 0,
         "4.0 writes a record that changes nothing"
@@ -203,7 +177,7 @@ fn kraft_version_goes_through_raft_from_4_1_on() {
 }
 
 #[test]
-fn dependencies_count_from_4_0_on() {
+fn dependencies_are_checked_since_4_0() {
     let mut env = active(Release::V4_4_0, 22);
     let outcome = upgrade(&mut env, "eligible.leader.replicas.version", 1);
     assert!(reason(outcome).contains("depends on metadata.version level 23"));
@@ -211,8 +185,5 @@ fn dependencies_count_from_4_0_on() {
         ("metadata.version", 33, UpgradeType::Upgrade),
         ("eligible.leader.replicas.version", 1, UpgradeType::Upgrade),
     ];
-    assert_eq!(
-        update(&mut env, &both, Execution::Apply),
-        Ok(ControllerResponse::FeaturesUpdated)
-    );
+    assert_eq!(update(&mut env, &both, Execution::Apply), UPDATED);
 }

@@ -1,5 +1,5 @@
 //! Compares single activations with real Kafka. From the committed bootstrap records, the controller must make the
-//! same records, and report the same facts in its own words.
+//! same records, and log the same facts.
 #![allow(clippy::disallowed_methods, reason = "the tests use real files")]
 
 use std::collections::BTreeMap;
@@ -15,33 +15,33 @@ use releases::Release;
 use serde_json::Value;
 
 /// Records that the activation adds to the bootstrap records.
-const ADDED: [&str; 4] = [
+const ADDED_BY_ACTIVATION: [&str; 4] = [
     "BEGIN_TRANSACTION_RECORD",
     "END_TRANSACTION_RECORD",
     "ZK_MIGRATION_STATE_RECORD",
     "CONFIG_RECORD",
 ];
 
-fn golden() -> Vec<(String, Value)> {
+fn recordings() -> Vec<(String, Value)> {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../tests/golden");
-    let mut cells: Vec<_> = std::fs::read_dir(folder)
+    let mut paths: Vec<_> = std::fs::read_dir(folder)
         .unwrap()
         .map(|entry| entry.unwrap().path().join("result.json"))
         .filter(|path| path.exists())
         .collect();
-    cells.sort();
+    paths.sort();
     let read = |path: &Path| -> Value {
         serde_json::from_str(&std::fs::read_to_string(path).unwrap()).unwrap()
     };
-    cells
+    paths
         .iter()
         .map(|path| (path.display().to_string(), read(path)))
         .collect()
 }
 
-/// The records of the first transaction or batch that an activation wrote into the log of node 1.
-fn first_data(cell: &Value, count: usize) -> Option<Vec<(String, Value)>> {
-    let batches = cell["log"]
+/// The type and JSON of each record in node 1's first data batch; `None` unless it has `count` bootstrap records.
+fn first_data_batch(recording: &Value, count: usize) -> Option<Vec<(String, Value)>> {
+    let batches = recording["log"]
         .as_object()?
         .values()
         .next()?
@@ -59,11 +59,11 @@ fn first_data(cell: &Value, count: usize) -> Option<Vec<(String, Value)>> {
         )
     };
     let all: Vec<_> = records.iter().map(typed).collect();
-    let own = all
+    let bootstrap_records = all
         .iter()
-        .filter(|(kind, _)| !ADDED.contains(&kind.as_str()))
+        .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
         .count();
-    (own == count).then_some(all)
+    (bootstrap_records == count).then_some(all)
 }
 
 fn source(text: &str) -> BootstrapSource {
@@ -75,7 +75,7 @@ fn source(text: &str) -> BootstrapSource {
     }
 }
 
-/// The record, if it can be made from the description in the cell. Cells do not contain secrets.
+/// Rebuilds a `FeatureLevelRecord` from its JSON; `None` for other record types.
 fn feature_level(kind: &str, data: &Value) -> Option<VersionedRecord> {
     let level = i16::try_from(data["featureLevel"].as_i64()?).ok()?;
     (kind == "FEATURE_LEVEL_RECORD").then_some(feature_record(data["name"].as_str()?, level))
@@ -90,8 +90,10 @@ fn between<'a>(text: &'a str, before: &str, after: &str) -> Option<&'a str> {
 #[test]
 fn activations_of_real_kafka() {
     let mut checked: BTreeMap<String, usize> = BTreeMap::new();
-    for (name, cell) in golden() {
-        let phases = cell["phases"].as_array().map_or(&[][..], Vec::as_slice);
+    for (name, recording) in recordings() {
+        let phases = recording["phases"]
+            .as_array()
+            .map_or(&[][..], Vec::as_slice);
         let [phase] = phases else { continue };
         for node in phase["nodes"].as_object().unwrap().values() {
             let Some(line) = node["activation"][0].as_str() else {
@@ -105,19 +107,22 @@ fn activations_of_real_kafka() {
                 .unwrap()
                 .parse()
                 .unwrap();
-            let Some(committed) = first_data(&cell, count) else {
+            let Some(committed) = first_data_batch(&recording, count) else {
                 continue;
             };
-            let own: Option<Vec<VersionedRecord>> = committed
+            let bootstrap_records: Option<Vec<VersionedRecord>> = committed
                 .iter()
-                .filter(|(kind, _)| !ADDED.contains(&kind.as_str()))
+                .filter(|(kind, _)| !ADDED_BY_ACTIVATION.contains(&kind.as_str()))
                 .map(|(kind, data)| feature_level(kind, data))
                 .collect();
-            let Some(own) = own else { continue };
+            let Some(bootstrap_records) = bootstrap_records else {
+                continue;
+            };
             let release: Release = node["version"].as_str().unwrap().parse().unwrap();
             let source = source(between(logged, "from bootstrap source '", "'").unwrap());
             let rules = release.rules();
-            let bootstrap = BootstrapMetadata::from_records(own.clone(), source).unwrap();
+            let bootstrap =
+                BootstrapMetadata::from_records(bootstrap_records.clone(), source).unwrap();
             // Only this record shows the server's `min.insync.replicas`.
             let min_insync_replicas = committed
                 .iter()
@@ -131,7 +136,7 @@ fn activations_of_real_kafka() {
             };
             let mut env = TestEnv {
                 controller: Controller::new(config, rules, bootstrap),
-                ..TestEnv::new(release, own)
+                ..TestEnv::new(release, bootstrap_records)
             };
             env.lead(1).unwrap();
             let activation = &env.controller.activations()[0];

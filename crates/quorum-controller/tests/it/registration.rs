@@ -1,7 +1,7 @@
 //! Tests how a controller registers itself.
 
 use determinism::{Rng, Time};
-use image::{Delta, Dialect, Manifest, MetadataImage, Provenance, Publication, feature_record};
+use image::{Delta, Dialect, Manifest, MetadataImage, Provenance, Publication};
 use quorum_controller::{
     ControllerResponse, Endpoint, RegistrationConfig, RegistrationManager, RequestError,
 };
@@ -10,12 +10,14 @@ use records::metadata::{RegisterControllerRecord, VersionedRecord};
 use records::{NodeId, Uuid};
 use releases::Release;
 
-const OWN: [u8; 16] = [9; 16];
+use crate::support::version;
+
+const INCARNATION: [u8; 16] = [9; 16];
 
 fn manager(release: Release) -> RegistrationManager {
     let config = RegistrationConfig {
         node_id: NodeId(1),
-        incarnation_id: Uuid::from_bytes(OWN),
+        incarnation_id: Uuid::from_bytes(INCARNATION),
         endpoints: vec![Endpoint {
             name: "CONTROLLER".to_owned(),
             host: "localhost".to_owned(),
@@ -48,7 +50,7 @@ fn publication(release: Release, records: &[VersionedRecord]) -> Publication {
     }
 }
 
-fn registered(incarnation: [u8; 16]) -> VersionedRecord {
+fn registration_record(incarnation: [u8; 16]) -> VersionedRecord {
     let record = RegisterControllerRecord {
         controller_id: 1,
         incarnation_id: Uuid::from_bytes(incarnation),
@@ -62,16 +64,10 @@ fn registers_once_the_published_version_knows_registrations() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();
-    manager.on_publication(&publication(
-        release,
-        &[feature_record("metadata.version", 14)],
-    ));
+    manager.on_publication(&publication(release, &[version(14)]));
     assert_eq!(manager.poll_request(), None);
     assert!(manager.is_settled());
-    manager.on_publication(&publication(
-        release,
-        &[feature_record("metadata.version", 15)],
-    ));
+    manager.on_publication(&publication(release, &[version(15)]));
     assert!(!manager.is_settled());
     let request = manager.poll_request().unwrap();
     assert_eq!(manager.poll_request(), None, "one at a time");
@@ -95,17 +91,19 @@ fn registers_once_the_published_version_knows_registrations() {
     let range = request.features[2].1;
     assert_eq!((range.min, range.max), (7, 33));
     manager.on_reply(Time::ZERO, &Ok(ControllerResponse::Done));
-    let version = feature_record("metadata.version", 15);
     manager.on_publication(&publication(
         release,
-        &[version.clone(), registered([7; 16])],
+        &[version(15), registration_record([7; 16])],
     ));
     assert!(
         manager.poll_request().is_some(),
         "another incarnation is not this one"
     );
     manager.on_reply(Time::ZERO, &Ok(ControllerResponse::Done));
-    manager.on_publication(&publication(release, &[version, registered(OWN)]));
+    manager.on_publication(&publication(
+        release,
+        &[version(15), registration_record(INCARNATION)],
+    ));
     assert!(manager.is_registered() && manager.is_settled());
     assert_eq!(manager.poll_request(), None);
 }
@@ -114,10 +112,7 @@ fn registers_once_the_published_version_knows_registrations() {
 fn waits_until_it_may_send() {
     let release = Release::V3_9_2;
     let mut manager = manager(release);
-    manager.on_publication(&publication(
-        release,
-        &[feature_record("metadata.version", 21)],
-    ));
+    manager.on_publication(&publication(release, &[version(21)]));
     assert_eq!(manager.poll_request(), None);
     manager.start();
     let request = manager.poll_request().unwrap();
@@ -137,10 +132,7 @@ fn retries_with_exponential_backoff() {
     let release = Release::V4_4_0;
     let mut manager = manager(release);
     manager.start();
-    manager.on_publication(&publication(
-        release,
-        &[feature_record("metadata.version", 33)],
-    ));
+    manager.on_publication(&publication(release, &[version(33)]));
     let mut now = Time::ZERO;
     for round in 0..14u32 {
         assert!(manager.poll_request().is_some(), "round {round}");

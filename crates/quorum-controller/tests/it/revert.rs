@@ -1,7 +1,7 @@
-//! BOOT-2: the memory of a controller must be equal to a replay of the committed log and of its own uncommitted
+//! Invariant BOOT-2: the state of a controller must equal a replay of the committed log and of its own uncommitted
 //! records.
 
-use crate::support::{NODE, TestEnv, checkpoint, config, records_of};
+use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
 use image::{Delta, Dialect, MetadataImage, feature_record};
 use listener::Event;
 use proptest::prelude::*;
@@ -39,7 +39,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
 }
 
 /// A simple reader of batches: it buffers transactions, and ignores aborted ones.
-fn naive(rules: &Rules, batches: &[Batch]) -> MetadataImage {
+fn naive_replay(rules: &Rules, batches: &[Batch]) -> MetadataImage {
     let dialect = Dialect::of(rules);
     let mut image = MetadataImage::empty();
     let mut before_transaction = None;
@@ -113,8 +113,8 @@ proptest! {
                     }
                     Step::LoseLeadership | Step::Lead | Step::Replicate(_) => {}
                 }
-                let known = if env.controller.is_active() { env.raft.log.len() } else { committed };
-                let expected = naive(&rules, &env.raft.log[..known]);
+                let replayed = if env.controller.is_active() { env.raft.log.len() } else { committed };
+                let expected = naive_replay(&rules, &env.raft.log[..replayed]);
                 prop_assert_eq!(env.controller.image(), &expected, "{} after {:?}", release, step);
                 prop_assert_eq!(env.controller.image().hash(), expected.hash());
                 prop_assert!(env.controller.faults().is_empty());
@@ -124,22 +124,17 @@ proptest! {
     }
 }
 
-fn metadata_version() -> VersionedRecord {
-    feature_record("metadata.version", 33)
-}
-
-/// RECORD-AFTER-CHECKPOINT: the record at the end offset of the checkpoint is not in the state to which the controller
-/// goes back.
+/// With the bug RECORD-AFTER-CHECKPOINT, a revert loses the record at the end offset of the checkpoint.
 #[test]
 fn the_record_after_a_checkpoint_survives_a_renunciation_only_without_the_bug() {
     let buggy = Release::V4_4_0.rules();
     let fixed = buggy.without("RECORD-AFTER-CHECKPOINT").unwrap();
     for (rules, level) in [(buggy, 0), (fixed, 1)] {
-        let mut env = TestEnv::with(&rules, config(), vec![metadata_version()]);
-        env.raft.replicate(1, &[metadata_version()]);
+        let mut env = TestEnv::with(&rules, config(), vec![version(33)]);
+        env.raft.replicate(1, &[version(33)]);
         env.raft.commit(1);
         let id = OffsetAndEpoch::new(1, 1);
-        env.deliver(Event::LoadSnapshot(checkpoint(id, &[metadata_version()])));
+        env.deliver(Event::LoadSnapshot(checkpoint(id, &[version(33)])));
         env.run().unwrap();
         env.raft.replicate(1, &[feature_record("group.version", 1)]);
         env.commit_all().unwrap();

@@ -22,7 +22,7 @@ pub struct Carried<'a> {
 }
 
 impl VersionedRecord {
-    pub(super) fn carrying(type_name: &str, version: i16, bytes: &[u8]) -> Self {
+    pub(super) fn wrapping_unknown(type_name: &str, version: i16, bytes: &[u8]) -> Self {
         let mut record = NoOpRecord::default();
         for (tag, content) in [(NAME_TAG, type_name.as_bytes()), (BYTES_TAG, bytes)] {
             record

@@ -5,7 +5,7 @@ use std::sync::OnceLock;
 use super::shape::Shape;
 use crate::feature::{FeatureTable, MetadataVersion};
 
-/// A type or a version of a metadata record that the line of a build lacks.
+/// A metadata record type or version that a custom build adds to its release line.
 #[derive(Clone, Debug)]
 pub struct NewRecord {
     pub api_key: u32,
@@ -18,7 +18,7 @@ pub struct NewRecord {
     pub since: Option<MetadataVersion>,
 }
 
-/// A build of Kafka whose feature levels or records differ from those of its line.
+/// A build of Kafka whose feature levels or records differ from those of its release line.
 #[derive(Debug)]
 pub struct Build {
     pub features: FeatureTable,
@@ -27,18 +27,18 @@ pub struct Build {
 }
 
 /// The list only grows, so readers need no lock.
-static FIRST: OnceLock<&'static Build> = OnceLock::new();
+static HEAD: OnceLock<&'static Build> = OnceLock::new();
 
 impl Build {
-    /// Makes a build known for the rest of the program. Scenarios can then name its levels, and observers can read its records. A node
-    /// can do so only if its release has this build's `features`.
+    /// Registers a build for the rest of the process. Scenarios can then use its levels, and checkers and tools can
+    /// decode its records. A simulated node can decode them only if its release has this build's `features`.
     pub fn declare(features: FeatureTable, records: Vec<NewRecord>) -> &'static Build {
         let build: &'static Build = Box::leak(Box::new(Build {
             features,
             records,
             next: OnceLock::new(),
         }));
-        let mut last = *FIRST.get_or_init(|| build);
+        let mut last = *HEAD.get_or_init(|| build);
         while !std::ptr::eq(last, build) {
             last = last.next.get_or_init(|| build);
         }
@@ -47,7 +47,7 @@ impl Build {
 
     /// The declared builds, in order.
     pub fn all() -> impl Iterator<Item = &'static Build> {
-        std::iter::successors(FIRST.get().copied(), |build| build.next.get().copied())
+        std::iter::successors(HEAD.get().copied(), |build| build.next.get().copied())
     }
 
     /// The build that owns this table; `None` for the table of a line.
@@ -55,7 +55,7 @@ impl Build {
         Build::all().find(|build| std::ptr::eq(&raw const build.features, features))
     }
 
-    /// The description of a record; `None` if the build lacks it, or its line has it too.
+    /// Looks up a record version that this build adds.
     pub fn record(&self, api_key: u32, version: i16) -> Option<&NewRecord> {
         self.records
             .iter()

@@ -1,4 +1,4 @@
-//! The feature levels and records that a build of Kafka has beyond its line. It is not a stable API.
+//! The feature levels and records that a custom Kafka build adds to its release line. This is not a stable API.
 //!
 //! * [`Build`] is what a set of jars has declared, and [`Schemas`] decodes records with it.
 //! * A record of an unknown type is carried as bytes: see [`VersionedRecord::carried`](crate::metadata::VersionedRecord::carried).

@@ -10,11 +10,11 @@ use crate::wire::{Path, Reader};
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum Schemas {
-    /// Those of the published releases.
+    /// The schemas of the published releases.
     Published,
-    /// Also those of one build.
+    /// The published schemas, plus the additions of one build.
     Of(&'static Build),
-    /// Also those of every declared build. This is for observers, which see the records of all nodes.
+    /// The published schemas, plus the additions of all declared builds, for readers that see the records of all nodes.
     Declared,
 }
 
@@ -27,7 +27,7 @@ impl Schemas {
     fn builds(self) -> impl Iterator<Item = &'static Build> {
         Build::all().filter(move |build| match self {
             Schemas::Published => false,
-            Schemas::Of(own) => std::ptr::eq(own, *build),
+            Schemas::Of(selected) => std::ptr::eq(selected, *build),
             Schemas::Declared => true,
         })
     }
@@ -45,27 +45,27 @@ impl Schemas {
 }
 
 fn decode_new(build: &Build, bytes: &[u8]) -> Option<VersionedRecord> {
-    let (mut reader, at) = (Reader::new(bytes), Path::Root("frame"));
-    let [Ok(1), Ok(api_key), Ok(version)] = [(); 3].map(|()| reader.uvarint(&at)) else {
+    let (mut reader, path) = (Reader::new(bytes), Path::Root("frame"));
+    let [Ok(1), Ok(api_key), Ok(version)] = [(); 3].map(|()| reader.uvarint(&path)) else {
         return None;
     };
     let new = build.record(api_key, version.try_into().ok()?)?;
     let (frame, mut body) = bytes.split_at(reader.position());
     let Some(shape) = &new.shape else {
-        return Some(VersionedRecord::carrying(
+        return Some(VersionedRecord::wrapping_unknown(
             &new.type_name,
             new.version,
             bytes,
         ));
     };
-    let mut known = frame.to_vec();
+    let mut stripped = frame.to_vec();
     shape.copy_known(
         RecordKind::from_api_key(api_key)?,
         new.version,
         &mut body,
-        &mut known,
+        &mut stripped,
     )?;
-    VersionedRecord::decode(&known)
+    VersionedRecord::decode(&stripped)
         .ok()
         .filter(|_| body.is_empty())
 }

@@ -7,7 +7,7 @@ use crate::wire::{FieldKind, FieldSchema, Path, Reader, StructSchema, write_uvar
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Shape {
-    /// This number of bytes.
+    /// A fixed size in bytes.
     Fixed(usize),
     /// A string or bytes, or null.
     Bytes,
@@ -43,7 +43,7 @@ fn untagged(schema: &StructSchema, version: i16) -> impl Iterator<Item = &FieldS
 }
 
 /// Kafka's classes name fields in snake case, and its JSON in camel case.
-fn position(fields: &[(String, Shape)], known: &FieldSchema) -> Option<usize> {
+fn field_index(fields: &[(String, Shape)], known: &FieldSchema) -> Option<usize> {
     fields
         .iter()
         .position(|(name, _)| name.replace('_', "").eq_ignore_ascii_case(known.name))
@@ -63,8 +63,8 @@ impl Shape {
             }
             (Shape::Struct(fields), FieldKind::Struct(schema)) => untagged(schema, version)
                 .find_map(|field| {
-                    position(fields, field).map_or(Some(field.name), |at| {
-                        fields[at].1.mismatch(field.name, field.kind, version)
+                    field_index(fields, field).map_or(Some(field.name), |index| {
+                        fields[index].1.mismatch(field.name, field.kind, version)
                     })
                 }),
             (Shape::Fixed(1), FieldKind::Bool | FieldKind::Int8)
@@ -137,10 +137,10 @@ impl Shape {
                 let values = fields.iter().map(|(_, field)| field.take(input));
                 let mut values: Vec<&[u8]> = values.collect::<Option<_>>()?;
                 for field in untagged(schema, version) {
-                    let at = position(fields, field)?;
-                    fields[at]
+                    let index = field_index(fields, field)?;
+                    fields[index]
                         .1
-                        .copy(field.kind, version, &mut values[at], out)?;
+                        .copy(field.kind, version, &mut values[index], out)?;
                 }
                 out.extend(take_tagged(input)?);
             }

@@ -39,7 +39,7 @@ macro_rules! control_records {
                 self as i16
             }
 
-            /// `LeaderChange`
+            /// The name, such as `LeaderChange`.
             pub const fn type_name(self) -> &'static str {
                 match self {
                     $(ControlKind::$variant => stringify!($variant),)*
@@ -131,7 +131,7 @@ macro_rules! control_records {
                 .inspect_err(|_| out.truncate(start))
             }
 
-            /// Shows the fields that the value has in its version.
+            /// Visits the fields that the value has in its version.
             pub fn accept(&self, visitor: &mut dyn Visitor) {
                 match self {
                     $(ControlRecord::$variant(message) => {
@@ -222,7 +222,7 @@ impl ControlRecord {
     fn decode_with(
         key: &[u8],
         value: &[u8],
-        mut of_value: Reader<'_>,
+        mut value_reader: Reader<'_>,
     ) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(key);
         let key_version = i16::from_be_bytes(reader.array(&KEY_VERSION_FIELD)?);
@@ -249,8 +249,8 @@ impl ControlRecord {
             });
         };
         let version = i16::from_be_bytes(Reader::new(value).array(&Path::Root("version"))?);
-        let record = kind.read(kind.layout(version), &mut of_value)?;
-        of_value.finish(&Path::Root(kind.type_name()))?;
+        let record = kind.read(kind.layout(version), &mut value_reader)?;
+        value_reader.finish(&Path::Root(kind.type_name()))?;
         Ok(record)
     }
 }

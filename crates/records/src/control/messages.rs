@@ -1,4 +1,4 @@
-//! The values of control records.
+//! The values of control records. The modifier `beside` hides a field from visitors.
 
 use crate::Uuid;
 use crate::wire::message;

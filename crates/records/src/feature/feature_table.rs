@@ -4,9 +4,9 @@ use determinism::java::{HashTable, hash_string};
 
 use super::{Capability, Line, METADATA_VERSION, MetadataVersion, MetadataVersionInfo};
 
-/// The features of one line. All patch releases of a line share this table.
+/// The features of one release line. All patch releases of a line share this table.
 ///
-/// Up to 3.9, the unstable levels of `metadata.version` mean something else than in the next line.
+/// Up to 3.9, the unstable levels of `metadata.version` have a different meaning in the next line.
 #[derive(Debug, PartialEq, Eq)]
 pub struct FeatureTable {
     pub line: Line,
@@ -27,7 +27,7 @@ pub struct FeatureTable {
 /// One feature other than `metadata.version`.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Feature {
-    /// `transaction.version`
+    /// The name, such as `transaction.version`.
     pub name: &'static str,
     /// Levels in ascending order from 0, without gaps.
     pub levels: &'static [FeatureLevel],
@@ -75,7 +75,6 @@ impl Feature {
         self.levels.last().map_or(0, |level| level.level)
     }
 
-    /// The lowest level.
     pub fn minimum(&self) -> i16 {
         self.levels.first().map_or(0, |level| level.level)
     }
@@ -106,7 +105,7 @@ impl FeatureTable {
             .find(|info| info.version == version)
     }
 
-    /// Finds the level that an operator means. `text` is the name of a level, such as `3.9-IV0`, or a release, such
+    /// Resolves a name given by an operator. `text` is the name of a level, such as `3.9-IV0`, or a release, such
     /// as `3.9` or `3.9.1`. A release means its newest production level. The name may be that of an unstable level.
     ///
     /// Source: `4.4:server-common/src/main/java/org/apache/kafka/server/common/MetadataVersion.java`,

@@ -29,7 +29,7 @@ impl Line {
         Line::V4_4,
     ];
 
-    /// `3.9`
+    /// The name, such as `3.9`.
     pub const fn name(self) -> &'static str {
         ["3.7", "3.8", "3.9", "4.0", "4.1", "4.2", "4.3", "4.4"][self as usize]
     }

@@ -18,7 +18,7 @@ impl fmt::Display for MetadataVersion {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MetadataVersionInfo {
     pub version: MetadataVersion,
-    /// `3.9-IV0`
+    /// The name, such as `3.9-IV0`.
     pub name: &'static str,
     /// Whether this level changed the format of the metadata. A downgrade across such a level loses metadata.
     pub changes_metadata: MetadataChange,
@@ -31,9 +31,9 @@ pub struct MetadataVersionInfo {
 /// Whether a level of `metadata.version` changed the format of metadata.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MetadataChange {
-    /// The level below can represent all metadata.
+    /// A downgrade to the previous level is lossless.
     None,
-    /// The level below cannot represent all metadata.
+    /// A downgrade to the previous level may lose metadata.
     Changed,
 }
 

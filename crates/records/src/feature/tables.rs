@@ -3,7 +3,7 @@
 //! Source: `…:server-common/src/main/java/org/apache/kafka/server/common/{MetadataVersion,Feature,*Version}.java` of
 //! each branch. The patch releases of a line differ in only one point: in 3.9.0, 3.9.1, 4.0.0, 4.0.1 and 4.1.0, level 1
 //! of kraft.version depends on metadata.version 3.9-IV0.
-//! KAFKA-19719 removed this dependency, and the known bug of that number restores it.
+//! KAFKA-19719 removed this dependency, and enabling the quirk `KAFKA-19719` restores it.
 
 use super::feature_table::{Feature, FeatureLevel, FeatureTable};
 use super::metadata_version::MetadataChange::{self, Changed};
@@ -35,44 +35,44 @@ const fn mv(
     }
 }
 
-const SAME: MetadataChange = MetadataChange::None;
+const UNCHANGED: MetadataChange = MetadataChange::None;
 
 /// Every level since 3.0-IV1, as the newest line describes it.
 const LEVELS: [MetadataVersionInfo; 34] = [
     mv(1, "3.0-IV1", Changed, 12, 7),
-    mv(2, "3.1-IV0", SAME, 13, 7),
+    mv(2, "3.1-IV0", UNCHANGED, 13, 7),
     mv(3, "3.2-IV0", Changed, 13, 7),
-    mv(4, "3.3-IV0", SAME, 13, 7),
+    mv(4, "3.3-IV0", UNCHANGED, 13, 7),
     mv(5, "3.3-IV1", Changed, 13, 7),
     mv(6, "3.3-IV2", Changed, 13, 7),
     mv(7, "3.3-IV3", Changed, 13, 7),
     mv(8, "3.4-IV0", Changed, 13, 7),
-    mv(9, "3.5-IV0", SAME, 14, 8),
-    mv(10, "3.5-IV1", SAME, 15, 8),
+    mv(9, "3.5-IV0", UNCHANGED, 14, 8),
+    mv(10, "3.5-IV1", UNCHANGED, 15, 8),
     mv(11, "3.5-IV2", Changed, 15, 8),
-    mv(12, "3.6-IV0", SAME, 15, 8),
+    mv(12, "3.6-IV0", UNCHANGED, 15, 8),
     mv(13, "3.6-IV1", Changed, 15, 8),
     mv(14, "3.6-IV2", Changed, 15, 8),
     mv(15, "3.7-IV0", Changed, 15, 8),
-    mv(16, "3.7-IV1", SAME, 15, 8),
+    mv(16, "3.7-IV1", UNCHANGED, 15, 8),
     mv(17, "3.7-IV2", Changed, 15, 8),
-    mv(18, "3.7-IV3", SAME, 15, 8),
-    mv(19, "3.7-IV4", SAME, 16, 8),
-    mv(20, "3.8-IV0", SAME, 16, 8),
-    mv(21, "3.9-IV0", SAME, 17, 9),
-    mv(22, "4.0-IV0", SAME, 17, 9),
+    mv(18, "3.7-IV3", UNCHANGED, 15, 8),
+    mv(19, "3.7-IV4", UNCHANGED, 16, 8),
+    mv(20, "3.8-IV0", UNCHANGED, 16, 8),
+    mv(21, "3.9-IV0", UNCHANGED, 17, 9),
+    mv(22, "4.0-IV0", UNCHANGED, 17, 9),
     mv(23, "4.0-IV1", Changed, 17, 9),
-    mv(24, "4.0-IV2", SAME, 17, 9),
-    mv(25, "4.0-IV3", SAME, 17, 10),
-    mv(26, "4.1-IV0", SAME, 17, 10),
-    mv(27, "4.1-IV1", SAME, 18, 10),
-    mv(28, "4.2-IV0", SAME, 18, 10),
-    mv(29, "4.2-IV1", SAME, 18, 11),
+    mv(24, "4.0-IV2", UNCHANGED, 17, 9),
+    mv(25, "4.0-IV3", UNCHANGED, 17, 10),
+    mv(26, "4.1-IV0", UNCHANGED, 17, 10),
+    mv(27, "4.1-IV1", UNCHANGED, 18, 10),
+    mv(28, "4.2-IV0", UNCHANGED, 18, 10),
+    mv(29, "4.2-IV1", UNCHANGED, 18, 11),
     mv(30, "4.3-IV0", Changed, 18, 11),
-    mv(31, "4.4-IV0", SAME, 18, 11),
+    mv(31, "4.4-IV0", UNCHANGED, 18, 11),
     mv(32, "4.4-IV1", Changed, 18, 11),
     mv(33, "4.4-IV2", Changed, 18, 11),
-    mv(34, "4.5-IV0", SAME, 18, 11),
+    mv(34, "4.5-IV0", UNCHANGED, 18, 11),
 ];
 
 /// The `N` levels that begin with `first`.
@@ -87,7 +87,7 @@ const fn levels<const N: usize>(first: i16) -> [MetadataVersionInfo; N] {
 }
 
 /// `levels` with one level replaced, for a line in which that level was still unstable.
-const fn with<const N: usize>(
+const fn with_level<const N: usize>(
     levels: [MetadataVersionInfo; N],
     level: MetadataVersionInfo,
 ) -> [MetadataVersionInfo; N] {
@@ -164,7 +164,7 @@ static V3_7: FeatureTable = FeatureTable {
     features: &[],
 };
 static METADATA_VERSIONS_3_7: [MetadataVersionInfo; 20] =
-    with(levels(1), mv(20, "3.8-IV0", Changed, 16, 8));
+    with_level(levels(1), mv(20, "3.8-IV0", Changed, 16, 8));
 
 static V3_8: FeatureTable = FeatureTable {
     line: Line::V3_8,
@@ -176,7 +176,7 @@ static V3_8: FeatureTable = FeatureTable {
     features: &[],
 };
 static METADATA_VERSIONS_3_8: [MetadataVersionInfo; 21] =
-    with(levels(1), mv(21, "3.9-IV0", Changed, 16, 8));
+    with_level(levels(1), mv(21, "3.9-IV0", Changed, 16, 8));
 
 static V3_9: FeatureTable = FeatureTable {
     line: Line::V3_9,
@@ -187,9 +187,9 @@ static V3_9: FeatureTable = FeatureTable {
     minimum_bootstrap: MetadataVersion(4),
     features: &FEATURES_3_9,
 };
-static METADATA_VERSIONS_3_9: [MetadataVersionInfo; 23] = with(
-    with(levels(1), mv(22, "4.0-IV0", Changed, 17, 9)),
-    mv(23, "4.0-IV1", SAME, 17, 9),
+static METADATA_VERSIONS_3_9: [MetadataVersionInfo; 23] = with_level(
+    with_level(levels(1), mv(22, "4.0-IV0", Changed, 17, 9)),
+    mv(23, "4.0-IV1", UNCHANGED, 17, 9),
 );
 static FEATURES_3_9: [Feature; 2] = [
     feature(
@@ -233,7 +233,7 @@ static V4_1: FeatureTable = FeatureTable {
     features: &FEATURES_4_1,
 };
 static METADATA_VERSIONS_4_1: [MetadataVersionInfo; 23] =
-    with(levels(7), mv(29, "4.2-IV1", SAME, 18, 10));
+    with_level(levels(7), mv(29, "4.2-IV1", UNCHANGED, 18, 10));
 static FEATURES_4_1: [Feature; 6] = [
     KRAFT,
     TRANSACTION,
@@ -253,7 +253,7 @@ static V4_2: FeatureTable = FeatureTable {
     features: &FEATURES_4_2,
 };
 static METADATA_VERSIONS_4_2: [MetadataVersionInfo; 24] =
-    with(levels(7), mv(30, "4.3-IV0", SAME, 18, 11));
+    with_level(levels(7), mv(30, "4.3-IV0", UNCHANGED, 18, 11));
 static FEATURES_4_2: [Feature; 6] = [KRAFT, TRANSACTION, GROUP, ELR, SHARE, STREAMS];
 
 static V4_3: FeatureTable = FeatureTable {

@@ -34,14 +34,14 @@ macro_rules! metadata_records {
                 self as u32
             }
 
-            /// `FeatureLevelRecord`
+            /// The name, such as `FeatureLevelRecord`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(RecordKind::$variant => stringify!($record),)*
                 }
             }
 
-            /// `FEATURE_LEVEL_RECORD`
+            /// The name, such as `FEATURE_LEVEL_RECORD`.
             pub const fn type_name(self) -> &'static str {
                 match self {
                     $(RecordKind::$variant => $type_name,)*
@@ -94,7 +94,7 @@ macro_rules! metadata_records {
                 }
             }
 
-            /// Shows the fields that the record has in `version`.
+            /// Visits the fields that the record has in `version`.
             pub fn accept(&self, version: i16, visitor: &mut dyn Visitor) {
                 match self {
                     $(MetadataRecord::$variant(record) => record.visit_fields(Layout::flexible(version), visitor),)*
@@ -168,12 +168,12 @@ impl MetadataRecord {
         }
     }
 
-    /// `FeatureLevelRecord`
+    /// The name, such as `FeatureLevelRecord`.
     pub const fn name(&self) -> &'static str {
         self.kind().name()
     }
 
-    /// `FEATURE_LEVEL_RECORD`
+    /// The name, such as `FEATURE_LEVEL_RECORD`.
     pub const fn type_name(&self) -> &'static str {
         self.kind().type_name()
     }

@@ -17,12 +17,10 @@ message! {
 
     /// The complete state of a partition.
     pub struct PartitionRecord {
-        /// Number of the partition within the topic.
         partition_id: i32 = "partitionId", since 0, default -1;
         topic_id: Uuid = "topicId", since 0;
         /// Brokers that hold a replica; the preferred leader comes first.
         replicas: Vec<i32> = "replicas", since 0;
-        /// Brokers with in-sync replicas.
         isr: Vec<i32> = "isr", since 0;
         /// Replicas that a reassignment removes.
         removing_replicas: Vec<i32> = "removingReplicas", since 0;
@@ -43,28 +41,20 @@ message! {
         last_known_elr: Option<Vec<i32>> = "lastKnownElr", since 2, default None, tag 2;
     }
 
-    /// A change of a partition. Fields without a value keep their current state.
+    /// A change of a partition. A field that is `None` keeps its current value.
     pub struct PartitionChangeRecord {
-        /// Number of the partition within the topic.
         partition_id: i32 = "partitionId", since 0, default -1;
         topic_id: Uuid = "topicId", since 0;
-        /// `None` for no change.
         isr: Option<Vec<i32>> = "isr", since 0, default None, tag 0;
         /// -2 for no change, -1 for no leader.
         leader: i32 = "leader", since 0, default -2, tag 1;
-        /// `None` for no change.
         replicas: Option<Vec<i32>> = "replicas", since 0, default None, tag 2;
-        /// `None` for no change.
         removing_replicas: Option<Vec<i32>> = "removingReplicas", since 0, default None, tag 3;
-        /// `None` for no change.
         adding_replicas: Option<Vec<i32>> = "addingReplicas", since 0, default None, tag 4;
         /// -1 for no change.
         leader_recovery_state: i8 = "leaderRecoveryState", since 0, default -1, tag 5;
-        /// `None` for no change.
         directories: Option<Vec<Uuid>> = "directories", since 1, default None, tag 8;
-        /// `None` for no change.
         eligible_leader_replicas: Option<Vec<i32>> = "eligibleLeaderReplicas", since 2, default None, tag 6;
-        /// `None` for no change.
         last_known_elr: Option<Vec<i32>> = "lastKnownElr", since 2, default None, tag 7;
     }
 

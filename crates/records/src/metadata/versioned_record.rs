@@ -7,7 +7,7 @@ use crate::{DecodeError, EncodeError};
 
 /// The frame version that every release since 3.0 writes before a record.
 const FRAME_VERSION: u32 = 1;
-/// Nearly all records have fewer bytes. A buffer of this size seldom has to grow.
+/// An initial buffer capacity, in bytes, that fits nearly all records.
 pub const USUAL_SIZE: usize = 384;
 
 /// The fields of one kind of metadata record.
@@ -16,13 +16,13 @@ pub trait RecordBody: Described {
 
     /// Appends the same bytes as [`VersionedRecord::encode`], and does not need a copy of the record.
     fn encode_as(&self, version: i16, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        framed(Self::KIND, version, out, |out| {
+        write_frame(Self::KIND, version, out, |out| {
             self.write_fields(Layout::flexible(version), out)
         })
     }
 }
 
-fn framed(
+fn write_frame(
     kind: RecordKind,
     version: i16,
     out: &mut Vec<u8>,
@@ -57,7 +57,7 @@ impl VersionedRecord {
 
     /// Appends the frame version, api key, version and body to `out`. An error leaves `out` unchanged.
     pub fn encode(&self, out: &mut Vec<u8>) -> Result<(), EncodeError> {
-        framed(self.record.kind(), self.version, out, |out| {
+        write_frame(self.record.kind(), self.version, out, |out| {
             self.record.write(self.version, out)
         })
     }
@@ -80,7 +80,7 @@ impl VersionedRecord {
     /// Like `decode`, but strings may be longer than 32767 bytes. Such a record can be held in memory but not
     /// written.
     pub fn decode_unwritable(bytes: &[u8]) -> Result<Self, DecodeError> {
-        Self::decode_with(Reader::of_any_strings(bytes))
+        Self::decode_with(Reader::without_string_limit(bytes))
     }
 
     /// Like `decode`, and tells `trace` the position of each field.
@@ -89,20 +89,20 @@ impl VersionedRecord {
     }
 
     fn decode_with(mut reader: Reader<'_>) -> Result<Self, DecodeError> {
-        let frame_version = reader.number(&Path::Root("frame version"))?;
+        let frame_version = reader.traced_uvarint(&Path::Root("frame version"))?;
         if frame_version != FRAME_VERSION {
             return Err(DecodeError::FrameVersion {
                 found: frame_version,
             });
         }
         let position = reader.position();
-        let api_key = reader.number(&Path::Root("api key"))?;
+        let api_key = reader.traced_uvarint(&Path::Root("api key"))?;
         let kind = RecordKind::from_api_key(api_key).ok_or(DecodeError::UnknownRecordType {
             position,
             found: api_key,
         })?;
         let position = reader.position();
-        let version = reader.number(&Path::Root("record version"))?;
+        let version = reader.traced_uvarint(&Path::Root("record version"))?;
         let version = i16::try_from(version).map_err(|_| DecodeError::InvalidValue {
             position,
             what: "record version".to_owned(),
@@ -114,7 +114,7 @@ impl VersionedRecord {
         Ok(Self { version, record })
     }
 
-    /// Shows the fields that the record has in its version.
+    /// Visits the fields that the record has in its version.
     pub fn accept(&self, visitor: &mut dyn Visitor) {
         self.record.accept(self.version, visitor);
     }

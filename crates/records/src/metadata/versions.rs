@@ -7,7 +7,7 @@ use crate::feature::{Line, MetadataVersion};
 /// version 0 in every line. If a record is in the table, the lines before its first row do not know it.
 ///
 /// Source: `…:metadata/src/main/resources/common/metadata/*.json` of each branch.
-const HIGHEST: &[(RecordKind, Line, i16)] = &[
+const MAX_VERSIONS: &[(RecordKind, Line, i16)] = &[
     (RecordKind::RegisterBroker, Line::V3_7, 3),
     (RecordKind::RegisterBroker, Line::V4_3, 4),
     (RecordKind::BrokerRegistrationChange, Line::V3_7, 2),
@@ -19,11 +19,11 @@ const HIGHEST: &[(RecordKind, Line, i16)] = &[
 ];
 
 /// The lowest and highest version of `kind` in the schemas of `line`. `None` if the line does not know the record;
-/// its processes end when they read such a record.
+/// reading it is then fatal.
 pub fn valid_versions(line: Line, kind: RecordKind) -> Option<(i16, i16)> {
-    let mut rows = HIGHEST
+    let mut rows = MAX_VERSIONS
         .iter()
-        .filter(|(named, ..)| *named == kind)
+        .filter(|(row_kind, ..)| *row_kind == kind)
         .peekable();
     if rows.peek().is_none() {
         return Some((0, 0));

@@ -31,7 +31,7 @@ pub fn write_field<T: Wire>(
     tagged: &mut TaggedWriter<'_>,
 ) -> Result<(), EncodeError> {
     if !schema.is_in(layout.version) {
-        return may_be_left_out(value, schema, default, tagged.record(), layout.version);
+        return check_omittable(value, schema, default, tagged.record(), layout.version);
     }
     match schema.tag {
         None => value.write(schema.name, layout, out),
@@ -41,7 +41,7 @@ pub fn write_field<T: Wire>(
 }
 
 /// Returns an error if a version without this field cannot represent the value.
-fn may_be_left_out<T: Wire>(
+fn check_omittable<T: Wire>(
     value: &T,
     schema: &FieldSchema,
     default: impl FnOnce() -> T,
@@ -59,7 +59,7 @@ fn may_be_left_out<T: Wire>(
     })
 }
 
-/// Reduces a field to the content that the version can represent.
+/// Resets a field that `version` lacks to its default, recursively. Fails if that would lose a non-ignorable value.
 pub fn reduce_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
@@ -70,7 +70,7 @@ pub fn reduce_field<T: Wire>(
     if schema.is_in(version) {
         return value.reduce(version);
     }
-    may_be_left_out(value, schema, &default, record, version)?;
+    check_omittable(value, schema, &default, record, version)?;
     *value = default();
     Ok(())
 }
@@ -88,7 +88,7 @@ pub fn read_field<T: Wire>(
         let path = Path::Field(path, schema.name);
         *value = T::read(&path, layout, reader)?;
         if reader.is_traced() {
-            found(value, schema, &path, layout, from, reader);
+            trace_field(value, schema, &path, layout, from, reader);
         }
     }
     Ok(())
@@ -96,7 +96,7 @@ pub fn read_field<T: Wire>(
 
 /// This is a separate, rarely called function, so that `read_field` stays small.
 #[cold]
-fn found<T: Wire>(
+fn trace_field<T: Wire>(
     value: &T,
     schema: &FieldSchema,
     path: &Path<'_>,
@@ -104,12 +104,12 @@ fn found<T: Wire>(
     from: usize,
     reader: &Reader<'_>,
 ) {
-    reader.found(path, from, schema.exposure.secrecy(), &|visitor| {
+    reader.trace_field(path, from, schema.exposure.secrecy(), &|visitor| {
         value.visit(layout, visitor);
     });
 }
 
-/// Reads the content of a tagged field. The content must have the exact length.
+/// Reads a tagged field, which must fill `content` exactly. Returns `true` ("handled") for `read_tagged`.
 pub fn read_tagged_field<T: Wire>(
     value: &mut T,
     schema: &FieldSchema,
@@ -132,12 +132,12 @@ pub fn read_tagged_field<T: Wire>(
     *value = T::read(&path, layout, content)?;
     content.finish(&path)?;
     if content.is_traced() {
-        found(value, schema, &path, layout, from, content);
+        trace_field(value, schema, &path, layout, from, content);
     }
     Ok(true)
 }
 
-/// Shows one field, unless the version does not have it, or it is a tagged field with its default value.
+/// Visits one field, unless the version does not have it, or it is a tagged field with its default value.
 pub fn visit_field<T: Wire>(
     value: &T,
     schema: &FieldSchema,

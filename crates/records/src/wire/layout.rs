@@ -60,7 +60,7 @@ impl Path<'_> {
     pub fn within(&self) -> String {
         let full = self.to_string();
         match full.split_once('.') {
-            Some((_, below)) => below.to_owned(),
+            Some((_, relative)) => relative.to_owned(),
             None => String::new(),
         }
     }
@@ -70,7 +70,7 @@ impl fmt::Display for Path<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Path::Root(message) => f.write_str(message),
-            Path::Field(within, name) => write!(f, "{within}.{name}"),
+            Path::Field(parent, name) => write!(f, "{parent}.{name}"),
             Path::Element(array, index) => write!(f, "{array}[{index}]"),
         }
     }

@@ -40,7 +40,7 @@ macro_rules! __message {
                 $(#[$field_meta])*
                 pub $field: $type,
             )*
-            /// Unchanged tagged fields of a newer schema.
+            /// Tagged fields that this schema does not know, kept verbatim.
             pub unknown_tagged_fields: $crate::wire::TaggedFields,
         }
 
@@ -125,7 +125,7 @@ macro_rules! __message {
                         reader,
                     )?;
                 )*
-                let known = |tag, position, content: &mut $crate::wire::Reader<'_>| {
+                let read_known = |tag, position, content: &mut $crate::wire::Reader<'_>| {
                     let mut schema = Self::SCHEMA.fields.iter();
                     $(
                         let field = $crate::wire::next_field(&mut schema);
@@ -142,7 +142,7 @@ macro_rules! __message {
                     )*
                     Ok(false)
                 };
-                let unknown = $crate::wire::read_tagged(path, layout.encoding, reader, known)?;
+                let unknown = $crate::wire::read_tagged(path, layout.encoding, reader, read_known)?;
                 message.unknown_tagged_fields = unknown;
                 Ok(message)
             }
@@ -208,7 +208,7 @@ macro_rules! __message {
     (@until) => { i16::MAX };
     (@until $until:literal) => { $until };
     (@ignorable ignorable) => { true };
-    (@ignorable $($open:ident)?) => { false };
+    (@ignorable $($modifier:ident)?) => { false };
     (@exposure) => { $crate::wire::Exposure::Public };
     (@exposure ignorable) => { $crate::wire::Exposure::Public };
     (@exposure secret) => { $crate::wire::Exposure::Secret };

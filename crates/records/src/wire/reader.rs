@@ -16,7 +16,7 @@ pub struct Reader<'a> {
     base: usize,
     /// The caller's bytes. If they are given, byte strings share their memory.
     shared: Option<&'a Bytes>,
-    longest_string: usize,
+    max_string_len: usize,
     trace: Option<&'a dyn FieldTrace>,
 }
 
@@ -28,7 +28,7 @@ impl<'a> Reader<'a> {
             position: 0,
             base: 0,
             shared: None,
-            longest_string: MAX_STRING_LEN,
+            max_string_len: MAX_STRING_LEN,
             trace: None,
         }
     }
@@ -46,7 +46,7 @@ impl<'a> Reader<'a> {
     }
 
     /// Tells the trace that a field began at `from` and ends here.
-    pub(crate) fn found(
+    pub(crate) fn trace_field(
         &self,
         path: &Path<'_>,
         from: usize,
@@ -59,16 +59,15 @@ impl<'a> Reader<'a> {
     }
 
     /// A reader that also accepts strings that are too long to be written.
-    pub(crate) fn of_any_strings(bytes: &'a [u8]) -> Self {
+    pub(crate) fn without_string_limit(bytes: &'a [u8]) -> Self {
         Self {
-            longest_string: usize::MAX,
+            max_string_len: usize::MAX,
             ..Self::new(bytes)
         }
     }
 
-    /// Maximum length of a string in bytes.
-    pub(crate) fn longest_string(&self) -> usize {
-        self.longest_string
+    pub(crate) fn max_string_len(&self) -> usize {
+        self.max_string_len
     }
 
     /// Reads from `position` on. Byte strings share the memory of `bytes`.
@@ -89,18 +88,17 @@ impl<'a> Reader<'a> {
         self.bytes.len() - self.position
     }
 
-    /// Checks that `len` bytes remain.
     #[inline]
-    fn expect(&self, path: &Path<'_>, len: u64) -> Result<(), DecodeError> {
+    fn ensure_remaining(&self, path: &Path<'_>, len: u64) -> Result<(), DecodeError> {
         if len > self.remaining() as u64 {
-            return Err(self.ends_early(path, len));
+            return Err(self.unexpected_end(path, len));
         }
         Ok(())
     }
 
-    /// This is a separate, rarely called function, so that `expect` stays small enough for inlining.
+    /// This is a separate, rarely called function, so that `ensure_remaining` stays small enough for inlining.
     #[cold]
-    fn ends_early(&self, path: &Path<'_>, len: u64) -> DecodeError {
+    fn unexpected_end(&self, path: &Path<'_>, len: u64) -> DecodeError {
         DecodeError::UnexpectedEnd {
             position: self.position(),
             what: path.to_string(),
@@ -112,7 +110,7 @@ impl<'a> Reader<'a> {
     /// The next `len` bytes.
     #[inline]
     pub fn take(&mut self, path: &Path<'_>, len: u64) -> Result<&'a [u8], DecodeError> {
-        self.expect(path, len)?;
+        self.ensure_remaining(path, len)?;
         let start = self.position;
         self.position += len as usize;
         Ok(&self.bytes[start..self.position])
@@ -144,16 +142,16 @@ impl<'a> Reader<'a> {
             position: 0,
             base,
             shared: self.shared,
-            longest_string: self.longest_string,
+            max_string_len: self.max_string_len,
             trace: self.trace,
         })
     }
 
-    /// An unsigned varint outside of the described fields.
-    pub(crate) fn number(&mut self, path: &Path<'_>) -> Result<u32, DecodeError> {
+    /// Reads an unsigned varint that is not a schema field, and reports it to the trace.
+    pub(crate) fn traced_uvarint(&mut self, path: &Path<'_>) -> Result<u32, DecodeError> {
         let from = self.position();
         let value = self.uvarint(path)?;
-        self.found(path, from, Secrecy::Public, &|visitor| {
+        self.trace_field(path, from, Secrecy::Public, &|visitor| {
             visitor.integer(value.into());
         });
         Ok(value)
@@ -181,7 +179,7 @@ impl<'a> Reader<'a> {
     }
 
     /// The length of a string; `None` for null.
-    pub(crate) fn text_len(
+    pub(crate) fn string_len(
         &mut self,
         path: &Path<'_>,
         encoding: Encoding,
@@ -207,7 +205,7 @@ impl<'a> Reader<'a> {
             Encoding::Plain => i32::from_be_bytes(self.array(path)?).into(),
         };
         let len = checked_len(path, position, len)?;
-        self.expect(path, len.unwrap_or(0) as u64 * min_size as u64)?;
+        self.ensure_remaining(path, len.unwrap_or(0) as u64 * min_size as u64)?;
         Ok(len)
     }
 

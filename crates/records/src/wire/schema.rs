@@ -9,7 +9,6 @@ pub enum FieldKind {
     Bool,
     Int8,
     Int16,
-    /// Two bytes, unsigned.
     Uint16,
     Int32,
     Int64,
@@ -33,7 +32,7 @@ pub enum FieldKind {
 pub enum Exposure {
     Public,
     Secret,
-    /// Visitors do not see the field. An example is the version of a record.
+    /// Hidden from visitors, because callers show it beside the fields. An example is the version of a control record.
     Beside,
 }
 
@@ -59,10 +58,9 @@ pub struct FieldSchema {
     /// Whether a version without this field silently drops its value. If not, such a version can only be written
     /// while the field has its default value.
     pub ignorable: bool,
-    /// Tag of a tagged field.
     pub tag: Option<u32>,
     pub exposure: Exposure,
-    /// Shows the default value of the field to a visitor.
+    /// Passes the default value of the field to a visitor.
     pub visit_default: fn(&mut dyn Visitor),
 }
 

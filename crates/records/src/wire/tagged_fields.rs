@@ -53,7 +53,7 @@ impl TaggedFields {
 pub struct TaggedWriter<'a> {
     record: &'static str,
     unknown: &'a TaggedFields,
-    /// Tags with the positions of their contents.
+    /// The tag of each field, with its start and end in `contents`.
     known: Vec<(u32, usize, usize)>,
     contents: Vec<u8>,
 }
@@ -106,12 +106,12 @@ impl<'a> TaggedWriter<'a> {
         let mut rest = unknown.iter().peekable();
         for (tag, start, end) in self.known {
             while let Some(field) = rest.next_if(|field| field.tag < tag) {
-                put(out, (field.tag, &field.data));
+                write_entry(out, (field.tag, &field.data));
             }
-            put(out, (tag, &self.contents[start..end]));
+            write_entry(out, (tag, &self.contents[start..end]));
         }
         for field in rest {
-            put(out, (field.tag, &field.data));
+            write_entry(out, (field.tag, &field.data));
         }
     }
 }
@@ -123,11 +123,11 @@ pub fn write_tagged(unknown: &TaggedFields, encoding: Encoding, out: &mut Vec<u8
     }
     write_uvarint(out, unknown.0.len() as u32);
     for field in &unknown.0 {
-        put(out, (field.tag, &field.data));
+        write_entry(out, (field.tag, &field.data));
     }
 }
 
-fn put(out: &mut Vec<u8>, (tag, content): (u32, &[u8])) {
+fn write_entry(out: &mut Vec<u8>, (tag, content): (u32, &[u8])) {
     write_uvarint(out, tag);
     write_uvarint(out, content.len() as u32);
     out.extend_from_slice(content);
@@ -146,7 +146,7 @@ pub fn read_tagged(
         return Ok(unknown);
     }
     let path = &Path::Field(path, "tagged fields");
-    let count = reader.number(path)?;
+    let count = reader.traced_uvarint(path)?;
     for _ in 0..count {
         let position = reader.position();
         let tag = reader.uvarint(path)?;

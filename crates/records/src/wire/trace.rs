@@ -6,7 +6,7 @@ use crate::visit::{Secrecy, Visitor};
 
 /// Receives the position of each field while a record is read. Inner fields come before the field that contains them.
 pub trait FieldTrace: fmt::Debug {
-    /// `bytes` is the range of the field in the bytes of the record, with its length. `show` shows the value to a visitor.
+    /// `bytes` is the range of the field in the bytes of the record, including any length prefix. `show` shows the value to a visitor.
     fn field(
         &self,
         path: &Path<'_>,

@@ -13,7 +13,7 @@ use crate::visit::Visitor;
 use crate::{Float64, Uuid};
 
 /// Initial capacity of an array. The stated count may be wrong, so memory for it is not reserved in advance.
-const FIRST_CAPACITY: usize = 4;
+const INITIAL_CAPACITY: usize = 4;
 
 /// Callback for each struct of a message, with its path, its schema and its unknown tagged fields.
 pub type EachStruct<'a> = dyn FnMut(&Path<'_>, &'static StructSchema, &mut TaggedFields) + 'a;
@@ -32,7 +32,7 @@ pub trait Wire: Sized + PartialEq {
     ) -> Result<(), EncodeError>;
     /// Reads a value and advances the reader.
     fn read(path: &Path<'_>, layout: Layout, reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
-    /// Shows the value to the visitor.
+    /// Passes the value to the visitor.
     fn visit(&self, layout: Layout, visitor: &mut dyn Visitor);
     /// Reduces the value to the content that a version can represent, as if it were written and read again.
     fn reduce(&mut self, _: i16) -> Result<(), EncodeError> {
@@ -47,7 +47,7 @@ pub trait Element: Wire {}
 
 /// A type that may be null, and can therefore be inside an `Option`.
 pub trait NullableWire: Wire {
-    /// Number of bytes with the value 255 that encode null in the plain encoding.
+    /// The size of the length prefix in the plain encoding, where a length of -1 means null.
     const PLAIN_NULL: usize;
 
     /// Reads a value that may be null.
@@ -80,7 +80,6 @@ pub trait Described: Sized {
 
     /// Minimum number of bytes: those of the fields, and the number of tagged fields.
     fn min_size(layout: Layout) -> usize;
-    /// Appends the fields.
     fn write_fields(&self, layout: Layout, out: &mut Vec<u8>) -> Result<(), EncodeError>;
     /// Reads the fields and advances the reader.
     fn read_fields(
@@ -88,7 +87,7 @@ pub trait Described: Sized {
         layout: Layout,
         reader: &mut Reader<'_>,
     ) -> Result<Self, DecodeError>;
-    /// Shows the fields to the visitor.
+    /// Passes the fields to the visitor.
     fn visit_fields(&self, layout: Layout, visitor: &mut dyn Visitor);
     /// Reduces the fields to the content that a version can represent, as if they were written and read again.
     fn reduce(&mut self, version: i16) -> Result<(), EncodeError>;
@@ -261,7 +260,7 @@ fn read_text<'a>(
     reader: &mut Reader<'a>,
 ) -> Result<Option<&'a str>, DecodeError> {
     let position = reader.position();
-    let Some(len) = reader.text_len(path, layout.encoding)? else {
+    let Some(len) = reader.string_len(path, layout.encoding)? else {
         return Ok(None);
     };
     let invalid = |position, expected, found| DecodeError::InvalidValue {
@@ -270,7 +269,7 @@ fn read_text<'a>(
         expected,
         found,
     };
-    if len > reader.longest_string() {
+    if len > reader.max_string_len() {
         let expected = "a string of at most 32767 bytes";
         return Err(invalid(position, expected, format!("one of {len}")));
     }
@@ -381,7 +380,7 @@ impl<T: Element> NullableWire for Vec<T> {
         let Some(len) = reader.count(path, layout.encoding, T::min_size(layout))? else {
             return Ok(None);
         };
-        let mut elements = Vec::with_capacity(len.min(FIRST_CAPACITY));
+        let mut elements = Vec::with_capacity(len.min(INITIAL_CAPACITY));
         for index in 0..len {
             elements.push(T::read(&Path::Element(path, index), layout, reader)?);
         }

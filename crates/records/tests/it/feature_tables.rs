@@ -1,8 +1,8 @@
-//! Compares the feature tables with every row of the fact tables.
+//! Compares the feature tables with every row of the tables in `tests/facts`.
 
 use std::collections::BTreeSet;
 
-use crate::common::{Row, facts, line};
+use crate::common::{Row, fact_table, line};
 use records::feature::{
     Capability, FeatureTable, METADATA_VERSION, MetadataChange, MetadataVersion,
     MetadataVersionInfo, UnstableFeatureVersions,
@@ -32,7 +32,7 @@ fn entry(row: &Row, level_column: &str) -> (&'static FeatureTable, &'static Meta
 
 #[test]
 fn metadata_versions_match_every_row() {
-    let rows = facts("metadata_versions.tsv");
+    let rows = fact_table("metadata_versions.tsv");
     let known: usize = records::feature::Line::ALL
         .map(|line| FeatureTable::of(line).metadata_versions.len())
         .iter()
@@ -40,40 +40,40 @@ fn metadata_versions_match_every_row() {
     assert_eq!(rows.len(), known);
     for row in &rows {
         let (table, info) = entry(row, "level");
-        let what = format!("{} on {}", info.name, table.line);
+        let label = format!("{} on {}", info.name, table.line);
         let version = info.version;
-        assert_eq!(info.name, row["metadata_version"], "{what}");
-        assert_eq!(info.release(), row["release_line"], "{what}");
+        assert_eq!(info.name, row["metadata_version"], "{label}");
+        assert_eq!(info.release(), row["release_line"], "{label}");
         let constant = format!("IBP_{}", info.name.replace(['.', '-'], "_"));
-        assert_eq!(constant, row["enum_name"], "{what}");
+        assert_eq!(constant, row["enum_name"], "{label}");
         let stability = if table.is_production(version) {
             "production"
         } else {
             "unstable"
         };
-        assert_eq!(stability, row["stability"], "{what}");
+        assert_eq!(stability, row["stability"], "{label}");
         let marker = match version {
             _ if version == table.latest_production => "latest-production",
             _ if version == table.latest_testing => "latest-testing",
             _ => "-",
         };
-        assert_eq!(marker, row["marker"], "{what}");
+        assert_eq!(marker, row["marker"], "{label}");
         assert_eq!(
             yes_no(version >= table.minimum_bootstrap),
             row["can_be_bootstrap_mv"],
-            "{what}"
+            "{label}"
         );
         let changed = info.changes_metadata == MetadataChange::Changed;
-        assert_eq!(yes_no(changed), row["metadata_changed"], "{what}");
+        assert_eq!(yes_no(changed), row["metadata_changed"], "{label}");
         assert_eq!(
             info.replica_fetch_version,
             number(row, "replica_fetch_ver"),
-            "{what}"
+            "{label}"
         );
         assert_eq!(
             info.list_offsets_version,
             number(row, "list_offsets_ver"),
-            "{what}"
+            "{label}"
         );
         check_capabilities(table, info, row);
         check_record_versions(table, version, row);
@@ -156,7 +156,7 @@ fn check_activation(table: &FeatureTable, version: MetadataVersion, row: &Row) {
 
 #[test]
 fn limits_match_every_row() {
-    let rows = facts("metadata_version_limits.tsv");
+    let rows = fact_table("metadata_version_limits.tsv");
     assert_eq!(rows.len(), records::feature::Line::ALL.len());
     for row in &rows {
         let table = FeatureTable::of(line(&row["branch"]));
@@ -185,69 +185,67 @@ fn limits_match_every_row() {
 
 #[test]
 fn features_match_every_row() {
-    let rows = facts("features.tsv");
+    let rows = fact_table("features.tsv");
     let mut order: Vec<(String, Vec<(String, i16)>)> = Vec::new();
     for row in &rows {
         let table = FeatureTable::of(line(&row["branch"]));
         let feature = table
             .feature(&row["feature"])
             .expect("the line has the feature");
-        let number_of_level = number(row, "level");
-        let level = feature
-            .level(number_of_level)
-            .expect("the feature has the level");
-        let what = format!("{} on {}", level.name, table.line);
-        assert_eq!(level.name, row["level_name"], "{what}");
+        let level_id = number(row, "level");
+        let level = feature.level(level_id).expect("the feature has the level");
+        let label = format!("{} on {}", level.name, table.line);
+        assert_eq!(level.name, row["level_name"], "{label}");
         let since = table
             .metadata_version(level.bootstrap_metadata_version)
             .expect("a level");
-        assert_eq!(since.name, row["bootstrap_mv"], "{what}");
-        let needs: Vec<String> = level
+        assert_eq!(since.name, row["bootstrap_mv"], "{label}");
+        let dependencies: Vec<String> = level
             .dependencies
             .iter()
             .map(|(name, level)| format!("{name}={level}"))
             .collect();
-        let needs = if needs.is_empty() {
+        let dependencies = if dependencies.is_empty() {
             "none".to_owned()
         } else {
-            needs.join(",")
+            dependencies.join(",")
         };
-        assert_eq!(needs, row["depends_on"], "{what}");
+        assert_eq!(dependencies, row["depends_on"], "{label}");
         let default_at: Vec<&str> = table
             .metadata_versions
             .iter()
-            .filter(|info| feature.default_level(info.version) == number_of_level)
+            .filter(|info| feature.default_level(info.version) == level_id)
             .map(|info| info.name)
             .collect();
         let range = match (default_at.first(), default_at.last()) {
             (Some(first), Some(last)) => format!("{first}..{last}"),
             _ => "-".to_owned(),
         };
-        assert_eq!(range, row["default_at_mv_range"], "{what}");
+        assert_eq!(range, row["default_at_mv_range"], "{label}");
         assert_eq!(
-            yes_no(number_of_level <= feature.latest_production),
+            yes_no(level_id <= feature.latest_production),
             row["production_ready"],
-            "{what}"
+            "{label}"
         );
         assert_eq!(
             feature.latest_production,
             number(row, "latest_production"),
-            "{what}"
+            "{label}"
         );
         assert_eq!(
             feature.latest_testing(),
             number(row, "latest_testing"),
-            "{what}"
+            "{label}"
         );
-        assert_eq!(feature.minimum(), number(row, "minimum"), "{what}");
+        assert_eq!(feature.minimum(), number(row, "minimum"), "{label}");
         check_dependency_text(table, level.dependencies, row);
         match order.last_mut() {
             Some((branch, seen)) if *branch == row["branch"] => {
-                seen.push((row["feature"].clone(), number_of_level));
+                seen.push((row["feature"].clone(), level_id));
             }
             _ => order.push((
                 row["branch"].clone(),
-                vec![(row["feature"].clone(), number_of_level)],
+                vec![(row["feature"].clone(), level_id)],
             )),
         }
     }
@@ -288,7 +286,7 @@ fn check_dependency_text(table: &FeatureTable, dependencies: &[(&str, i16)], row
 
 #[test]
 fn defaults_match_every_row() {
-    let rows = facts("feature_defaults.tsv");
+    let rows = fact_table("feature_defaults.tsv");
     for row in &rows {
         let (table, info) = entry(row, "mv_level");
         assert_eq!(info.name, row["metadata_version"]);
@@ -343,7 +341,7 @@ fn version_names_resolve_as_in_the_tool() {
 
 /// Compares the tables with the registrations of real controllers in the recorded logs, for all lines except 4.0.
 #[test]
-fn controllers_register_what_was_measured() {
+fn supported_features_match_recorded_registrations() {
     let registered = |branch: &str, unstable| -> Vec<(&str, i16, i16)> {
         let table = FeatureTable::of(line(branch));
         let supported = table.supported_features(unstable);

@@ -1,6 +1,6 @@
 //! Decodes bytes that real servers and tools wrote.
 
-use crate::common::{Text, hex};
+use crate::common::{JsonWriter, hex};
 use records::control::{
     ControlKind, ControlRecord, KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage,
     LeaderChangeVoter, SnapshotFooterRecord, SnapshotHeaderRecord, Voter, VoterEndpoint,
@@ -12,7 +12,7 @@ use records::metadata::{
 };
 use records::{DecodeError, Uuid};
 
-fn metadata_record_is(bytes: &[u8], record: impl Into<MetadataRecord>) {
+fn assert_metadata_record(bytes: &[u8], record: impl Into<MetadataRecord>) {
     let record = VersionedRecord::new(0, record);
     assert_eq!(VersionedRecord::decode(bytes), Ok(record.clone()));
     let mut written = Vec::new();
@@ -21,7 +21,7 @@ fn metadata_record_is(bytes: &[u8], record: impl Into<MetadataRecord>) {
     assert_eq!(record.encoded_len(), Ok(bytes.len()));
 }
 
-fn control_record_is(key: &[u8], value: &[u8], record: impl Into<ControlRecord>) {
+fn assert_control_record(key: &[u8], value: &[u8], record: impl Into<ControlRecord>) {
     let record = record.into();
     assert_eq!(ControlRecord::decode(key, value).as_ref(), Ok(&record));
     let (mut written_key, mut written_value) = (Vec::new(), Vec::new());
@@ -58,11 +58,11 @@ fn voters() -> VotersRecord {
 }
 
 #[test]
-fn metadata_records_of_a_format() {
+fn bootstrap_records() {
     let bytes = hex("01 0c 00 11 6d657461646174612e76657273696f6e 0015 00");
     assert_eq!(bytes.len(), 23);
     let name = "metadata.version".into();
-    metadata_record_is(
+    assert_metadata_record(
         &bytes,
         FeatureLevelRecord {
             name,
@@ -70,28 +70,28 @@ fn metadata_records_of_a_format() {
             ..Default::default()
         },
     );
-    metadata_record_is(&hex("01 14 00 00"), NoOpRecord::default());
+    assert_metadata_record(&hex("01 14 00 00"), NoOpRecord::default());
     let begin = [&hex("01 17 00 01 00 12 12")[..], b"Bootstrap records"].concat();
     let name = Some("Bootstrap records".into());
-    metadata_record_is(
+    assert_metadata_record(
         &begin,
         BeginTransactionRecord {
             name,
             ..Default::default()
         },
     );
-    metadata_record_is(&hex("01 18 00 00"), EndTransactionRecord::default());
+    assert_metadata_record(&hex("01 18 00 00"), EndTransactionRecord::default());
 }
 
 #[test]
 fn control_records_of_checkpoints() {
-    control_record_is(
+    assert_control_record(
         &hex("00000003"),
         &hex("0000 0000000000000000 00"),
         SnapshotHeaderRecord::default(),
     );
     let last_contained_log_timestamp = 0x01a2_2911_7cbd;
-    control_record_is(
+    assert_control_record(
         &hex("00000003"),
         &hex("0000 000001a229117cbd 00"),
         SnapshotHeaderRecord {
@@ -99,12 +99,12 @@ fn control_records_of_checkpoints() {
             ..Default::default()
         },
     );
-    control_record_is(
+    assert_control_record(
         &hex("00000004"),
         &hex("0000 00"),
         SnapshotFooterRecord::default(),
     );
-    control_record_is(
+    assert_control_record(
         &hex("00000005"),
         &hex("0000 0001 00"),
         KRaftVersionRecord {
@@ -112,7 +112,7 @@ fn control_records_of_checkpoints() {
             ..Default::default()
         },
     );
-    control_record_is(
+    assert_control_record(
         &hex("00000006"),
         &hex(
             "0000 02 00000001 8b5bc1fbe357459e93bd141d1c9ec7fa 02 0b 434f4e54524f4c4c4552 \
@@ -129,7 +129,7 @@ fn leader_changes_in_both_versions() {
         voter_directory_id,
         ..Default::default()
     };
-    control_record_is(
+    assert_control_record(
         &hex("00000002"),
         &hex("0000 00000001 02 00000001 00 02 00000001 00 00"),
         LeaderChangeMessage {
@@ -140,7 +140,7 @@ fn leader_changes_in_both_versions() {
         },
     );
     let directory = "00000000000000000000000000000001";
-    control_record_is(
+    assert_control_record(
         &hex("00000002"),
         &hex(&format!("0001 00000001 02 00000001 {directory} 00 01 00")),
         LeaderChangeMessage {
@@ -153,12 +153,12 @@ fn leader_changes_in_both_versions() {
 }
 
 #[test]
-fn a_version_nobody_writes_reads_in_the_newest_layout() {
+fn a_future_version_is_read_in_the_newest_layout() {
     let footer = SnapshotFooterRecord {
         version: 255,
         ..Default::default()
     };
-    control_record_is(&hex("00000004"), &hex("00ff 00"), footer);
+    assert_control_record(&hex("00000004"), &hex("00ff 00"), footer);
     let record = VersionedRecord::decode(&hex("01 14 7f 00")).expect("NoOp in version 127");
     assert_eq!(record, VersionedRecord::new(127, NoOpRecord::default()));
 }
@@ -175,7 +175,7 @@ fn unknown_control_records_are_kept() {
         let record = ControlRecord::decode(&key, &value).expect("any type is kept");
         assert_eq!(record.type_name(), "Unknown");
         assert_eq!((record.kind(), record.version()), (None, None));
-        control_record_is(&key, &value, record);
+        assert_control_record(&key, &value, record);
     }
 }
 
@@ -197,7 +197,7 @@ fn keys_that_kafka_refuses_are_refused() {
 
 #[test]
 fn visitors_see_kafkas_names() {
-    let mut text = Text::default();
+    let mut text = JsonWriter::default();
     ControlRecord::from(voters()).accept(&mut text);
     assert_eq!(
         text.0,
@@ -207,7 +207,7 @@ fn visitors_see_kafkas_names() {
 }
 
 #[test]
-fn errors_name_place_and_expectation() {
+fn errors_include_position_and_expected_value() {
     let error = |bytes: &str| VersionedRecord::decode(&hex(bytes)).expect_err("not a record");
     assert_eq!(error("00 14 00 00"), DecodeError::FrameVersion { found: 0 });
     assert!(error("00 14 00 00").to_string().contains("2.8"));
@@ -227,9 +227,9 @@ fn errors_name_place_and_expectation() {
             found: 1
         }
     );
-    let inflated = error("01 03 00 00000000 00000000000000000000000000000001 ffffffff07");
+    let huge_count = error("01 03 00 00000000 00000000000000000000000000000001 ffffffff07");
     assert_eq!(
-        inflated,
+        huge_count,
         DecodeError::UnexpectedEnd {
             position: 28,
             what: "PartitionRecord.replicas".to_owned(),
@@ -237,12 +237,12 @@ fn errors_name_place_and_expectation() {
             found: 0
         }
     );
-    assert_eq!(inflated.position(), 28);
+    assert_eq!(huge_count.position(), 28);
     assert_eq!(
-        inflated.expected(),
+        huge_count.expected(),
         "8589934584 more bytes of PartitionRecord.replicas"
     );
-    assert_eq!(inflated.found(), "0 bytes");
+    assert_eq!(huge_count.found(), "0 bytes");
     let null_name = error("01 0c 00 00 0015 00");
     assert_eq!(
         null_name.to_string(),
@@ -253,8 +253,8 @@ fn errors_name_place_and_expectation() {
         not_utf8.to_string(),
         "byte 5: FeatureLevelRecord.name: expected UTF-8, found byte 0xff"
     );
-    let endless = error("01 0c 00 ffffffffff");
-    assert_eq!(endless.position(), 3);
+    let overlong_varint = error("01 0c 00 ffffffffff");
+    assert_eq!(overlong_varint.position(), 3);
     let early_tag = error(
         "01 00 00 00000001 00000000000000000000000000000000 0000000000000000 01 01 00 01 01 00 01 01",
     );

@@ -1,9 +1,9 @@
-//! Compares the schemas of records with every row of the fact tables.
+//! Compares the schemas of records with every row of the tables in `tests/facts`.
 
 use std::collections::BTreeMap;
 
 use crate::common::{
-    FlatField, Row, default_as_json, default_text, facts, flatten, json_path, kind_text, line,
+    FlatField, Row, default_as_json, default_text, fact_table, flatten, json_path, kind_text, line,
 };
 use records::control::ControlKind;
 use records::feature::{FeatureTable, Line, MetadataVersion};
@@ -18,29 +18,29 @@ fn kind_named(name: &str) -> RecordKind {
 
 /// Compares one field of a schema with its row, column by column.
 fn check_field(record: &str, field: &FlatField, row: &Row, type_column: &str) {
-    let what = format!("{record}.{}", field.path);
+    let label = format!("{record}.{}", field.path);
     let schema = field.schema;
     assert_eq!(field.path, json_path(&row["field"]), "{record}");
-    assert_eq!(kind_text(&schema.kind), row[type_column], "{what}");
-    assert_eq!(format!("{}+", schema.since), row["versions"], "{what}");
+    assert_eq!(kind_text(&schema.kind), row[type_column], "{label}");
+    assert_eq!(format!("{}+", schema.since), row["versions"], "{label}");
     let nullable = matches!(schema.kind, FieldKind::Nullable(_));
     assert_eq!(
         if nullable { &row["versions"] } else { "-" },
         row["nullable"],
-        "{what}"
+        "{label}"
     );
     if row["default"] != "struct" {
         assert_eq!(
             default_text(schema),
             default_as_json(&row["default"]),
-            "{what}"
+            "{label}"
         );
     }
 }
 
 #[test]
 fn metadata_record_schemas_match_every_row() {
-    let rows = facts("metadata_records.tsv");
+    let rows = fact_table("metadata_records.tsv");
     let mut fields: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
     let mut described = 0;
     for row in &rows {
@@ -97,9 +97,13 @@ fn metadata_record_schemas_match_every_row() {
             };
             assert_eq!(tagged, row["tagged"], "{}.{}", kind.name(), field.path);
             for line in Line::ALL {
-                let here =
+                let is_present =
                     valid_versions(line, *kind).is_some_and(|(_, high)| field.schema.since <= high);
-                let valid = if here { row["versions"].as_str() } else { "-" };
+                let valid = if is_present {
+                    row["versions"].as_str()
+                } else {
+                    "-"
+                };
                 assert_eq!(
                     valid,
                     row[&format!("valid_{line}")],
@@ -128,7 +132,7 @@ fn type_names_are_the_names_in_capitals() {
 
 #[test]
 fn control_record_schemas_match_every_row() {
-    let rows = facts("control_records.tsv");
+    let rows = fact_table("control_records.tsv");
     let mut schemas: BTreeMap<&str, &'static StructSchema> = BTreeMap::new();
     let mut fields: BTreeMap<&str, Vec<&Row>> = BTreeMap::new();
     for row in &rows {
@@ -167,7 +171,7 @@ fn control_record_schemas_match_every_row() {
     }
 }
 
-/// The level with this name on a line, or, without a line, on the newest line that has it.
+/// The level with this name on `line`, or else on the newest line that has it.
 fn level(line: Line, name: &str) -> i16 {
     let lines = std::iter::once(line).chain(Line::ALL.into_iter().rev());
     let mut levels = lines.filter_map(|line| FeatureTable::of(line).metadata_version_named(name));
@@ -179,7 +183,7 @@ fn level(line: Line, name: &str) -> i16 {
 }
 
 /// Records the version that a row of `metadata_record_versions.tsv` names, for each of its lines, levels and records.
-fn note_written(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
+fn add_expected_versions(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>) {
     let kind = kind_named(&row["record"]);
     let lines: Vec<Line> = match row["branches"].as_str() {
         "all" => Line::ALL.to_vec(),
@@ -205,7 +209,7 @@ fn note_written(row: &Row, expected: &mut BTreeMap<(Line, i16, RecordKind), i16>
 
 #[test]
 fn written_versions_match_every_row() {
-    let mut rows = facts("metadata_record_versions.tsv");
+    let mut rows = fact_table("metadata_record_versions.tsv");
     // The rows of `PartitionChangeRecord` describe the limits up to 3.9 in words. They are the same as for
     // `PartitionRecord`.
     let before_4_0: Vec<Row> = rows
@@ -221,10 +225,10 @@ fn written_versions_match_every_row() {
     rows.extend(before_4_0);
     let mut expected = BTreeMap::new();
     for row in &rows {
-        note_written(row, &mut expected);
+        add_expected_versions(row, &mut expected);
     }
-    // The table does not cover the unstable level 4.3-IV0 of 4.2. The table of levels has it.
-    for row in facts("metadata_versions.tsv") {
+    // The table does not cover the unstable level 4.3-IV0 of 4.2. `metadata_versions.tsv` has it.
+    for row in fact_table("metadata_versions.tsv") {
         let version = row["register_broker_rec_ver"].parse().expect("a number");
         let level = row["level"].parse().expect("a number");
         let key = (line(&row["branch"]), level, RecordKind::RegisterBroker);

@@ -4,7 +4,7 @@
 //! hexadecimal, the type, the version, and the JSON. Ids, ports and times come from the bytes, and everything else
 //! from the tool.
 
-use crate::common::{Text, hex};
+use crate::common::{JsonWriter, hex};
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
 
@@ -46,7 +46,7 @@ fn recorded_metadata_records_read_as_kafka_printed_them() {
             (record.record.type_name(), record.version),
             (row.type_name, row.version)
         );
-        let mut text = Text::default();
+        let mut text = JsonWriter::default();
         record.accept(&mut text);
         assert_eq!(text.0, row.json, "{}", row.type_name);
         let mut again = Vec::new();
@@ -67,7 +67,7 @@ fn recorded_control_records_read_as_kafka_printed_them() {
             (record.type_name(), record.version()),
             (row.type_name, Some(row.version))
         );
-        let mut text = Text::default();
+        let mut text = JsonWriter::default();
         record.accept(&mut text);
         assert_eq!(text.0, row.json, "{}", row.type_name);
         let (mut key_again, mut value_again) = (Vec::new(), Vec::new());

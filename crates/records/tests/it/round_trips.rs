@@ -21,7 +21,7 @@ fn uvarint(mut value: usize) -> Vec<u8> {
     out
 }
 
-fn counted(parts: &[Vec<u8>]) -> Vec<u8> {
+fn compact_array(parts: &[Vec<u8>]) -> Vec<u8> {
     [uvarint(parts.len() + 1), parts.concat()].concat()
 }
 
@@ -56,7 +56,7 @@ fn kind_bytes(kind: FieldKind, version: i16) -> BoxedStrategy<Vec<u8>> {
             .prop_map(|bytes| length_prefixed(&bytes))
             .boxed(),
         FieldKind::Array(element) => vec(kind_bytes(*element, version), 0..4)
-            .prop_map(|parts| counted(&parts))
+            .prop_map(|parts| compact_array(&parts))
             .boxed(),
         FieldKind::Nullable(inner) => {
             prop_oneof![1 => Just(vec![0]), 3 => kind_bytes(*inner, version)].boxed()
@@ -275,14 +275,14 @@ fn control_records_round_trip() {
 }
 
 /// The fields of `record` that `version` does not have and that do not hold their default value.
-fn beyond(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
-    let shown = |record: &MetadataRecord| {
-        let mut text = crate::common::Text::default();
+fn lost_fields(record: &MetadataRecord, version: i16) -> Vec<&'static str> {
+    let to_json = |record: &MetadataRecord| {
+        let mut text = crate::common::JsonWriter::default();
         record.accept(i16::MAX, &mut text);
         text.0
     };
-    let with_defaults = shown(&record.kind().default_record());
-    let actual = shown(record);
+    let with_defaults = to_json(&record.kind().default_record());
+    let actual = to_json(record);
     record
         .kind()
         .schema()
@@ -313,10 +313,10 @@ fn value_of<'a>(json: &'a str, name: &str) -> Option<&'a str> {
 proptest! {
     /// A record of a newer version can be written in an older version only if no value is lost.
     #[test]
-    fn an_older_version_carries_only_what_it_has(bytes in any_record(), down in 0..5_i16) {
+    fn lossy_downgrades_are_rejected(bytes in any_record(), down in 0..5_i16) {
         let record = VersionedRecord::decode(&bytes).expect("made to be read");
         let version = (record.version - down).max(0);
-        let lost = beyond(&record.record, version);
+        let lost = lost_fields(&record.record, version);
         let older = VersionedRecord { version, record: record.record };
         let mut out = vec![7];
         match older.encode(&mut out) {
@@ -338,7 +338,7 @@ proptest! {
         let _ = ControlRecord::decode(&bytes, &bytes);
     }
 
-    /// Skips the frame, because the interesting code reads the body.
+    /// Uses a valid frame, so that decoding reaches the body.
     #[test]
     fn arbitrary_bodies_never_panic(
         (kind, version) in proptest::sample::select(kinds_and_versions()),
@@ -354,8 +354,7 @@ proptest! {
         }
     }
 
-    /// Changes one bit, adds one byte, or increases one byte. The result must be an error or another record, but
-    /// never a panic.
+    /// Corrupting or inserting a byte must not cause a panic, and a trailing byte must be an error.
     #[test]
     fn damaged_records_never_panic(bytes in any_record(), at in any::<prop::sample::Index>(), mask in 1..=u8::MAX) {
         let at = at.index(bytes.len());

@@ -1,6 +1,6 @@
 //! Checks which fields visitors see, with which names, and which of them are secret.
 
-use crate::common::Text;
+use crate::common::JsonWriter;
 use bytes::Bytes;
 use records::metadata::{
     BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, EntityData, MetadataRecord,
@@ -10,7 +10,7 @@ use records::visit::{Secrecy, Visitor};
 use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid, metadata};
 
 fn text(version: i16, record: impl Into<MetadataRecord>) -> String {
-    let mut text = Text::default();
+    let mut text = JsonWriter::default();
     record.into().accept(version, &mut text);
     text.0
 }
@@ -43,7 +43,7 @@ fn secrets(record: impl Into<MetadataRecord>) -> Vec<&'static str> {
 }
 
 #[test]
-fn plain_fields_are_always_there_and_tagged_ones_if_set() {
+fn tagged_fields_are_visited_only_if_set() {
     let mut broker = RegisterBrokerRecord {
         broker_id: 11,
         rack: None,

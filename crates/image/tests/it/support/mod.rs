@@ -17,12 +17,12 @@ use records::metadata::{
 use records::{NodeId, OffsetAndEpoch};
 
 #[derive(Default)]
-pub(crate) struct Offsets {
+pub(crate) struct FakeRaft {
     pub high_watermark: Option<i64>,
     pub closed: Vec<i64>,
 }
 
-impl RaftClient for Offsets {
+impl RaftClient for FakeRaft {
     fn node_id(&self) -> NodeId {
         NodeId(1)
     }

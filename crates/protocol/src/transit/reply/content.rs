@@ -1,11 +1,11 @@
-//! The faults for responses that are valid, but that the typed values cannot express.
+//! Errors for responses that are valid on the wire, but that the typed values cannot represent.
 
 use std::collections::BTreeSet;
 use std::fmt::Debug;
 
 use crate::wire::DecodeError;
 
-pub(super) type Read<T> = Result<T, DecodeError>;
+pub(super) type DecodeResult<T> = Result<T, DecodeError>;
 
 /// `field` is the path inside the response. The name of the response is added later.
 pub(super) fn unexpected(field: &str, expected: &'static str, found: impl Debug) -> DecodeError {
@@ -16,19 +16,22 @@ pub(super) fn unexpected(field: &str, expected: &'static str, found: impl Debug)
     }
 }
 
-/// Checks a field that has no place in the typed value, so that only its default can be left out.
-pub(super) fn unused<T: Debug + Default + PartialEq>(field: &str, value: T) -> Read<()> {
+/// Requires the default value in a field that the typed value drops.
+pub(super) fn require_default<T: Debug + Default + PartialEq>(
+    field: &str,
+    value: T,
+) -> DecodeResult<()> {
     if value == T::default() {
         return Ok(());
     }
     Err(unexpected(field, "the default value", value))
 }
 
-/// Checks that the results are about exactly the parts of the request. A part without a result would look like a success.
-pub(super) fn same_parts<K: Debug + Ord>(
+/// Requires results for exactly the requested items. An item without a result would look like a success.
+pub(super) fn require_same_keys<K: Debug + Ord>(
     requested: impl IntoIterator<Item = K>,
     answered: impl IntoIterator<Item = K>,
-) -> Read<()> {
+) -> DecodeResult<()> {
     let (requested, answered) = (
         BTreeSet::from_iter(requested),
         BTreeSet::from_iter(answered),

@@ -8,8 +8,8 @@ use releases::Release;
 use releases::admin::AdminRules;
 use releases::topic_configs::TopicConfig;
 
-use super::content::{Read, same_parts, unexpected, unused};
-use super::status::{Answer, Failure, Status, repeated, status};
+use super::content::{DecodeResult, require_default, require_same_keys, unexpected};
+use super::status::{Failure, ResponseResult, Status, check_request_wide_error, status};
 use crate::controller::{
     Acl, AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials,
     ConfigResource, ConfigSource, ConfiguredTopic, ControllerResponse, CreatePartitions,
@@ -25,7 +25,7 @@ use crate::wire::controller_rpc::{
 };
 
 /// The controller refuses a whole request that would write too many records.
-const TOO_LARGE: Option<Errors> = Some(Errors::POLICY_VIOLATION);
+const BATCH_LIMIT_ERROR: Option<Errors> = Some(Errors::POLICY_VIOLATION);
 /// The first version of `CREATE_TOPICS` whose response has the numbers of partitions and replicas.
 const FIRST_WITH_COUNTS: i16 = 5;
 
@@ -33,26 +33,26 @@ const FIRST_WITH_COUNTS: i16 = 5;
 fn outcomes<'a, K: Debug + Ord + 'a>(
     request: impl IntoIterator<Item = &'a K>,
     parts: Vec<(K, Status)>,
-    refusal: Option<Errors>,
+    request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<K>, Failure> {
     let request: Vec<&K> = request.into_iter().collect();
-    same_parts(request, parts.iter().map(|(key, _)| key))?;
-    repeated(parts.iter().map(|(_, status)| status), refusal)?;
-    let read = |(key, status): (K, Status)| Ok((key, status.of_part()?));
-    parts.into_iter().map(read).collect()
+    require_same_keys(request, parts.iter().map(|(key, _)| key))?;
+    check_request_wide_error(parts.iter().map(|(_, status)| status), request_wide_code)?;
+    let convert = |(key, status): (K, Status)| Ok((key, status.into_item_result()?));
+    parts.into_iter().map(convert).collect()
 }
 
 /// Orders results by these names. Kafka gives only one result for a name that a request repeats.
-fn in_order<'a, T>(
+fn order_by_names<'a, T>(
     names: impl IntoIterator<Item = &'a String>,
     results: impl IntoIterator<Item = (String, T)>,
-) -> Read<Vec<(String, T)>> {
+) -> DecodeResult<Vec<(String, T)>> {
     let mut by_name: BTreeMap<String, VecDeque<T>> = BTreeMap::new();
     for (name, result) in results {
         by_name.entry(name).or_default().push_back(result);
     }
-    let take = |name: &String| Some((name.clone(), by_name.get_mut(name)?.pop_front()?));
-    let ordered = names.into_iter().filter_map(take).collect();
+    let next_result = |name: &String| Some((name.clone(), by_name.get_mut(name)?.pop_front()?));
+    let ordered = names.into_iter().filter_map(next_result).collect();
     match by_name.iter().find(|(_, rest)| !rest.is_empty()) {
         Some((name, _)) => Err(unexpected("results", "one result for each topic", name)),
         None => Ok(ordered),
@@ -63,13 +63,13 @@ pub(super) fn created_topics(
     request: &CreateTopics,
     form: &CreateTopicsResponse,
     version: i16,
-) -> Answer {
+) -> ResponseResult {
     let names = || request.topics.iter().map(|topic| &topic.topic.name);
     let parts = form
         .topics
         .iter()
         .map(|topic| (topic.name.clone(), status!(topic)));
-    let results = outcomes(names(), parts.collect(), TOO_LARGE)?;
+    let results = outcomes(names(), parts.collect(), BATCH_LIMIT_ERROR)?;
     let mut by_name: BTreeMap<&String, Vec<&ConfiguredTopic>> = BTreeMap::new();
     for topic in &request.topics {
         by_name.entry(&topic.topic.name).or_default().push(topic);
@@ -84,8 +84,8 @@ pub(super) fn created_topics(
     }
     // The model puts the names that the request repeats at the end.
     let unique = names().filter(|name| by_name[name].len() == 1);
-    let twice = by_name.iter().filter(|(_, all)| all.len() > 1);
-    let ordered = in_order(unique.chain(twice.map(|(name, _)| *name)), created)?;
+    let duplicates = by_name.iter().filter(|(_, entries)| entries.len() > 1);
+    let ordered = order_by_names(unique.chain(duplicates.map(|(name, _)| *name)), created)?;
     let topics = ordered
         .into_iter()
         .map(|(name, outcome)| CreatedTopic { name, outcome });
@@ -96,8 +96,8 @@ fn properties(
     request: &ConfiguredTopic,
     form: &CreatedTopicForm,
     version: i16,
-) -> Read<TopicProperties> {
-    unused("topics.topicConfigErrorCode", form.topic_config_error_code)?;
+) -> DecodeResult<TopicProperties> {
+    require_default("topics.topicConfigErrorCode", form.topic_config_error_code)?;
     let (partitions, factor) = match request.assignments.first() {
         _ if version >= FIRST_WITH_COUNTS => (form.num_partitions, form.replication_factor.into()),
         Some((_, replicas)) => (request.assignments.len() as i32, replicas.len() as i32),
@@ -107,7 +107,7 @@ fn properties(
         usize::try_from(count).map_err(|_| unexpected(field, "a known number", count))
     };
     let configs = form.configs.iter().flatten().map(effective_config);
-    let mut configs = configs.collect::<Read<Vec<_>>>()?;
+    let mut configs = configs.collect::<DecodeResult<Vec<_>>>()?;
     configs.sort_by_key(|config| config.name);
     Ok(TopicProperties {
         id: form.topic_id,
@@ -117,9 +117,9 @@ fn properties(
     })
 }
 
-fn effective_config(form: &CreatedConfig) -> Read<EffectiveConfig> {
-    unused("topics.configs.readOnly", form.read_only)?;
-    unused("topics.configs.isSensitive", form.is_sensitive)?;
+fn effective_config(form: &CreatedConfig) -> DecodeResult<EffectiveConfig> {
+    require_default("topics.configs.readOnly", form.read_only)?;
+    require_default("topics.configs.isSensitive", form.is_sensitive)?;
     let known = Line::ALL
         .iter()
         .find_map(|line| TopicConfig::named(*line, &form.name))
@@ -140,31 +140,33 @@ fn effective_config(form: &CreatedConfig) -> Read<EffectiveConfig> {
 }
 
 /// Kafka shuffles these results (`deleteTopics` in `4.4:core/…/server/ControllerApis.scala`).
-pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> Answer {
+pub(super) fn deleted_topics(names: &[String], form: &DeleteTopicsResponse) -> ResponseResult {
     let parts = form.responses.iter().map(|topic| match &topic.name {
         Some(name) => Ok((name.clone(), status!(topic))),
         None => Err(unexpected("responses.name", "a name", &topic.name)),
     });
-    let results = outcomes(names, parts.collect::<Read<_>>()?, None)?;
-    Ok(ControllerResponse::TopicsDeleted(in_order(names, results)?))
+    let results = outcomes(names, parts.collect::<DecodeResult<_>>()?, None)?;
+    Ok(ControllerResponse::TopicsDeleted(order_by_names(
+        names, results,
+    )?))
 }
 
 pub(super) fn created_partitions(
     request: &CreatePartitions,
     form: &CreatePartitionsResponse,
-) -> Answer {
+) -> ResponseResult {
     let names = request.topics.iter().map(|topic| &topic.topic);
     let parts = form
         .results
         .iter()
         .map(|result| (result.name.clone(), status!(result)));
-    outcomes(names, parts.collect(), TOO_LARGE).map(ControllerResponse::PartitionsCreated)
+    outcomes(names, parts.collect(), BATCH_LIMIT_ERROR).map(ControllerResponse::PartitionsCreated)
 }
 
 fn resource_outcomes(
     request: &[&ConfigResource],
     form: &IncrementalAlterConfigsResponse,
-    refusal: Option<Errors>,
+    request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<ConfigResource>, Failure> {
     let parts = form.responses.iter().map(|result| {
         let mut kinds = request.iter().map(|resource| resource.kind);
@@ -178,64 +180,72 @@ fn resource_outcomes(
     });
     outcomes(
         request.iter().copied(),
-        parts.collect::<Read<_>>()?,
-        refusal,
+        parts.collect::<DecodeResult<_>>()?,
+        request_wide_code,
     )
 }
 
-pub(super) fn set_configs(request: &SetConfigs, form: &IncrementalAlterConfigsResponse) -> Answer {
+pub(super) fn set_configs(
+    request: &SetConfigs,
+    form: &IncrementalAlterConfigsResponse,
+) -> ResponseResult {
     let results = resource_outcomes(&[&request.resource], form, None)?;
     let [(resource, outcome)] = <[_; 1]>::try_from(results)
-        .map_err(|all| unexpected("responses", "one result", all.len()))?;
+        .map_err(|entries| unexpected("responses", "one result", entries.len()))?;
     Ok(ControllerResponse::Configs { resource, outcome })
 }
 
 pub(super) fn altered_configs(
     request: &AlterConfigs,
     form: &IncrementalAlterConfigsResponse,
-) -> Answer {
+) -> ResponseResult {
     let resources: Vec<_> = request
         .resources
         .iter()
         .map(|(resource, _)| resource)
         .collect();
-    resource_outcomes(&resources, form, TOO_LARGE).map(ControllerResponse::ConfigsAltered)
+    resource_outcomes(&resources, form, BATCH_LIMIT_ERROR).map(ControllerResponse::ConfigsAltered)
 }
 
 /// The results for ACLs and filters have no key but their position.
 fn by_position(
     count: usize,
     parts: impl Iterator<Item = Status>,
-    refusal: Option<Errors>,
+    request_wide_code: Option<Errors>,
 ) -> Result<Outcomes<usize>, Failure> {
     let positions: Vec<usize> = (0..count).collect();
-    outcomes(&positions, parts.enumerate().collect(), refusal)
+    outcomes(&positions, parts.enumerate().collect(), request_wide_code)
 }
 
-pub(super) fn created_acls(request: &[AclBinding], form: &CreateAclsResponse) -> Answer {
+pub(super) fn created_acls(request: &[AclBinding], form: &CreateAclsResponse) -> ResponseResult {
     let parts = form.results.iter().map(|result| status!(result));
-    let results = by_position(request.len(), parts, TOO_LARGE)?;
+    let results = by_position(request.len(), parts, BATCH_LIMIT_ERROR)?;
     let results = results.into_iter().map(|(_, outcome)| outcome);
     Ok(ControllerResponse::AclsCreated(results.collect()))
 }
 
-pub(super) fn deleted_acls(request: &[AclFilter], form: &DeleteAclsResponse) -> Answer {
+pub(super) fn deleted_acls(request: &[AclFilter], form: &DeleteAclsResponse) -> ResponseResult {
     // A valid filter gets this code only if the whole request matches too many ACLs.
     let too_many = request.iter().any(is_valid);
     let too_many = too_many.then_some(Errors::INVALID_REQUEST);
     let parts = form.filter_results.iter().map(|result| status!(result));
     let results = by_position(request.len(), parts, too_many)?;
-    let read = results.into_iter().map(|(position, outcome)| {
+    let converted = results.into_iter().map(|(position, outcome)| {
         let matching = &form.filter_results[position].matching_acls;
         Ok(match outcome {
-            Ok(()) => Ok(matching.iter().map(deleted_acl).collect::<Read<_>>()?),
+            Ok(()) => Ok(matching
+                .iter()
+                .map(deleted_acl)
+                .collect::<DecodeResult<_>>()?),
             Err(error) => {
-                unused("filterResults.matchingAcls", matching.len())?;
+                require_default("filterResults.matchingAcls", matching.len())?;
                 Err(error)
             }
         })
     });
-    Ok(ControllerResponse::AclsDeleted(read.collect::<Read<_>>()?))
+    Ok(ControllerResponse::AclsDeleted(
+        converted.collect::<DecodeResult<_>>()?,
+    ))
 }
 
 /// Whether every release knows the codes of a filter. [`Acl`] lists them.
@@ -248,8 +258,8 @@ fn is_valid(filter: &AclFilter) -> bool {
         && Release::ALL.into_iter().all(knows_operation)
 }
 
-fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> Read<AclBinding> {
-    unused("filterResults.matchingAcls.errorCode", acl.error_code)?;
+fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> DecodeResult<AclBinding> {
+    require_default("filterResults.matchingAcls.errorCode", acl.error_code)?;
     let (principal, host) = (acl.principal.clone(), acl.host.clone());
     Ok(Acl::new(
         (
@@ -264,20 +274,21 @@ fn deleted_acl(acl: &DeleteAclsMatchingAcl) -> Read<AclBinding> {
 pub(super) fn altered_quotas(
     request: &AlterClientQuotas,
     form: &AlterClientQuotasResponse,
-) -> Answer {
+) -> ResponseResult {
     let parts = form.entries.iter().map(|entry| {
         let names = entry.entity.iter();
         let entity = names.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
         (entity.collect::<QuotaEntity>(), status!(entry))
     });
     let entities = request.entries.iter().map(|(entity, _)| entity);
-    outcomes(entities, parts.collect(), TOO_LARGE).map(ControllerResponse::ClientQuotasAltered)
+    outcomes(entities, parts.collect(), BATCH_LIMIT_ERROR)
+        .map(ControllerResponse::ClientQuotasAltered)
 }
 
 pub(super) fn altered_credentials(
     request: &AlterScramCredentials,
     form: &AlterUserScramCredentialsResponse,
-) -> Answer {
+) -> ResponseResult {
     let deleted = request.deletions.iter().map(|(user, _)| user);
     let users = deleted.chain(request.upsertions.iter().map(|upsertion| &upsertion.user));
     let parts = form

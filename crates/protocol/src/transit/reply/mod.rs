@@ -12,8 +12,8 @@ use bytes::Bytes;
 use records::feature::KRAFT_VERSION;
 use records::wire::{Described as _, Layout, Path, Reader};
 
-use self::content::{Read, unexpected, unused};
-use self::outcome::{other_api, outcome};
+use self::content::{DecodeResult, require_default, unexpected};
+use self::outcome::{api_mismatch, outcome};
 use super::WireFault;
 use crate::controller::ControllerRequest;
 use crate::message::{ApiKey, ApiVersionsResponseForm, Errors};
@@ -21,12 +21,12 @@ use crate::payload::{FinalizedFeatures, Payload};
 use crate::wire::frame::{Frame, ResponseHeader};
 use crate::wire::{Api, DecodeError, Message};
 
-/// The payload that a modelled node would send in place of `frame`, a response without its size prefix. It answers `request`, which was
-/// sent as `api` in `version`. The payload has the number of `request`, whatever the correlation id of the frame is.
+/// Decodes `frame`, a real node's response without its size prefix, to the payload that a simulated node would send.
+/// `request` was sent as `api` in `version`. The result has the correlation id of `request`, not that of the frame.
 ///
-/// Errors keep their code. An error whose variant of [`RequestError`](crate::controller::RequestError) needs more than the wire
-/// has is `Refused`. A version without the id or the configs of a new topic gives the zero id and no configs. The versions of
-/// `UPDATE_FEATURES` before 2 always give a result for each feature.
+/// Errors keep their code. If the wire lacks the fields of the matching
+/// [`RequestError`](crate::controller::RequestError) variant, the error becomes `Refused`. In versions that lack them,
+/// a new topic has the zero id and no configs. `UPDATE_FEATURES` before version 2 always has a result for each feature.
 ///
 /// Unknown tagged fields, results that do not match the parts of the request, and codes or content that the types cannot express
 /// are faults.
@@ -36,9 +36,9 @@ pub fn reply(
     version: i16,
     frame: &Bytes,
 ) -> Result<Payload, WireFault> {
-    let read = Frame::<ResponseHeader>::decode(api, version, frame)?;
-    let payload =
-        without_unknown_fields(read).and_then(|message| payload(request, message, version, frame));
+    let decoded = Frame::<ResponseHeader>::decode(api, version, frame)?;
+    let payload = without_unknown_fields(decoded)
+        .and_then(|message| payload(request, message, version, frame));
     Ok(payload.map_err(|mut error| {
         if let DecodeError::Content { field, .. } = &mut error {
             *field = format!("{}.{field}", api.response());
@@ -47,14 +47,14 @@ pub fn reply(
     })?)
 }
 
-fn without_unknown_fields(frame: Frame<ResponseHeader>) -> Read<Message> {
+fn without_unknown_fields(frame: Frame<ResponseHeader>) -> DecodeResult<Message> {
     let header = ("header", &frame.header.unknown_tagged_fields);
-    for (within, fields) in [header]
+    for (parent, fields) in [header]
         .into_iter()
         .chain(frame.unknown_tagged_fields.iter())
     {
         if let Some(field) = fields.as_slice().first() {
-            let path = format!("{within}.taggedFields");
+            let path = format!("{parent}.taggedFields");
             let path = path.trim_start_matches('.');
             return Err(unexpected(path, "a known tag", field.tag));
         }
@@ -62,7 +62,12 @@ fn without_unknown_fields(frame: Frame<ResponseHeader>) -> Read<Message> {
     Ok(frame.message)
 }
 
-fn payload(request: &Payload, response: Message, version: i16, frame: &Bytes) -> Read<Payload> {
+fn payload(
+    request: &Payload,
+    response: Message,
+    version: i16,
+    frame: &Bytes,
+) -> DecodeResult<Payload> {
     Ok(match (request, response) {
         (
             Payload::RaftRequest {
@@ -106,12 +111,12 @@ fn payload(request: &Payload, response: Message, version: i16, frame: &Bytes) ->
             number: *number,
             outcome: outcome(request, &response, version)?,
         },
-        _ => return Err(other_api(request.kind())),
+        _ => return Err(api_mismatch(request.kind())),
     })
 }
 
 /// Reads the frame again, because raft's type for this response does not keep the finalized features.
-fn finalized_features(version: i16, frame: &Bytes) -> Read<FinalizedFeatures> {
+fn finalized_features(version: i16, frame: &Bytes) -> DecodeResult<FinalizedFeatures> {
     let api = Api::from(ApiKey::ApiVersions);
     let layout = Layout::of(version, api.first_flexible_version());
     // In every version of this API, the header is only the correlation id.
@@ -122,7 +127,7 @@ fn finalized_features(version: i16, frame: &Bytes) -> Read<FinalizedFeatures> {
         let code = form.error_code;
         return Err(unexpected("errorCode", "no error", format_args!("{code}")));
     }
-    unused("throttleTimeMs", form.throttle_time_ms)?;
+    require_default("throttleTimeMs", form.throttle_time_ms)?;
     let mut levels = BTreeMap::new();
     for feature in form.finalized_features {
         let level = feature.max_version_level;

@@ -1,12 +1,14 @@
 //! Converts a wire response to the typed outcome of its request (`4.4:core/…/server/ControllerApis.scala`).
 
-use super::content::{Read, same_parts, unexpected, unused};
+use super::content::{DecodeResult, require_default, require_same_keys, unexpected};
 use super::content_results::{
     altered_configs, altered_credentials, altered_quotas, created_acls, created_partitions,
     created_topics, deleted_acls, deleted_topics, set_configs,
 };
-use super::partition_results::{altered, assigned, elected, reassigned};
-use super::status::{Answer, Failure, Status, status};
+use super::partition_results::{
+    altered_partitions, assigned_replicas, elected_leaders, reassigned_partitions,
+};
+use super::status::{Failure, ResponseResult, Status, status};
 use crate::controller::{
     BrokerHeartbeat, ControllerRequest, ControllerResponse, HeartbeatReply, RequestError,
     RequestedBrokerState, UpdateFeatures,
@@ -24,29 +26,29 @@ pub(super) fn outcome(
     request: &ControllerRequest,
     response: &Message,
     version: i16,
-) -> Read<Result<ControllerResponse, RequestError>> {
-    let answer = match (request, response) {
+) -> DecodeResult<Result<ControllerResponse, RequestError>> {
+    let result = match (request, response) {
         (
             ControllerRequest::RegisterController(_),
             Message::ControllerRegistrationResponse(form),
         ) => {
-            unused("throttleTimeMs", form.throttle_time_ms)?;
-            done(status!(form))
+            require_default("throttleTimeMs", form.throttle_time_ms)?;
+            empty_response(status!(form))
         }
         (_, Message::Controller(form)) => {
-            unused("throttleTimeMs", throttle_time_ms(form))?;
-            answer(request, form, version)
+            require_default("throttleTimeMs", throttle_time_ms(form))?;
+            convert_response(request, form, version)
         }
-        _ => return Err(other_api(request.name())),
+        _ => return Err(api_mismatch(request.name())),
     };
-    match answer {
+    match result {
         Ok(response) => Ok(Ok(response)),
         Err(Failure::Request(status)) => request_error(request, status).map(Err),
         Err(Failure::Content(error)) => Err(error),
     }
 }
 
-pub(super) fn other_api(request: &str) -> DecodeError {
+pub(super) fn api_mismatch(request: &str) -> DecodeError {
     unexpected("apiKey", "a request of this API", request)
 }
 
@@ -63,7 +65,7 @@ macro_rules! throttle_times {
 
 with_controller_apis!(throttle_times);
 
-fn request_error(request: &ControllerRequest, status: Status) -> Read<RequestError> {
+fn request_error(request: &ControllerRequest, status: Status) -> DecodeResult<RequestError> {
     match (request, status.code) {
         (ControllerRequest::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
             Ok(RequestError::ControllerIdNotRegistered { controller: *id })
@@ -76,7 +78,11 @@ fn request_error(request: &ControllerRequest, status: Status) -> Read<RequestErr
     }
 }
 
-fn answer(request: &ControllerRequest, response: &ControllerMessage, version: i16) -> Answer {
+fn convert_response(
+    request: &ControllerRequest,
+    response: &ControllerMessage,
+    version: i16,
+) -> ResponseResult {
     use ControllerMessage as Form;
     use ControllerRequest as Req;
     match (request, response) {
@@ -104,51 +110,57 @@ fn answer(request: &ControllerRequest, response: &ControllerMessage, version: i1
         (Req::AlterScramCredentials(body), Form::AlterUserScramCredentialsResponse(form)) => {
             altered_credentials(body, form)
         }
-        (Req::ElectLeaders(body), Form::ElectLeadersResponse(form)) => elected(body, form, version),
-        (Req::Reassign(body), Form::AlterPartitionReassignmentsResponse(form)) => {
-            reassigned(body, form)
+        (Req::ElectLeaders(body), Form::ElectLeadersResponse(form)) => {
+            elected_leaders(body, form, version)
         }
-        (Req::AlterPartition(body), Form::AlterPartitionResponse(form)) => altered(body, form),
+        (Req::Reassign(body), Form::AlterPartitionReassignmentsResponse(form)) => {
+            reassigned_partitions(body, form)
+        }
+        (Req::AlterPartition(body), Form::AlterPartitionResponse(form)) => {
+            altered_partitions(body, form)
+        }
         (Req::AssignReplicas(body), Form::AssignReplicasToDirsResponse(form)) => {
-            assigned(body, form)
+            assigned_replicas(body, form)
         }
         (Req::UpdateFeatures(body), Form::UpdateFeaturesResponse(form)) => {
             updated_features(body, form, version)
         }
         (Req::BrokerHeartbeat(body), Form::BrokerHeartbeatResponse(form)) => heartbeat(body, form),
         (Req::RegisterBroker(_), Form::BrokerRegistrationResponse(form)) => {
-            Status::new(form.error_code, None).of_request()?;
+            Status::new(form.error_code, None).check_top_level()?;
             let epoch = form.broker_epoch;
             Ok(ControllerResponse::BrokerRegistered { epoch })
         }
         (Req::AllocateProducerIds { .. }, Form::AllocateProducerIdsResponse(form)) => {
-            Status::new(form.error_code, None).of_request()?;
+            Status::new(form.error_code, None).check_top_level()?;
             let (first, count) = (form.producer_id_start, form.producer_id_len);
             Ok(ControllerResponse::ProducerIds { first, count })
         }
-        (Req::UnregisterBroker(_), Form::UnregisterBrokerResponse(form)) => done(status!(form)),
-        (Req::UnregisterController(_), Form::UnregisterControllerResponse(form)) => {
-            done(status!(form))
+        (Req::UnregisterBroker(_), Form::UnregisterBrokerResponse(form)) => {
+            empty_response(status!(form))
         }
-        _ => Err(other_api(request.name()).into()),
+        (Req::UnregisterController(_), Form::UnregisterControllerResponse(form)) => {
+            empty_response(status!(form))
+        }
+        _ => Err(api_mismatch(request.name()).into()),
     }
 }
 
-fn done(status: Status) -> Answer {
-    status.of_request().map(|()| ControllerResponse::Done)
+fn empty_response(status: Status) -> ResponseResult {
+    status.check_top_level().map(|()| ControllerResponse::Done)
 }
 
 fn updated_features(
     request: &UpdateFeatures,
     form: &UpdateFeaturesResponse,
     version: i16,
-) -> Answer {
-    status!(form).of_request()?;
+) -> ResponseResult {
+    status!(form).check_top_level()?;
     if version > LAST_WITH_RESULTS {
         return Ok(ControllerResponse::FeaturesUpdated);
     }
     let names = request.updates.iter().map(|update| &update.feature);
-    same_parts(names, form.results.iter().map(|entry| &entry.feature))?;
+    require_same_keys(names, form.results.iter().map(|entry| &entry.feature))?;
     let results = form.results.iter().map(|entry| {
         let result = match entry.error_code {
             Errors::NONE => Ok(()),
@@ -156,11 +168,13 @@ fn updated_features(
         };
         Ok((entry.feature.clone(), result))
     });
-    Ok(ControllerResponse::Features(results.collect::<Read<_>>()?))
+    Ok(ControllerResponse::Features(
+        results.collect::<DecodeResult<_>>()?,
+    ))
 }
 
-fn heartbeat(request: &BrokerHeartbeat, form: &BrokerHeartbeatResponse) -> Answer {
-    Status::new(form.error_code, None).of_request()?;
+fn heartbeat(request: &BrokerHeartbeat, form: &BrokerHeartbeatResponse) -> ResponseResult {
+    Status::new(form.error_code, None).check_top_level()?;
     let wants_to_stop = matches!(
         request.wish,
         RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown

@@ -2,8 +2,8 @@
 
 use std::fmt::Debug;
 
-use super::content::{Read, same_parts, unexpected};
-use super::status::{Answer, Status, repeated, status};
+use super::content::{DecodeResult, require_same_keys, unexpected};
+use super::status::{ResponseResult, Status, check_request_wide_error, status};
 use crate::controller::{
     AlterPartition, AlterPartitionForm, AssignReplicas, ControllerResponse, ElectLeaders,
     FactorChange, PartitionOutcome, PartitionOutcomes, PartitionState, Reassign,
@@ -14,59 +14,74 @@ use crate::wire::controller_rpc::{
     DirectoryTopicResult, ElectLeadersResponse, IsrPartitionResult,
 };
 
-fn outcome<T>(partition: i32, status: Status, value: T) -> Read<PartitionOutcome<T>> {
-    let outcome = status.of_part()?.map(|()| value);
+fn outcome<T>(partition: i32, status: Status, value: T) -> DecodeResult<PartitionOutcome<T>> {
+    let outcome = status.into_item_result()?.map(|()| value);
     Ok(PartitionOutcome { partition, outcome })
 }
 
 fn partitions_of<K, T>(topics: &PartitionOutcomes<K, T>) -> impl Iterator<Item = (&K, i32)> {
     topics
         .iter()
-        .flat_map(|(key, all)| all.iter().map(move |result| (key, result.partition)))
+        .flat_map(|(key, items)| items.iter().map(move |result| (key, result.partition)))
 }
 
 /// Reads the results of each topic, and checks that they are about the partitions of the request.
-fn topics<'a, K: Debug + Ord + 'a, T, P: Iterator<Item = Read<PartitionOutcome<T>>>>(
+fn collect_topics<
+    'a,
+    K: Debug + Ord + 'a,
+    T,
+    P: Iterator<Item = DecodeResult<PartitionOutcome<T>>>,
+>(
     request: impl Iterator<Item = (&'a K, i32)>,
     answered: impl Iterator<Item = (K, P)>,
-) -> Read<PartitionOutcomes<K, T>> {
-    let read = answered.map(|(key, all)| Ok((key, all.collect::<Read<_>>()?)));
-    let read = read.collect::<Read<_>>()?;
+) -> DecodeResult<PartitionOutcomes<K, T>> {
+    let decoded = answered.map(|(key, items)| Ok((key, items.collect::<DecodeResult<_>>()?)));
+    let decoded = decoded.collect::<DecodeResult<_>>()?;
     let request: Vec<(&K, i32)> = request.collect();
-    same_parts(request, partitions_of(&read))?;
-    Ok(read)
+    require_same_keys(request, partitions_of(&decoded))?;
+    Ok(decoded)
 }
 
-pub(super) fn elected(request: &ElectLeaders, form: &ElectLeadersResponse, version: i16) -> Answer {
+pub(super) fn elected_leaders(
+    request: &ElectLeaders,
+    form: &ElectLeadersResponse,
+    version: i16,
+) -> ResponseResult {
     let results = &form.replica_election_results;
-    let all = results.iter().flat_map(|topic| &topic.partition_result);
-    // Only the partitions have a place for the message, and in version 0 for the code.
-    let message = all.clone().find_map(|result| result.error_message.clone());
-    Status::new(form.error_code, message).of_request()?;
+    let items = results.iter().flat_map(|topic| &topic.partition_result);
+    // Only the partition results carry an error message. In version 0, only they carry an error code.
+    let message = items
+        .clone()
+        .find_map(|result| result.error_message.clone());
+    Status::new(form.error_code, message).check_top_level()?;
     if version == 0 {
-        let statuses: Vec<Status> = all.map(|result| status!(result)).collect();
-        repeated(&statuses, Some(Errors::POLICY_VIOLATION))?;
+        let statuses: Vec<Status> = items.map(|result| status!(result)).collect();
+        check_request_wide_error(&statuses, Some(Errors::POLICY_VIOLATION))?;
     }
     let request = request.partitions.iter();
-    let request = request.flat_map(|(name, all)| all.iter().map(move |index| (name, *index)));
+    let request = request.flat_map(|(name, items)| items.iter().map(move |index| (name, *index)));
     let answered = results.iter().map(|topic| {
-        let all = topic.partition_result.iter();
-        let read = all.map(|result| outcome(result.partition_id, status!(result), ()));
-        (topic.topic.clone(), read)
+        let items = topic.partition_result.iter();
+        let decoded = items.map(|result| outcome(result.partition_id, status!(result), ()));
+        (topic.topic.clone(), decoded)
     });
-    Ok(ControllerResponse::LeadersElected(topics(
+    Ok(ControllerResponse::LeadersElected(collect_topics(
         request, answered,
     )?))
 }
 
-pub(super) fn reassigned(request: &Reassign, form: &AlterPartitionReassignmentsResponse) -> Answer {
-    status!(form).of_request()?;
+pub(super) fn reassigned_partitions(
+    request: &Reassign,
+    form: &AlterPartitionReassignmentsResponse,
+) -> ResponseResult {
+    status!(form).check_top_level()?;
     let request = request.topics.iter();
-    let request = request.flat_map(|(name, all)| all.iter().map(move |(index, _)| (name, *index)));
+    let request =
+        request.flat_map(|(name, items)| items.iter().map(move |(index, _)| (name, *index)));
     let answered = form.responses.iter().map(|topic| {
-        let all = topic.partitions.iter();
-        let read = all.map(|result| outcome(result.partition_index, status!(result), ()));
-        (topic.name.clone(), read)
+        let items = topic.partitions.iter();
+        let decoded = items.map(|result| outcome(result.partition_index, status!(result), ()));
+        (topic.name.clone(), decoded)
     });
     Ok(ControllerResponse::Reassigned {
         replication_factor: if form.allow_replication_factor_change {
@@ -74,12 +89,15 @@ pub(super) fn reassigned(request: &Reassign, form: &AlterPartitionReassignmentsR
         } else {
             FactorChange::Refused
         },
-        topics: topics(request, answered)?,
+        topics: collect_topics(request, answered)?,
     })
 }
 
-pub(super) fn altered(request: &AlterPartition, form: &AlterPartitionResponse) -> Answer {
-    Status::new(form.error_code, None).of_request()?;
+pub(super) fn altered_partitions(
+    request: &AlterPartition,
+    form: &AlterPartitionResponse,
+) -> ResponseResult {
+    Status::new(form.error_code, None).check_top_level()?;
     let mut answered = Vec::new();
     for topic in &form.topics {
         let name = &topic.topic_name;
@@ -91,21 +109,22 @@ pub(super) fn altered(request: &AlterPartition, form: &AlterPartitionResponse) -
                     .topics
                     .iter()
                     .find(|requested| requested.name == *name);
-                let other = || unexpected("topics.topicName", "a topic of the request", name);
-                named.ok_or_else(other)?.id
+                let unknown_topic =
+                    || unexpected("topics.topicName", "a topic of the request", name);
+                named.ok_or_else(unknown_topic)?.id
             }
         };
         answered.push((id, topic.partitions.iter().map(partition_state)));
     }
     let request = request.topics.iter().flat_map(|topic| {
-        let all = topic.partitions.iter();
-        all.map(|state| (&topic.id, state.partition))
+        let items = topic.partitions.iter();
+        items.map(|state| (&topic.id, state.partition))
     });
-    let read = topics(request, answered.into_iter())?;
-    Ok(ControllerResponse::PartitionsAltered(read))
+    let decoded = collect_topics(request, answered.into_iter())?;
+    Ok(ControllerResponse::PartitionsAltered(decoded))
 }
 
-fn partition_state(result: &IsrPartitionResult) -> Read<PartitionOutcome<PartitionState>> {
+fn partition_state(result: &IsrPartitionResult) -> DecodeResult<PartitionOutcome<PartitionState>> {
     let partition_state = PartitionState {
         leader: result.leader_id,
         leader_epoch: result.leader_epoch,
@@ -117,31 +136,34 @@ fn partition_state(result: &IsrPartitionResult) -> Read<PartitionOutcome<Partiti
     outcome(result.partition_index, status, partition_state)
 }
 
-pub(super) fn assigned(request: &AssignReplicas, form: &AssignReplicasToDirsResponse) -> Answer {
-    Status::new(form.error_code, None).of_request()?;
-    let of_topic = |topic: &DirectoryTopicResult| {
-        let all = topic.partitions.iter();
-        let read = all.map(|result| {
+pub(super) fn assigned_replicas(
+    request: &AssignReplicas,
+    form: &AssignReplicasToDirsResponse,
+) -> ResponseResult {
+    Status::new(form.error_code, None).check_top_level()?;
+    let decode_topic = |topic: &DirectoryTopicResult| {
+        let items = topic.partitions.iter();
+        let decoded = items.map(|result| {
             outcome(
                 result.partition_index,
                 Status::new(result.error_code, None),
                 (),
             )
         });
-        Ok((topic.topic_id, read.collect::<Read<_>>()?))
+        Ok((topic.topic_id, decoded.collect::<DecodeResult<_>>()?))
     };
-    let read = form.directories.iter().map(|directory| {
-        let topics = directory.topics.iter().map(of_topic);
-        Ok((directory.id, topics.collect::<Read<_>>()?))
+    let decoded = form.directories.iter().map(|directory| {
+        let topics = directory.topics.iter().map(decode_topic);
+        Ok((directory.id, topics.collect::<DecodeResult<_>>()?))
     });
-    let read = read.collect::<Read<Vec<_>>>()?;
+    let decoded = decoded.collect::<DecodeResult<Vec<_>>>()?;
     let request = request.directories.iter().flat_map(|(directory, topics)| {
-        let all = topics.iter();
-        all.flat_map(move |(id, all)| all.iter().map(move |index| (directory, (id, *index))))
+        let items = topics.iter();
+        items.flat_map(move |(id, items)| items.iter().map(move |index| (directory, (id, *index))))
     });
-    let answered = read.iter().flat_map(|(directory, topics)| {
+    let answered = decoded.iter().flat_map(|(directory, topics)| {
         partitions_of(topics).map(move |partition| (directory, partition))
     });
-    same_parts(request, answered)?;
-    Ok(ControllerResponse::ReplicasAssigned(read))
+    require_same_keys(request, answered)?;
+    Ok(ControllerResponse::ReplicasAssigned(decoded))
 }

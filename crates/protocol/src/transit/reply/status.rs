@@ -1,6 +1,6 @@
 //! Converts error codes and messages to typed errors.
 
-use super::content::{Read, unexpected};
+use super::content::{DecodeResult, unexpected};
 use crate::api_error::{ApiError, ErrorCode};
 use crate::controller::{ControllerResponse, RequestError};
 use crate::message::Errors;
@@ -19,7 +19,7 @@ impl From<DecodeError> for Failure {
     }
 }
 
-pub(super) type Answer = Result<ControllerResponse, Failure>;
+pub(super) type ResponseResult = Result<ControllerResponse, Failure>;
 
 /// The fields `errorCode` and `errorMessage`.
 #[derive(Clone)]
@@ -43,7 +43,7 @@ impl Status {
     }
 
     /// Reads the status of the whole request.
-    pub(super) fn of_request(self) -> Result<(), Failure> {
+    pub(super) fn check_top_level(self) -> Result<(), Failure> {
         match self.code {
             Errors::NONE => Ok(()),
             _ => Err(Failure::Request(self)),
@@ -51,7 +51,7 @@ impl Status {
     }
 
     /// Reads the status of one part of a request.
-    pub(super) fn of_part(self) -> Read<Result<(), ApiError>> {
+    pub(super) fn into_item_result(self) -> DecodeResult<Result<(), ApiError>> {
         match self.code {
             Errors::NONE => Ok(Ok(())),
             _ => self.api_error().map(Err),
@@ -59,7 +59,7 @@ impl Status {
     }
 
     /// The variants with fields that are not on the wire become [`RequestError::Refused`], which has the same code.
-    pub(super) fn request_error(self) -> Read<RequestError> {
+    pub(super) fn request_error(self) -> DecodeResult<RequestError> {
         Ok(match self.code {
             Errors::NOT_CONTROLLER => RequestError::NotController { active: None },
             Errors::REQUEST_TIMED_OUT => RequestError::TimedOut,
@@ -77,7 +77,7 @@ impl Status {
         message.unwrap_or_else(|| self.code.name().to_owned())
     }
 
-    fn api_error(self) -> Read<ApiError> {
+    fn api_error(self) -> DecodeResult<ApiError> {
         let code = self.code;
         let reason = self.reason();
         match ErrorCode::ALL.iter().find(|known| known.code() == code.0) {
@@ -91,14 +91,14 @@ impl Status {
     }
 }
 
-/// Finds the failure of a whole request in a response that can only repeat it in each part. `refusal` is a code that the
-/// controller gives to the whole of this request, besides those that any request can get.
+/// Detects a request-level error in a response without a top-level code, where Kafka repeats the code in every item.
+/// `request_wide_code` is an API-specific code that also counts as request-level.
 ///
-/// The bytes are the same if each part has its own `UNKNOWN_SERVER_ERROR`. That is read as a failure of the request too, which
-/// claims less: the changes may have happened.
-pub(super) fn repeated<'a>(
+/// An `UNKNOWN_SERVER_ERROR` in every item is ambiguous. Treating it as request-level is the safe reading, because the
+/// changes may then have been applied.
+pub(super) fn check_request_wide_error<'a>(
     parts: impl IntoIterator<Item = &'a Status>,
-    refusal: Option<Errors>,
+    request_wide_code: Option<Errors>,
 ) -> Result<(), Failure> {
     let mut parts = parts.into_iter();
     let Some(first) = parts.next() else {
@@ -108,7 +108,9 @@ pub(super) fn repeated<'a>(
         first.code,
         Errors::NOT_CONTROLLER | Errors::REQUEST_TIMED_OUT | Errors::UNKNOWN_SERVER_ERROR
     );
-    if (is_general || refusal == Some(first.code)) && parts.all(|part| part.code == first.code) {
+    if (is_general || request_wide_code == Some(first.code))
+        && parts.all(|part| part.code == first.code)
+    {
         return Err(Failure::Request(first.clone()));
     }
     Ok(())

@@ -11,7 +11,7 @@ use super::{
 };
 use crate::controller::{
     AclBinding, AclFilter, AlterClientQuotas, AlterConfigs, AlterScramCredentials,
-    CreatePartitions, CreateTopics, Execution,
+    CreatePartitions, CreateTopics, Execution, QuotaEntity,
 };
 
 /// Builds a wire struct with these fields, and defaults for the others.
@@ -79,7 +79,7 @@ pub(super) fn create_partitions(
             assignments: topic
                 .assignments
                 .as_ref()
-                .map(|all| map_all(all, assignment)),
+                .map(|lists| map_all(lists, assignment)),
         })
     });
     let validate_only = request.execution == Execution::ValidateOnly;
@@ -146,12 +146,6 @@ pub(super) fn delete_acls(filters: &[AclFilter], version: i16) -> Option<Control
 
 pub(super) fn alter_quotas(request: &AlterClientQuotas, version: i16) -> Option<ControllerMessage> {
     let entries = map_all(&request.entries, |(entity, changes)| {
-        let entity = entity.iter().map(|(kind, name)| {
-            form!(QuotaEntityPart {
-                entity_type: kind.clone(),
-                entity_name: name.clone()
-            })
-        });
         let ops = map_all(changes, |(key, value)| {
             form!(QuotaOp {
                 key: key.clone(),
@@ -160,7 +154,7 @@ pub(super) fn alter_quotas(request: &AlterClientQuotas, version: i16) -> Option<
             })
         });
         form!(QuotaEntry {
-            entity: entity.collect(),
+            entity: entity_parts(entity),
             ops
         })
     });
@@ -200,4 +194,14 @@ pub(super) fn alter_credentials(
             upsertions
         }
     )
+}
+
+pub(super) fn entity_parts(entity: &QuotaEntity) -> Vec<QuotaEntityPart> {
+    let parts = entity.iter().map(|(kind, name)| {
+        form!(QuotaEntityPart {
+            entity_type: kind.clone(),
+            entity_name: name.clone()
+        })
+    });
+    parts.collect()
 }

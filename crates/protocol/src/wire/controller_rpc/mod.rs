@@ -1,6 +1,6 @@
 //! The RPCs that the active controller serves, in the form of Kafka's schemas.
 //!
-//! [`ControllerMessage::into_request`] and [`ControllerMessage::of_request`] convert between a form and the typed
+//! [`ControllerMessage::into_request`] and [`ControllerMessage::of_request`] convert between a wire struct (a *form*) and the typed
 //! [request](crate::controller::ControllerRequest). A valid request with
 //! content that the model does not implement, such as a rack, is an error and is never dropped silently.
 
@@ -41,7 +41,7 @@ pub use content_forms::{
     ScramCredentialResult, ScramCredentialUpsertion,
 };
 
-use crate::message::{Content, Rpc, as_they_are};
+use crate::message::{ContentError, Rpc, impl_identity_rpc};
 
 pub use reading::Unmodelled;
 
@@ -71,7 +71,7 @@ macro_rules! controller_apis {
             }
         }
 
-        as_they_are!($($request, $response),*);
+        impl_identity_rpc!($($request, $response),*);
     };
 }
 

@@ -26,12 +26,13 @@ use crate::message::{RegisteredFeature, RegisteredListener};
 #[non_exhaustive]
 pub struct Unmodelled(pub &'static str);
 
-type Read = Result<ControllerRequest, &'static str>;
+/// The error names the content that the model does not implement.
+type ConversionResult = Result<ControllerRequest, &'static str>;
 
 impl ControllerMessage {
     /// The typed request, in its [general form](ControllerRequest::general_form). A response, or content that the model does not implement, is an error.
     pub fn into_request(self) -> Result<ControllerRequest, Unmodelled> {
-        let read = match self {
+        let result = match self {
             Self::CreateTopicsRequest(form) => Ok(create_topics(form)),
             Self::CreatePartitionsRequest(form) => Ok(create_partitions(form)),
             Self::CreateAclsRequest(form) => Ok(create_acls(form)),
@@ -59,11 +60,11 @@ impl ControllerMessage {
             }),
             _ => Err("a response"),
         };
-        read.map_err(Unmodelled)
+        result.map_err(Unmodelled)
     }
 }
 
-fn refuse(is_present: bool, content: &'static str) -> Result<(), &'static str> {
+fn reject_if(is_present: bool, content: &'static str) -> Result<(), &'static str> {
     if is_present { Err(content) } else { Ok(()) }
 }
 
@@ -101,8 +102,9 @@ fn create_topics(form: CreateTopicsRequest) -> ControllerRequest {
 
 fn create_partitions(form: CreatePartitionsRequest) -> ControllerRequest {
     let topics = form.topics.into_iter().map(|topic| {
-        let assignments = topic.assignments.map(|all| {
-            all.into_iter()
+        let assignments = topic.assignments.map(|partitions| {
+            partitions
+                .into_iter()
                 .map(|assignment| assignment.broker_ids)
                 .collect()
         });
@@ -185,18 +187,18 @@ fn alter_credentials(form: AlterUserScramCredentialsRequest) -> ControllerReques
     ))
 }
 
-fn delete_topics(form: DeleteTopicsRequest) -> Read {
-    let newer = form
+fn delete_topics(form: DeleteTopicsRequest) -> ConversionResult {
+    let names_since_v6 = form
         .topics
         .into_iter()
         .map(|topic| topic.name.ok_or("a topic id"));
-    let names = form.topic_names.into_iter().map(Ok).chain(newer);
+    let names = form.topic_names.into_iter().map(Ok).chain(names_since_v6);
     names
         .collect::<Result<_, _>>()
         .map(ControllerRequest::DeleteTopics)
 }
 
-fn elect_leaders(form: ElectLeadersRequest) -> Read {
+fn elect_leaders(form: ElectLeadersRequest) -> ConversionResult {
     let kind = match form.election_type {
         0 => ElectionKind::Preferred,
         1 => ElectionKind::Unclean,
@@ -215,7 +217,7 @@ fn elect_leaders(form: ElectLeadersRequest) -> Read {
     }))
 }
 
-fn alter_configs(form: IncrementalAlterConfigsRequest) -> Read {
+fn alter_configs(form: IncrementalAlterConfigsRequest) -> ConversionResult {
     let resources = form.resources.into_iter().map(config_changes);
     let resources = resources.collect::<Result<Vec<_>, _>>()?;
     Ok(ControllerRequest::AlterConfigs(AlterConfigs::new(
@@ -273,7 +275,7 @@ fn reassign(form: AlterPartitionReassignmentsRequest) -> ControllerRequest {
 }
 
 fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
-    let in_sync = |partition: IsrPartition| {
+    let isr_change = |partition: IsrPartition| {
         let with_epochs = partition
             .new_isr_with_epochs
             .iter()
@@ -295,7 +297,7 @@ fn alter_partition(form: AlterPartitionRequest) -> ControllerRequest {
     let topics = form.topics.into_iter().map(|topic| AlteredTopic {
         name: topic.topic_name,
         id: topic.topic_id,
-        partitions: topic.partitions.into_iter().map(in_sync).collect(),
+        partitions: topic.partitions.into_iter().map(isr_change).collect(),
     });
     ControllerRequest::AlterPartition(AlterPartition {
         broker: form.broker_id,
@@ -328,9 +330,9 @@ fn update_features(form: UpdateFeaturesRequest) -> ControllerRequest {
     })
 }
 
-fn register_broker(form: BrokerRegistrationRequest) -> Read {
-    refuse(form.rack.is_some(), "a rack")?;
-    refuse(
+fn register_broker(form: BrokerRegistrationRequest) -> ConversionResult {
+    reject_if(form.rack.is_some(), "a rack")?;
+    reject_if(
         form.is_migrating_zk_broker,
         "a broker that migrates from ZooKeeper",
     )?;

@@ -2,7 +2,7 @@
 
 use records::Uuid;
 
-use super::content_writing::{form, map_all};
+use super::content_writing::{entity_parts, form, map_all};
 #[allow(clippy::wildcard_imports, reason = "this module makes every response")]
 use super::*;
 use crate::api_error::ApiError;
@@ -24,7 +24,7 @@ fn status<T>(outcome: &Result<T, ApiError>) -> Status {
 }
 
 /// Builds a wire struct from a [`Status`] and these other fields.
-macro_rules! part {
+macro_rules! item {
     ($status:expr, $form:ident { $($fields:tt)* }) => {{
         let (error_code, error_message): Status = $status;
         form!($form { error_code, error_message, $($fields)* })
@@ -36,87 +36,92 @@ macro_rules! response {
         ControllerMessage::$form(form!($form { $($fields)* }))
     };
     ($status:expr, $form:ident { $($fields:tt)* }) => {
-        ControllerMessage::$form(part!($status, $form { $($fields)* }))
+        ControllerMessage::$form(item!($status, $form { $($fields)* }))
     };
 }
 
 impl ControllerMessage {
     /// The successful response to this request; `None` if `self` is not a request.
     pub fn response(&self, result: &ControllerResponse) -> Option<Self> {
-        use ControllerResponse as Done;
+        use ControllerResponse as Resp;
         Some(match result {
-            Done::Done | Done::FeaturesUpdated => return self.error_response(Errors::NONE, None),
-            Done::Features(results) => response!(UpdateFeaturesResponse {
+            Resp::Done | Resp::FeaturesUpdated => return self.error_response(Errors::NONE, None),
+            Resp::Features(results) => response!(UpdateFeaturesResponse {
                 results: results.iter().map(updated_feature).collect()
             }),
-            Done::BrokerRegistered { epoch } => response!(BrokerRegistrationResponse {
+            Resp::BrokerRegistered { epoch } => response!(BrokerRegistrationResponse {
                 broker_epoch: *epoch
             }),
-            Done::Heartbeat(reply) => response!(BrokerHeartbeatResponse {
+            Resp::Heartbeat(reply) => response!(BrokerHeartbeatResponse {
                 is_caught_up: reply.is_caught_up,
                 is_fenced: reply.is_fenced,
                 should_shut_down: reply.should_shut_down,
             }),
-            Done::TopicsCreated(topics) => response!(CreateTopicsResponse {
+            Resp::TopicsCreated(topics) => response!(CreateTopicsResponse {
                 topics: map_all(topics, created_topic)
             }),
-            Done::TopicsDeleted(topics) => response!(DeleteTopicsResponse {
-                responses: map_all(topics, |(name, outcome)| part!(
+            Resp::TopicsDeleted(topics) => response!(DeleteTopicsResponse {
+                responses: map_all(topics, |(name, outcome)| item!(
                     status(outcome),
                     DeletedTopic {
                         name: Some(name.clone())
                     }
                 ))
             }),
-            Done::Configs { resource, outcome } => response!(IncrementalAlterConfigsResponse {
+            Resp::Configs { resource, outcome } => response!(IncrementalAlterConfigsResponse {
                 responses: vec![altered_resource(resource, outcome)]
             }),
-            Done::ConfigsAltered(all) => response!(IncrementalAlterConfigsResponse {
-                responses: map_all(all, |(resource, outcome)| altered_resource(
+            Resp::ConfigsAltered(outcomes) => response!(IncrementalAlterConfigsResponse {
+                responses: map_all(outcomes, |(resource, outcome)| altered_resource(
                     resource, outcome
                 ))
             }),
-            Done::LeadersElected(topics) => response!(ElectLeadersResponse {
+            Resp::LeadersElected(topics) => response!(ElectLeadersResponse {
                 replica_election_results: map_all(topics, elected_topic)
             }),
-            Done::PartitionsAltered(topics) => self.altered_partitions(topics),
-            Done::Reassigned {
+            Resp::PartitionsAltered(topics) => self.altered_partitions(topics),
+            Resp::Reassigned {
                 replication_factor,
                 topics,
             } => response!(AlterPartitionReassignmentsResponse {
                 allow_replication_factor_change: *replication_factor == FactorChange::Allowed,
                 responses: map_all(topics, reassigned_topic),
             }),
-            Done::ReplicasAssigned(directories) => response!(AssignReplicasToDirsResponse {
+            Resp::ReplicasAssigned(directories) => response!(AssignReplicasToDirsResponse {
                 directories: map_all(directories, |(id, topics)| form!(DirectoryResult {
                     id: *id,
                     topics: map_all(topics, assigned_topic)
                 }))
             }),
-            Done::ProducerIds { first, count } => response!(AllocateProducerIdsResponse {
+            Resp::ProducerIds { first, count } => response!(AllocateProducerIdsResponse {
                 producer_id_start: *first,
                 producer_id_len: *count
             }),
-            Done::PartitionsCreated(all) => response!(CreatePartitionsResponse {
-                results: map_all(all, |(name, outcome)| part!(
+            Resp::PartitionsCreated(outcomes) => response!(CreatePartitionsResponse {
+                results: map_all(outcomes, |(name, outcome)| item!(
                     status(outcome),
                     CreatePartitionsResult { name: name.clone() }
                 ))
             }),
-            Done::AclsCreated(all) => response!(CreateAclsResponse {
-                results: map_all(all, |outcome| part!(status(outcome), AclCreationResult {}))
-            }),
-            Done::AclsDeleted(all) => response!(DeleteAclsResponse {
-                filter_results: map_all(all, deleted_acls)
-            }),
-            Done::ScramCredentialsAltered(all) => response!(AlterUserScramCredentialsResponse {
-                results: map_all(all, |(user, outcome)| part!(
+            Resp::AclsCreated(outcomes) => response!(CreateAclsResponse {
+                results: map_all(outcomes, |outcome| item!(
                     status(outcome),
-                    ScramCredentialResult { user: user.clone() }
+                    AclCreationResult {}
                 ))
             }),
-            Done::ClientQuotasAltered(all) => response!(AlterClientQuotasResponse {
-                entries: map_all(all, altered_quota)
+            Resp::AclsDeleted(outcomes) => response!(DeleteAclsResponse {
+                filter_results: map_all(outcomes, deleted_acls)
+            }),
+            Resp::ScramCredentialsAltered(outcomes) => {
+                response!(AlterUserScramCredentialsResponse {
+                    results: map_all(outcomes, |(user, outcome)| item!(
+                        status(outcome),
+                        ScramCredentialResult { user: user.clone() }
+                    ))
+                })
+            }
+            Resp::ClientQuotasAltered(outcomes) => response!(AlterClientQuotasResponse {
+                entries: map_all(outcomes, altered_quota)
             }),
         })
     }
@@ -126,7 +131,7 @@ impl ControllerMessage {
         let error = || (error_code, message.map(str::to_owned));
         Some(match self {
             Self::CreateTopicsRequest(request) => response!(CreateTopicsResponse {
-                topics: map_all(&request.topics, |topic| part!(
+                topics: map_all(&request.topics, |topic| item!(
                     error(),
                     CreatedTopicForm {
                         name: topic.name.clone()
@@ -134,30 +139,30 @@ impl ControllerMessage {
                 ))
             }),
             Self::DeleteTopicsRequest(request) => {
-                let old = request
+                let before_v6 = request
                     .topic_names
                     .iter()
                     .map(|name| (Some(name.clone()), Uuid::ZERO));
-                let new = request
+                let since_v6 = request
                     .topics
                     .iter()
                     .map(|topic| (topic.name.clone(), topic.topic_id));
-                let refused = |(name, topic_id)| part!(error(), DeletedTopic { name, topic_id });
+                let refused = |(name, topic_id)| item!(error(), DeletedTopic { name, topic_id });
                 response!(DeleteTopicsResponse {
-                    responses: old.chain(new).map(refused).collect()
+                    responses: before_v6.chain(since_v6).map(refused).collect()
                 })
             }
             Self::CreateAclsRequest(request) => response!(CreateAclsResponse {
-                results: map_all(&request.creations, |_| part!(error(), AclCreationResult {}))
+                results: map_all(&request.creations, |_| item!(error(), AclCreationResult {}))
             }),
             Self::DeleteAclsRequest(request) => response!(DeleteAclsResponse {
-                filter_results: map_all(&request.filters, |_| part!(
+                filter_results: map_all(&request.filters, |_| item!(
                     error(),
                     DeleteAclsFilterResult {}
                 ))
             }),
             Self::CreatePartitionsRequest(request) => response!(CreatePartitionsResponse {
-                results: map_all(&request.topics, |topic| part!(
+                results: map_all(&request.topics, |topic| item!(
                     error(),
                     CreatePartitionsResult {
                         name: topic.name.clone()
@@ -166,7 +171,7 @@ impl ControllerMessage {
             }),
             Self::IncrementalAlterConfigsRequest(request) => {
                 response!(IncrementalAlterConfigsResponse {
-                    responses: map_all(&request.resources, |resource| part!(
+                    responses: map_all(&request.resources, |resource| item!(
                         error(),
                         AlteredResource {
                             resource_type: resource.resource_type,
@@ -176,7 +181,7 @@ impl ControllerMessage {
                 })
             }
             Self::AlterClientQuotasRequest(request) => response!(AlterClientQuotasResponse {
-                entries: map_all(&request.entries, |entry| part!(
+                entries: map_all(&request.entries, |entry| item!(
                     error(),
                     QuotaEntryResult {
                         entity: entry.entity.clone()
@@ -190,7 +195,7 @@ impl ControllerMessage {
                     .map(|deletion| &deletion.name)
                     .chain(request.upsertions.iter().map(|upsertion| &upsertion.name));
                 let results =
-                    users.map(|user| part!(error(), ScramCredentialResult { user: user.clone() }));
+                    users.map(|user| item!(error(), ScramCredentialResult { user: user.clone() }));
                 response!(AlterUserScramCredentialsResponse {
                     results: results.collect()
                 })
@@ -205,7 +210,7 @@ impl ControllerMessage {
             Self::UpdateFeaturesRequest(request) => response!(
                 error(),
                 UpdateFeaturesResponse {
-                    results: map_all(&request.feature_updates, |update| part!(
+                    results: map_all(&request.feature_updates, |update| item!(
                         error(),
                         UpdatedFeature {
                             feature: update.feature.clone()
@@ -263,7 +268,7 @@ fn updated_feature((feature, outcome): (&String, &Result<(), RequestError>)) -> 
         error.map_or(Errors::NONE, error_code),
         error.map(ToString::to_string),
     );
-    part!(
+    item!(
         status,
         UpdatedFeature {
             feature: feature.clone()
@@ -272,7 +277,7 @@ fn updated_feature((feature, outcome): (&String, &Result<(), RequestError>)) -> 
 }
 
 fn created_topic(topic: &CreatedTopic) -> CreatedTopicForm {
-    let form = part!(
+    let form = item!(
         status(&topic.outcome),
         CreatedTopicForm {
             name: topic.name.clone()
@@ -304,7 +309,7 @@ fn created_topic(topic: &CreatedTopic) -> CreatedTopicForm {
 }
 
 fn altered_resource(resource: &ConfigResource, outcome: &Result<(), ApiError>) -> AlteredResource {
-    part!(
+    item!(
         status(outcome),
         AlteredResource {
             resource_type: resource.kind as i8,
@@ -333,7 +338,7 @@ fn altered_partition(result: &PartitionOutcome<PartitionState>) -> IsrPartitionR
 
 fn elected_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> ElectedTopic {
     let partition_result = map_all(partitions, |result| {
-        part!(
+        item!(
             status(&result.outcome),
             ElectedPartition {
                 partition_id: result.partition
@@ -348,7 +353,7 @@ fn elected_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> El
 
 fn reassigned_topic((name, partitions): &(String, Vec<PartitionOutcome<()>>)) -> ReassignedTopic {
     let partitions = map_all(partitions, |result| {
-        part!(
+        item!(
             status(&result.outcome),
             ReassignedPartition {
                 partition_index: result.partition
@@ -386,20 +391,10 @@ fn deleted_acls(outcome: &Result<Vec<AclBinding>, ApiError>) -> DeleteAclsFilter
             permission_type: acl.permission_type,
         })
     });
-    part!(status(outcome), DeleteAclsFilterResult { matching_acls })
+    item!(status(outcome), DeleteAclsFilterResult { matching_acls })
 }
 
 fn altered_quota((entity, outcome): &(QuotaEntity, Result<(), ApiError>)) -> QuotaEntryResult {
     let entity = entity_parts(entity);
-    part!(status(outcome), QuotaEntryResult { entity })
-}
-
-fn entity_parts(entity: &QuotaEntity) -> Vec<QuotaEntityPart> {
-    let parts = entity.iter().map(|(kind, name)| {
-        form!(QuotaEntityPart {
-            entity_type: kind.clone(),
-            entity_name: name.clone()
-        })
-    });
-    parts.collect()
+    item!(status(outcome), QuotaEntryResult { entity })
 }

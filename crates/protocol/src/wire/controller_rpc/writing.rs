@@ -198,14 +198,14 @@ fn alter_partition(alter: &AlterPartition, version: i16) -> Option<ControllerMes
     }
     let topics = map_all(&alter.topics, |topic| {
         let partitions = map_all(&topic.partitions, |state| {
-            let (plain, with_epochs) =
+            let (ids_only, with_epochs) =
                 state
                     .isr
                     .split_at(if version < 3 { state.isr.len() } else { 0 });
             form!(IsrPartition {
                 partition_index: state.partition,
                 leader_epoch: state.leader_epoch,
-                new_isr: map_all(plain, |(id, _)| *id),
+                new_isr: map_all(ids_only, |(id, _)| *id),
                 new_isr_with_epochs: map_all(with_epochs, |(id, epoch)| form!(IsrMember {
                     broker_id: *id,
                     broker_epoch: *epoch

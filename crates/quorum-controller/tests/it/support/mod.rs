@@ -4,13 +4,14 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 use determinism::Time;
+use image::feature_record;
 use listener::{
     AppendError, CommittedBatches, Event, LeaderAndEpoch, ListenerId, RaftClient, ResignError,
     SnapshotReader, UpgradeError, UpgradeMode,
 };
 use quorum_controller::{
-    BootstrapMetadata, Controller, ControllerConfig, ControllerRequest, EventKind, FatalFault,
-    LegacyBootstrap, RequestId,
+    ActivationRefusal, BootstrapMetadata, Controller, ControllerConfig, ControllerRequest,
+    EventKind, FatalFault, LegacyBootstrap, RequestId,
 };
 use raft_log::batch::{Batch, BatchBuilder};
 use raft_log::checkpoint::{CheckpointWriter, KRaftRecords, snapshot_file_name};
@@ -30,10 +31,12 @@ pub(crate) struct FakeRaft {
     prepared: Option<Batch>,
     /// Number of batches that the controller has received.
     delivered: usize,
+    /// The epoch of each `resign` call.
     pub resigned: Vec<i32>,
+    /// The `next_offset` of each `close_reader` call.
     pub closed: Vec<i64>,
     /// The next append fails with this error.
-    pub refuse: Option<AppendError>,
+    pub next_append_error: Option<AppendError>,
     pub kraft_version: i16,
 }
 
@@ -46,7 +49,7 @@ impl FakeRaft {
             delivered: 0,
             resigned: Vec::new(),
             closed: Vec::new(),
-            refuse: None,
+            next_append_error: None,
             kraft_version: 0,
         }
     }
@@ -135,7 +138,7 @@ impl RaftClient for FakeRaft {
         epoch: i32,
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError> {
-        if let Some(error) = self.refuse.take() {
+        if let Some(error) = self.next_append_error.take() {
             return Err(error);
         }
         if self.leader_and_epoch != LeaderAndEpoch::new(Some(NODE), epoch) {
@@ -212,6 +215,36 @@ pub(crate) fn legacy(records: Vec<VersionedRecord>) -> LegacyBootstrap {
     }
 }
 
+pub(crate) fn version(level: i16) -> VersionedRecord {
+    feature_record("metadata.version", level)
+}
+
+pub(crate) fn elr() -> VersionedRecord {
+    feature_record("eligible.leader.replicas.version", 1)
+}
+
+/// The record names of a minimal bootstrap transaction.
+pub(crate) const TRANSACTION: [&str; 3] = [
+    "BeginTransactionRecord",
+    "FeatureLevelRecord",
+    "EndTransactionRecord",
+];
+
+/// An active controller whose bootstrap at this metadata.version level is committed.
+pub(crate) fn active(release: Release, level: i16) -> TestEnv {
+    let mut env = TestEnv::new(release, vec![version(level)]);
+    env.lead(1).unwrap();
+    env.commit_all().unwrap();
+    env
+}
+
+pub(crate) fn activation_error(env: &mut TestEnv) -> ActivationRefusal {
+    match env.lead(1).unwrap_err() {
+        FatalFault::Activation(refusal) => refusal,
+        other => panic!("{other}"),
+    }
+}
+
 impl TestEnv {
     /// A controller with the bootstrap records of a legacy file.
     pub(crate) fn new(release: Release, records: Vec<VersionedRecord>) -> Self {
@@ -234,8 +267,8 @@ impl TestEnv {
 
     /// Adds a request to the queue of the controller.
     pub(crate) fn submit(&mut self, request: ControllerRequest) -> RequestId {
-        let asked = self.controller.handle_request(self.now, request);
-        asked.expect("only heartbeats are refused before they are queued")
+        let result = self.controller.handle_request(self.now, request);
+        result.expect("only heartbeats are refused before they are queued")
     }
 
     pub(crate) fn deliver(&mut self, event: Event) {
@@ -244,11 +277,11 @@ impl TestEnv {
 
     /// Runs all due events.
     pub(crate) fn run(&mut self) -> Result<Vec<EventKind>, FatalFault> {
-        let mut ran = Vec::new();
+        let mut events = Vec::new();
         while let Some(kind) = self.controller.poll_event(self.now, &mut self.raft)? {
-            ran.push(kind);
+            events.push(kind);
         }
-        Ok(ran)
+        Ok(events)
     }
 
     pub(crate) fn commit(&mut self, batches: usize) -> Result<(), FatalFault> {
@@ -292,12 +325,12 @@ impl TestEnv {
 pub(crate) fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> SnapshotReader {
     let mut writer = CheckpointWriter::new(id, 77, KRaftRecords::Absent, 5).unwrap();
     let mut bytes = BytesMut::new();
-    let middle = if records.is_empty() {
+    let data_batches = if records.is_empty() {
         Vec::new()
     } else {
         writer.append(records, 5).unwrap()
     };
-    for batch in middle.into_iter().chain(writer.finish(5).unwrap()) {
+    for batch in data_batches.into_iter().chain(writer.finish(5).unwrap()) {
         bytes.extend_from_slice(batch.bytes());
     }
     let file = Arc::from(snapshot_file_name(id));
@@ -309,11 +342,5 @@ pub(crate) fn checkpoint(id: OffsetAndEpoch, records: &[VersionedRecord]) -> Sna
 }
 
 pub(crate) fn zero_checkpoint(records: &[VersionedRecord]) -> SnapshotReader {
-    checkpoint(
-        OffsetAndEpoch {
-            offset: 0,
-            epoch: 0,
-        },
-        records,
-    )
+    checkpoint(OffsetAndEpoch::new(0, 0), records)
 }

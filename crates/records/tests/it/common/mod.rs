@@ -14,8 +14,8 @@ use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 /// A row of a fact table: column name to text.
 pub(crate) type Row = BTreeMap<String, String>;
 
-/// Reads a fact table.
-pub(crate) fn facts(file: &str) -> Vec<Row> {
+/// Reads a TSV file from `tests/facts`, whose tables describe the Kafka releases.
+pub(crate) fn fact_table(file: &str) -> Vec<Row> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR"))
         .join("../../tests/facts")
         .join(file);
@@ -117,9 +117,9 @@ pub(crate) fn kind_text(kind: &FieldKind) -> String {
 
 /// A visitor that writes all fields as JSON, including secrets.
 #[derive(Default)]
-pub(crate) struct Text(pub String);
+pub(crate) struct JsonWriter(pub String);
 
-impl Text {
+impl JsonWriter {
     fn separate(&mut self) {
         if !self.0.is_empty() && !self.0.ends_with(['{', '[', ':']) {
             self.0.push(',');
@@ -132,7 +132,7 @@ impl Text {
     }
 }
 
-impl Visitor for Text {
+impl Visitor for JsonWriter {
     fn begin_struct(&mut self) {
         self.value("{");
     }
@@ -184,7 +184,7 @@ impl Visitor for Text {
 
 /// The default of a field, as JSON.
 pub(crate) fn default_text(field: &FieldSchema) -> String {
-    let mut text = Text::default();
+    let mut text = JsonWriter::default();
     (field.visit_default)(&mut text);
     text.0
 }
@@ -198,7 +198,7 @@ pub(crate) fn default_as_json(cell: &str) -> String {
     }
 }
 
-/// Converts hexadecimal digits to bytes, and ignores blanks.
+/// Converts hexadecimal digits to bytes, and ignores whitespace.
 pub(crate) fn hex(digits: &str) -> Vec<u8> {
     let digits: Vec<u8> = digits
         .bytes()
