@@ -52,14 +52,18 @@ impl Checker for AcknowledgedIsDurable {
         let stored = node.voted_key().map(|key| key.id);
         node.handled_request().map_or(Ok(()), |request| {
             compared.mark_if(request.is_granted);
-            is_recorded(request, node.epoch(), stored)
+            check_vote_recorded(request, node.epoch(), stored)
         })
     }
 }
 
 /// The replica must remember a vote for the epoch in which it grants one. DUR-2 compares that with quorum-state, and LDR-1 with the
 /// candidate.
-fn is_recorded(request: &HandledRequest, epoch: i32, stored: Option<NodeId>) -> Result<(), Breach> {
+fn check_vote_recorded(
+    request: &HandledRequest,
+    epoch: i32,
+    stored: Option<NodeId>,
+) -> Result<(), Breach> {
     let vote = request
         .candidate
         .filter(|_| request.is_granted && request.epoch >= Some(epoch));
@@ -83,11 +87,11 @@ mod tests {
     fn a_granted_vote_is_recorded_until_the_next_epoch() {
         let mut vote = HandledRequest::new(ApiKey::Vote);
         (vote.epoch, vote.candidate) = (Some(5), Some(NodeId(2)));
-        assert!(is_recorded(&vote, 5, None).is_ok());
+        assert!(check_vote_recorded(&vote, 5, None).is_ok());
         vote.is_granted = true;
-        assert!(is_recorded(&vote, 5, Some(NodeId(2))).is_ok());
-        assert!(is_recorded(&vote, 6, None).is_ok());
-        assert!(is_recorded(&vote, 5, None).is_err());
-        assert!(is_recorded(&vote, 4, None).is_err());
+        assert!(check_vote_recorded(&vote, 5, Some(NodeId(2))).is_ok());
+        assert!(check_vote_recorded(&vote, 6, None).is_ok());
+        assert!(check_vote_recorded(&vote, 5, None).is_err());
+        assert!(check_vote_recorded(&vote, 4, None).is_err());
     }
 }

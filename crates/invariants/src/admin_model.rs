@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::config_value::shown;
+use crate::config_value::redact_if_secret;
 use protocol::controller::{
     ConfigOperation, ConfigResource, ControllerRequest, Execution, NewTopic, ResourceKind,
     SetConfigs,
@@ -44,13 +44,14 @@ pub enum Request {
         id: NodeId,
         epoch: i64,
     },
-    /// A topic creation or config change in its general form. A custom invariant sees [`Self::CreateTopic`] or [`Self::SetTopicConfig`]
+    /// A topic creation or config change as a full controller request. A custom invariant sees [`Self::CreateTopic`] or [`Self::SetTopicConfig`]
     /// for its first item instead.
     Controller(ControllerRequest),
 }
 
 impl Request {
-    /// Converts the request to its general form. Returns `None` if there is nothing to convert.
+    /// Converts [`Self::CreateTopic`] or [`Self::SetTopicConfig`] to the full controller request. Returns `None` for
+    /// other variants.
     pub(crate) fn general_form(&self) -> Option<Request> {
         let short = match self {
             Request::CreateTopic { name, partitions } => {
@@ -72,7 +73,8 @@ impl Request {
         short.general_form().map(Request::Controller)
     }
 
-    /// The first topic or config of a request in its general form, without further options.
+    /// The inverse of [`Self::general_form`], for the first topic or config. Returns `None` for a dry run or any other
+    /// request.
     pub(crate) fn first_item(&self) -> Option<Request> {
         match self {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request))
@@ -172,7 +174,7 @@ impl fmt::Display for Request {
             Request::CreateTopic { name, .. } => write!(f, "create topic {name}"),
             Request::DeleteTopic(name) => write!(f, "delete topic {name}"),
             Request::SetTopicConfig { topic, key, value } => {
-                write!(f, "{key}={} of topic {topic}", shown(key, value))
+                write!(f, "{key}={} of topic {topic}", redact_if_secret(key, value))
             }
             Request::RegisterBroker { id, .. } => write!(f, "register broker {id}"),
             Request::Heartbeat { id, .. } => write!(f, "heartbeat of broker {id}"),

@@ -58,6 +58,8 @@ fn state_at(logs: &Logs, offset: i64) -> Option<State> {
     Some(replay.stable().clone())
 }
 
+/// Loads a snapshot with each release that supports its feature levels. Returns the first error or difference from
+/// `state`.
 fn read_back(state: &State, values: &[Vec<u8>], readers: &[Rules]) -> Option<String> {
     let records: Result<Vec<_>, _> = values
         .iter()
@@ -67,23 +69,24 @@ fn read_back(state: &State, values: &[Vec<u8>], readers: &[Rules]) -> Option<Str
         Ok(records) => records,
         Err(error) => return Some(format!("a record cannot be decoded: {error}")),
     };
-    let mut able = readers.iter().filter(|rules| supports(rules, state));
-    // A later release can have another level under the same number, and need not read the records of a build.
+    let mut capable_readers = readers.iter().filter(|rules| supports(rules, state));
+    // A custom build can give a level number another meaning than a later release does, so only that build must read
+    // its records.
     let is_new = |record: &VersionedRecord| {
         record.carried().is_some() || newer_builds(record).next().is_some()
     };
     if let Some(rules) = build_rules(state, readers)
-        && (able.clone().next().is_none() || records.iter().any(is_new))
+        && (capable_readers.clone().next().is_none() || records.iter().any(is_new))
     {
         return read_as_build(state, &records, &rules);
     }
-    able.find_map(|rules| {
-        let difference = read(state, &records, rules).err()?;
+    capable_readers.find_map(|rules| {
+        let difference = read_as_release(state, &records, rules).err()?;
         Some(format!("as {} reads it, {difference}", rules.release))
     })
 }
 
-/// The rules of a build that supports these levels although its line does not.
+/// The rules of a custom build that supports the finalized levels although the release that it is based on does not.
 fn build_rules(state: &State, readers: &[Rules]) -> Option<Rules> {
     Build::all().find_map(|build| {
         let published = readers
@@ -106,7 +109,7 @@ fn read_as_build(state: &State, records: &[VersionedRecord], rules: &Rules) -> O
     )
 }
 
-/// Kafka claims that a rollback works if this holds (KIP-778).
+/// Whether the release supports all finalized levels, in which case a rollback to it must work (KIP-778).
 fn supports(rules: &Rules, state: &State) -> bool {
     let supported = rules
         .features
@@ -117,7 +120,11 @@ fn supports(rules: &Rules, state: &State) -> bool {
     })
 }
 
-fn read(state: &State, records: &[VersionedRecord], rules: &Rules) -> Result<(), String> {
+fn read_as_release(
+    state: &State,
+    records: &[VersionedRecord],
+    rules: &Rules,
+) -> Result<(), String> {
     let (mut image, dialect) = (MetadataImage::default(), Dialect::of(rules));
     let version = MetadataVersion(state.level(METADATA_VERSION));
     let mut delta = Delta::default();
@@ -126,9 +133,11 @@ fn read(state: &State, records: &[VersionedRecord], rules: &Rules) -> Result<(),
             return Err(format!("{} is not a known type", carried.type_name));
         }
         let kind = record.record.kind();
-        let written = |version| record_version_for(rules.features.line, kind, version);
+        let max_record_version = |version| record_version_for(rules.features.line, kind, version);
         // A release can read records that none of its controllers writes.
-        if written(MetadataVersion(i16::MAX)).is_some() && Some(record.version) > written(version) {
+        if max_record_version(MetadataVersion(i16::MAX)).is_some()
+            && Some(record.version) > max_record_version(version)
+        {
             let (name, found) = (kind.name(), record.version);
             return Err(format!(
                 "metadata.version {} has no {name} of version {found}",

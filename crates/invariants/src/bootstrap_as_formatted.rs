@@ -21,9 +21,9 @@ pub struct BootstrapAsFormatted {
     /// The committed records of this transaction.
     in_transaction: Vec<VersionedRecord>,
     /// Offset of the valid bootstrap records.
-    done_at: Option<i64>,
+    bootstrapped_at: Option<i64>,
     /// The epochs in which an activation wrote bootstrap records without a transaction, each with the number of records.
-    wrote: Vec<(i32, usize)>,
+    atomic: Vec<(i32, usize)>,
     /// The records that the activation of each epoch had to write.
     expected: BTreeMap<i32, ExpectedBootstrap>,
 }
@@ -46,13 +46,13 @@ impl Checker for BootstrapAsFormatted {
         compared: &mut Compared,
     ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Activated(activation) => self.activated(activation, compared),
+            Observed::Activated(activation) => self.on_activation(activation, compared),
             Observed::Committed(batch) if !batch.is_control() => {
                 let epoch = batch.leader_epoch();
-                self.is_whole(epoch, batch.base_offset(), batch.metadata())?;
-                batch
-                    .with_offsets()
-                    .try_for_each(|(offset, record)| self.committed(epoch, offset, record))
+                self.check_single_batch(epoch, batch.base_offset(), batch.metadata())?;
+                batch.with_offsets().try_for_each(|(offset, record)| {
+                    self.on_committed_record(epoch, offset, record)
+                })
             }
             _ => Ok(()),
         }
@@ -60,7 +60,7 @@ impl Checker for BootstrapAsFormatted {
 }
 
 impl BootstrapAsFormatted {
-    fn activated(
+    fn on_activation(
         &mut self,
         activation: &ObservedActivation,
         compared: &mut Compared,
@@ -72,7 +72,7 @@ impl BootstrapAsFormatted {
         let begins =
             |record: &VersionedRecord| matches!(record.record, MetadataRecord::BeginTransaction(_));
         if !activation.written.iter().any(begins) {
-            self.wrote
+            self.atomic
                 .push((activation.epoch, activation.written.len()));
         }
         let (epoch, used) = (activation.epoch, activation.source);
@@ -118,21 +118,25 @@ impl BootstrapAsFormatted {
     }
 
     /// Checks that bootstrap records without a transaction are in one batch, because only a batch is committed atomically.
-    fn is_whole(&self, epoch: i32, offset: i64, records: &[VersionedRecord]) -> Result<(), Breach> {
-        let mut wrote = self.wrote.iter();
-        let written = wrote.find(|(wrote, _)| *wrote == epoch);
+    fn check_single_batch(
+        &self,
+        epoch: i32,
+        offset: i64,
+        records: &[VersionedRecord],
+    ) -> Result<(), Breach> {
+        let written = self.atomic_count(epoch);
         match written.filter(|_| self.open.is_none() && records.iter().any(sets_metadata_version)) {
-            Some((_, count)) if records.len() < *count => Err(Breach::BootstrapSplit {
-                written: *count,
+            Some(count) if records.len() < count => Err(Breach::BootstrapSplit {
+                written: count,
                 offset,
                 in_batch: records.len(),
             }),
-            Some((_, count)) => self.compare(epoch, &records[..*count]),
+            Some(count) => self.compare(epoch, &records[..count]),
             None => Ok(()),
         }
     }
 
-    fn committed(
+    fn on_committed_record(
         &mut self,
         epoch: i32,
         offset: i64,
@@ -151,17 +155,22 @@ impl BootstrapAsFormatted {
             }
             MetadataRecord::EndTransaction(_) => match self.open.take() {
                 Some((began_in, began)) => {
-                    self.done(began)?;
+                    self.mark_bootstrapped(began)?;
                     self.compare(began_in, &self.in_transaction)
                 }
                 None => Ok(()),
             },
-            _ => self.inside(epoch, offset, record),
+            _ => self.on_data_record(epoch, offset, record),
         }
     }
 
     /// Handles a record that is not a transaction record.
-    fn inside(&mut self, epoch: i32, offset: i64, record: &VersionedRecord) -> Result<(), Breach> {
+    fn on_data_record(
+        &mut self,
+        epoch: i32,
+        offset: i64,
+        record: &VersionedRecord,
+    ) -> Result<(), Breach> {
         if let Some((began_in, began)) = self.open.filter(|(began_in, _)| *began_in != epoch) {
             return Err(Breach::BootstrapLeftOpen {
                 began,
@@ -175,22 +184,28 @@ impl BootstrapAsFormatted {
         }
         // Without a transaction, the batch must belong to an activation that wrote its records in one atomic batch.
         let atomic = self.open.is_none() && sets_metadata_version(record);
-        if atomic && self.wrote.iter().any(|(wrote, _)| *wrote == epoch) {
-            self.wrote.retain(|(wrote, _)| *wrote != epoch);
-            return self.done(offset);
+        if atomic && self.atomic_count(epoch).is_some() {
+            self.atomic.retain(|(written_in, _)| *written_in != epoch);
+            return self.mark_bootstrapped(offset);
         }
         Ok(())
     }
 
-    fn done(&mut self, at: i64) -> Result<(), Breach> {
-        match self.done_at.replace(at) {
+    /// The number of bootstrap records that the activation of `epoch` wrote without a transaction.
+    fn atomic_count(&self, epoch: i32) -> Option<usize> {
+        let found = self.atomic.iter().find(|(other, _)| *other == epoch);
+        found.map(|(_, count)| *count)
+    }
+
+    fn mark_bootstrapped(&mut self, at: i64) -> Result<(), Breach> {
+        match self.bootstrapped_at.replace(at) {
             Some(first) => Err(Breach::BootstrapTwice { first, second: at }),
             None => Ok(()),
         }
     }
 }
 
-/// A build may add records of its own types, and write the others in its own versions.
+/// Compares bootstrap records. A custom build may add new record types, and write newer versions of the known types.
 fn are_as_expected(written: &[VersionedRecord], expected: &[VersionedRecord]) -> bool {
     let mut rest = expected.iter().peekable();
     let are_explained = written.iter().all(|record| {
@@ -214,11 +229,11 @@ fn is_marker(record: &VersionedRecord) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
     use super::{
         BootstrapAsFormatted, ExpectedBootstrap, Observed, ObservedActivation, SourceKind,
         VersionedRecord,
     };
+    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
 
     fn activation(
         formatted: &[VersionedRecord],
@@ -238,23 +253,23 @@ mod tests {
     }
 
     fn commits(batches: &[(i32, &[VersionedRecord])]) -> Result<(), String> {
-        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::new();
         let mut at = 0;
         for (epoch, records) in batches {
             let batch = data(at, *epoch, records);
             at = batch.next_offset();
-            bench.see(1, Observed::Appended(&batch))?;
+            harness.see(1, Observed::Appended(&batch))?;
         }
-        bench.see(1, Observed::HighWatermark(at))
+        harness.see(1, Observed::HighWatermark(at))
     }
 
     #[test]
     fn the_formatted_records_must_be_written() {
         let formatted = [metadata_version(20), metadata_version(21)];
         let [first, second] = formatted.clone();
-        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::new();
         let mut see = |written: &[VersionedRecord]| {
-            bench.see(1, Observed::Activated(&activation(&formatted, written)))
+            harness.see(1, Observed::Activated(&activation(&formatted, written)))
         };
         assert_eq!(
             see(&[begin(), first.clone(), second.clone(), end()]),
@@ -272,7 +287,7 @@ mod tests {
         let mut default = activation(&formatted, &formatted);
         (default.source, default.epoch) = (SourceKind::Default, 2);
         assert!(
-            bench.see(1, Observed::Activated(&default)).is_err(),
+            harness.see(1, Observed::Activated(&default)).is_err(),
             "another source"
         );
     }
@@ -280,16 +295,16 @@ mod tests {
     #[test]
     fn the_log_counts_and_not_the_report_of_the_controller() {
         let reported = [begin(), metadata_version(20), end()];
-        let mut bench = Bench::<BootstrapAsFormatted>::new();
-        let wrote = activation(&[metadata_version(20)], &reported);
-        assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+        let mut harness = Harness::<BootstrapAsFormatted>::new();
+        let activated = activation(&[metadata_version(20)], &reported);
+        harness.accept(1, Observed::Activated(&activated));
         let batch = data(0, 1, &[begin(), metadata_version(21), end()]);
-        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-        assert!(bench.see(1, Observed::HighWatermark(3)).is_err());
+        harness.append(1, &batch);
+        harness.reject(1, Observed::HighWatermark(3));
     }
 
     #[test]
-    fn once() {
+    fn bootstrap_is_committed_only_once() {
         let bootstrap = [begin(), metadata_version(20), end()];
         assert_eq!(commits(&[(1, &bootstrap)]), Ok(()));
         assert!(commits(&[(1, &bootstrap), (2, &bootstrap)]).is_err());
@@ -302,15 +317,15 @@ mod tests {
 
     #[test]
     fn a_later_upgrade_is_not_a_bootstrap() {
-        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::new();
         let written = [begin(), metadata_version(20), end()];
-        let wrote = activation(&[metadata_version(20)], &written);
-        assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+        let activated = activation(&[metadata_version(20)], &written);
+        harness.accept(1, Observed::Activated(&activated));
         let batches = [data(0, 1, &written), data(3, 1, &[metadata_version(21)])];
         for batch in &batches {
-            assert_eq!(bench.see(1, Observed::Appended(batch)), Ok(()));
+            harness.append(1, batch);
         }
-        assert_eq!(bench.see(1, Observed::HighWatermark(4)), Ok(()));
+        harness.accept(1, Observed::HighWatermark(4));
     }
 
     #[test]
@@ -321,16 +336,16 @@ mod tests {
 
     #[test]
     fn an_atomic_batch_counts_too() {
-        let mut bench = Bench::<BootstrapAsFormatted>::new();
+        let mut harness = Harness::<BootstrapAsFormatted>::new();
         let version = [metadata_version(7)];
         for epoch in [1, 2] {
-            let mut wrote = activation(&version, &version);
-            wrote.epoch = epoch;
-            assert_eq!(bench.see(1, Observed::Activated(&wrote)), Ok(()));
+            let mut activated = activation(&version, &version);
+            activated.epoch = epoch;
+            harness.accept(1, Observed::Activated(&activated));
             let batch = data(i64::from(epoch) - 1, epoch, &version);
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
         }
-        assert_eq!(bench.see(1, Observed::HighWatermark(1)), Ok(()));
-        assert!(bench.see(1, Observed::HighWatermark(2)).is_err());
+        harness.accept(1, Observed::HighWatermark(1));
+        harness.reject(1, Observed::HighWatermark(2));
     }
 }

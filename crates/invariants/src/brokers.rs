@@ -33,7 +33,7 @@ impl Checker for BrokerImage {
         match seen.what {
             Observed::Commits { offset, .. } => self.committed = self.committed.max(offset),
             Observed::BrokerImage(known) => {
-                let (offset, committed) = (known.offset, self.committed.max(logs.given_end()));
+                let (offset, committed) = (known.offset, self.committed.max(logs.imported_end()));
                 compared.mark();
                 if offset >= committed {
                     return Err(Breach::BrokerAhead { offset, committed });
@@ -58,7 +58,7 @@ type Supported = Vec<(&'static str, VersionRange)>;
 #[derive(Clone, Debug, Default)]
 pub(super) struct BrokerFeatures {
     processes: BTreeMap<Uuid, (Release, Supported)>,
-    checked: u64,
+    last_checked_hash: u64,
 }
 
 impl Checker for BrokerFeatures {
@@ -83,8 +83,10 @@ impl Checker for BrokerFeatures {
                 self.processes
                     .insert(incarnation, (rules.release, supported));
             }
-            Observed::Image(known) if !self.processes.is_empty() && self.checked != known.hash => {
-                self.checked = known.hash;
+            Observed::Image(known)
+                if !self.processes.is_empty() && self.last_checked_hash != known.hash =>
+            {
+                self.last_checked_hash = known.hash;
                 let features = known.image.features();
                 let version = features
                     .metadata_version()
@@ -100,13 +102,15 @@ impl Checker for BrokerFeatures {
                         continue;
                     };
                     compared.mark();
-                    let lacks = |(name, level): &(&str, i16)| {
+                    let is_unsupported = |(name, level): &(&str, i16)| {
                         *name != KRAFT_VERSION
                             && !supported
                                 .iter()
-                                .any(|(own, range)| own == name && range.contains(*level))
+                                .any(|(feature, range)| feature == name && range.contains(*level))
                     };
-                    if let Some((name, level)) = features.levels().chain(version).find(lacks) {
+                    if let Some((name, level)) =
+                        features.levels().chain(version).find(is_unsupported)
+                    {
                         return Err(Breach::BrokerLacksFeature {
                             broker: NodeId(broker.broker_id),
                             release: *release,
@@ -125,20 +129,18 @@ impl Checker for BrokerFeatures {
 #[cfg(test)]
 mod tests {
     use super::super::observation::{KnownUpTo, Voters};
-    use super::super::testing::Bench;
     use super::{BrokerImage, Observed, Release};
+    use crate::testing::Harness;
 
     #[test]
     fn a_broker_that_acts_on_uncommitted_records() {
         let (image, rules) = (&image::MetadataImage::empty(), &Release::V4_4_0.rules());
-        let mut bench = Bench::<BrokerImage>::new();
+        let mut harness = Harness::<BrokerImage>::new();
         let voters = Voters {
             count: 1,
             at_home: &[],
         };
-        bench
-            .see(1, Observed::Commits { offset: 5, voters })
-            .unwrap();
+        harness.accept(1, Observed::Commits { offset: 5, voters });
         let known = |offset| {
             Observed::BrokerImage(KnownUpTo {
                 offset,
@@ -147,7 +149,7 @@ mod tests {
                 rules,
             })
         };
-        assert_eq!(bench.see(11, known(4)), Ok(()));
-        assert!(bench.see(11, known(5)).is_err());
+        harness.accept(11, known(4));
+        harness.reject(11, known(5));
     }
 }

@@ -10,7 +10,7 @@ impl<T: Copy + PartialEq> ByOffset<T> {
     /// Sets the value of offsets that come after all earlier ones.
     pub(super) fn push(&mut self, offsets: Range<i64>, value: T) {
         match self.0.last_mut() {
-            Some((run, same)) if (run.end, *same) == (offsets.start, value) => {
+            Some((run, last_value)) if (run.end, *last_value) == (offsets.start, value) => {
                 run.end = offsets.end;
             }
             _ => self.0.push((offsets, value)),

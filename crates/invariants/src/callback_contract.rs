@@ -56,8 +56,8 @@ impl<const K: u8> Checker for CallbackContract<K> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Bench;
     use super::{CallbackContract, Observed};
+    use crate::testing::Harness;
     use listener::ContractViolation;
 
     #[test]
@@ -71,9 +71,9 @@ mod tests {
             end_offset: 9,
         });
         let idle = Observed::Contract(ContractViolation::LeaderWithoutController { epoch: 2 });
-        assert!(Bench::<CallbackContract<1>>::new().see(1, gap).is_err());
-        assert!(Bench::<CallbackContract<2>>::new().see(1, load).is_err());
-        assert!(Bench::<CallbackContract<3>>::new().see(1, idle).is_err());
-        assert_eq!(Bench::<CallbackContract<1>>::new().see(1, load), Ok(()));
+        assert!(Harness::<CallbackContract<1>>::new().see(1, gap).is_err());
+        assert!(Harness::<CallbackContract<2>>::new().see(1, load).is_err());
+        assert!(Harness::<CallbackContract<3>>::new().see(1, idle).is_err());
+        assert_eq!(Harness::<CallbackContract<1>>::new().see(1, load), Ok(()));
     }
 }

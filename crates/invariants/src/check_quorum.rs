@@ -17,7 +17,7 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 pub struct CheckQuorum {
     /// For each leader, its epoch and the number of consecutive observations in which its resignation was overdue.
     overdue: BTreeMap<NodeId, (i32, u32)>,
-    /// Requests to remove a voter.
+    /// The voter that each pending request removes, by request number.
     removals: BTreeMap<u32, NodeId>,
     /// Nodes whose removal was confirmed. If a request times out and its change is committed later, Kafka's leader
     /// stays.
@@ -97,14 +97,14 @@ mod tests {
     use determinism::Time;
     use records::ReplicaKey;
 
-    use super::super::testing::Bench;
     use super::{
         AdminChange, Answer, CheckQuorum, Leadership, MAX_OVERDUE_OBSERVATIONS, NodeId, Observed,
     };
+    use crate::testing::Harness;
 
     #[test]
     fn a_leader_that_stays_alone() {
-        let mut bench = Bench::<CheckQuorum>::new();
+        let mut harness = Harness::<CheckQuorum>::new();
         let mut see = |epoch, seconds| {
             let leadership = Leadership {
                 epoch,
@@ -112,7 +112,7 @@ mod tests {
                 limit: Time::from_secs(6),
                 is_voter: true,
             };
-            bench.see(1, Observed::Leading(leadership))
+            harness.see(1, Observed::Leading(leadership))
         };
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
             assert_eq!(see(1, 7), Ok(()));
@@ -130,7 +130,7 @@ mod tests {
 
     #[test]
     fn a_removed_leader_that_stays() {
-        let mut bench = Bench::<CheckQuorum>::new();
+        let mut harness = Harness::<CheckQuorum>::new();
         let leading = |is_voter| {
             Observed::Leading(Leadership {
                 epoch: 1,
@@ -142,15 +142,19 @@ mod tests {
         let wish = &AdminChange::RemoveVoter(ReplicaKey::of_node(NodeId(1)));
         let number = 5;
         for _ in 0..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(bench.see(1, leading(false)), Ok(()), "nobody confirmed it");
+            assert_eq!(
+                harness.see(1, leading(false)),
+                Ok(()),
+                "nobody confirmed it"
+            );
         }
-        assert_eq!(bench.see(1, Observed::Asked { number, wish }), Ok(()));
+        harness.accept(1, Observed::Asked { number, wish });
         let answer = Answer::Confirmed;
-        assert_eq!(bench.see(1, Observed::Answered { number, answer }), Ok(()));
+        harness.accept(1, Observed::Answered { number, answer });
         for _ in 1..MAX_OVERDUE_OBSERVATIONS {
-            assert_eq!(bench.see(1, leading(false)), Ok(()));
+            harness.accept(1, leading(false));
         }
-        assert!(bench.see(1, leading(false)).is_err());
-        assert_eq!(bench.see(1, leading(true)), Ok(()), "it was added again");
+        harness.reject(1, leading(false));
+        assert_eq!(harness.see(1, leading(true)), Ok(()), "it was added again");
     }
 }

@@ -13,7 +13,7 @@ use super::history::History;
 use super::inspection::{Exit, Inspection};
 use super::invariant::CustomInvariant;
 use super::known_failures::{
-    Circumstance, clears_elr_after_deletion, disables_elr, only_pretends_an_upgrade,
+    Circumstance, clears_elr_after_deletion, disables_elr, is_ineffective_kraft_upgrade,
 };
 use super::liveness_property::{LIVENESS_PROPERTIES, LivenessProperty};
 use super::logs::Logs;
@@ -31,7 +31,7 @@ use super::violation::Violation;
 pub struct Invariants {
     logs: Logs,
     checkers: Checkers,
-    own: Vec<Custom>,
+    custom: Vec<Custom>,
     strict: Option<Box<StrictCheckers>>,
     pedantic: Option<Pedantic>,
     pub(crate) reports: Reports,
@@ -40,13 +40,23 @@ pub struct Invariants {
     replaced: BTreeSet<NodeId>,
 }
 
+impl Checkers {
+    fn history(&self) -> &History {
+        &self.responses_match_log.checker.0
+    }
+
+    fn history_mut(&mut self) -> &mut History {
+        &mut self.responses_match_log.checker.0
+    }
+}
+
 /// A custom invariant that the caller has added.
 #[derive(Clone, Debug)]
 struct Custom {
     /// Its initial state, which is restored when all disks are replaced.
-    fresh: Box<dyn CustomInvariant>,
-    now: Box<dyn CustomInvariant>,
-    /// Whether it has received an observation. Only the caller knows which ones it needs.
+    initial: Box<dyn CustomInvariant>,
+    current: Box<dyn CustomInvariant>,
+    /// Whether it has received any observation. We cannot tell which observations a custom invariant uses.
     compared: Compared,
 }
 
@@ -66,9 +76,9 @@ impl Custom {
                 request,
                 server,
             };
-            return self.now.observe(logs, &Observation { what, ..*seen });
+            return self.current.observe(logs, &Observation { what, ..*seen });
         }
-        self.now.observe(logs, seen)
+        self.current.observe(logs, seen)
     }
 }
 
@@ -83,7 +93,7 @@ impl Invariants {
             strict: Some(Box::default()),
             ..Invariants::default()
         };
-        invariants.checkers.responses_match_log.checker.0 = History::strict();
+        *invariants.checkers.history_mut() = History::strict();
         invariants
     }
 
@@ -116,8 +126,7 @@ impl Invariants {
             strict.inspect(&self.logs, node, seen, &mut report);
         }
         self.checkers.inspect(&self.logs, node, seen, &mut report);
-        if let Some((property, what)) = self.checkers.responses_match_log.checker.0.take_stricter()
-        {
+        if let Some((property, what)) = self.checkers.history_mut().take_strict_violation() {
             report(property.definition(), what);
         }
         if let Some(pedantic) = &mut self.pedantic {
@@ -157,7 +166,7 @@ impl Invariants {
         self.reports.remarks.begin(now, circumstance);
     }
 
-    /// Records that it no longer holds.
+    /// Records that a circumstance of the whole cluster no longer holds.
     #[doc(hidden)]
     pub fn circumstance_ends(&mut self, now: Time, circumstance: Circumstance) {
         self.reports.remarks.end(now, circumstance);
@@ -179,17 +188,15 @@ impl Invariants {
         let mut remarks = self.reports.remarks.clone();
         remarks.checked = self.checked();
         remarks.is_strict = self.strict.is_some();
-        let skips = [
-            (Skip::Replay, !self.logs.is_complete()),
-            (Skip::ExactEffect, checked < sent),
-            (
-                Skip::FencedLeader,
-                self.checkers.partitions.checker.excused > 0,
-            ),
-        ];
-        remarks
-            .skipped
-            .extend(skips.iter().filter(|skip| skip.1).map(|skip| skip.0));
+        if !self.logs.is_complete() {
+            remarks.skipped.insert(Skip::Replay);
+        }
+        if checked < sent {
+            remarks.skipped.insert(Skip::ExactEffect);
+        }
+        if self.checkers.partitions.checker.excused > 0 {
+            remarks.skipped.insert(Skip::FencedLeader);
+        }
         remarks
     }
 
@@ -198,13 +205,11 @@ impl Invariants {
         let built_in = strict
             .chain(self.checkers.all())
             .map(|(checker, _, compared)| (checker.id(), compared));
-        let custom = self.own.iter().map(|own| (own.now.id(), own.compared));
-        let stricter = self
-            .checkers
-            .responses_match_log
-            .checker
-            .0
-            .checked_stricter();
+        let custom = self
+            .custom
+            .iter()
+            .map(|custom| (custom.current.id(), custom.compared));
+        let stricter = self.checkers.history().checked_strict_properties();
         built_in
             .chain(custom)
             .filter_map(|(id, compared)| compared.is_marked().then_some(id))
@@ -217,13 +222,13 @@ impl Invariants {
     #[doc(hidden)]
     #[inline]
     pub fn compared(&mut self, comparison: Comparison) {
-        let all = &mut self.checkers;
+        let checkers = &mut self.checkers;
         match comparison {
-            Comparison::Durability => all.acknowledged_is_durable.compared.mark(),
-            Comparison::ListenerPosition => all.load.compared.mark(),
-            Comparison::ActiveListener => all.while_active.compared.mark(),
-            Comparison::Activation => all.activates.compared.mark(),
-            Comparison::AdvertisedFeatures => all.reported_features.compared.mark(),
+            Comparison::Durability => checkers.acknowledged_is_durable.compared.mark(),
+            Comparison::ListenerPosition => checkers.listener_position.compared.mark(),
+            Comparison::ActiveListener => checkers.active_listener.compared.mark(),
+            Comparison::Activation => checkers.activation.compared.mark(),
+            Comparison::AdvertisedFeatures => checkers.reported_features.compared.mark(),
         }
     }
 
@@ -255,21 +260,21 @@ impl Invariants {
             .find_map(|(known, input)| (known == id).then_some(input))
     }
 
-    /// [`Self::violations`], and then the [exits](Remarks::exits) that are not among them.
+    /// [`Self::violations`], and then the [unhashed violations](Remarks::exits).
     pub fn all_violations(&self) -> impl Iterator<Item = &Violation> {
         self.violations().iter().chain(&self.reports.remarks.exits)
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many a strict run has sent.
     pub fn exact_checks(&self) -> (u64, u64) {
-        self.checkers.responses_match_log.checker.0.exact_checks()
+        self.checkers.history().exact_checks()
     }
 
     /// Adds a custom invariant, which receives all later observations.
     pub fn add(&mut self, invariant: impl CustomInvariant + 'static) {
-        self.own.push(Custom {
-            fresh: invariant.copied(),
-            now: Box::new(invariant),
+        self.custom.push(Custom {
+            initial: invariant.copied(),
+            current: Box::new(invariant),
             compared: Compared::default(),
         });
     }
@@ -277,8 +282,9 @@ impl Invariants {
     /// Handles an observation at `now`, and returns the number of new violations. Each invariant is reported once.
     pub fn observe(&mut self, now: Time, seen: &Observation<'_>) -> usize {
         let before = self.violations().len();
-        self.follow_disks(seen);
-        let known = self.logs.observe(seen);
+        self.track_disk_replacement(seen);
+        let first_new = self.logs.observe(seen);
+        let (old, new) = self.logs.committed().split_at(first_new);
         let node = seen.node;
         let mut report = |invariant, what| _ = self.reports.add(now, Some(node), invariant, what);
         let mut notify = |seen: &Observation<'_>| {
@@ -286,40 +292,36 @@ impl Invariants {
             if let Some(strict) = &mut self.strict {
                 strict.observe(&self.logs, seen, &mut report);
             }
-            if let Some((property, what)) =
-                self.checkers.responses_match_log.checker.0.take_stricter()
-            {
+            if let Some((property, what)) = self.checkers.history_mut().take_strict_violation() {
                 report(property.definition(), what);
             }
-            for own in &mut self.own {
-                if let Err(what) = own.observe(&self.logs, seen) {
-                    report(definition(&*own.now), Breach::Own { what });
+            for custom in &mut self.custom {
+                if let Err(what) = custom.observe(&self.logs, seen) {
+                    report(definition(&*custom.current), Breach::Own { what });
                 }
             }
         };
         notify(seen);
-        let mut is_pretended = false;
-        for batch in &self.logs.committed()[known..] {
-            is_pretended |= only_pretends_an_upgrade(batch, &self.logs.committed()[..known]);
+        let mut has_ineffective_upgrade = false;
+        for batch in new {
+            has_ineffective_upgrade |= is_ineffective_kraft_upgrade(batch, old);
             let what = Observed::Committed(batch);
             notify(&Observation { node, what });
         }
         if Build::all().next().is_some() {
-            let committed = self.logs.committed()[known..]
-                .iter()
-                .map(Observed::Committed);
+            let committed = new.iter().map(Observed::Committed);
             let skips = committed
                 .chain([seen.what])
                 .flat_map(crate::unknown_records::skips);
             self.reports.remarks.skipped.extend(skips);
         }
-        if self.logs.committed()[known..].iter().any(disables_elr) {
+        if new.iter().any(disables_elr) {
             self.circumstance_begins(now, Circumstance::DisabledElr);
         }
-        if clears_elr_after_deletion(self.logs.committed(), known) {
+        if clears_elr_after_deletion(self.logs.committed(), first_new) {
             self.circumstance_begins(now, Circumstance::ClearedElrAfterDeletion);
         }
-        if is_pretended {
+        if has_ineffective_upgrade {
             self.circumstance_begins(now, Circumstance::KRaftVersionTooEarly);
         }
         self.reports.violations.len() - before
@@ -328,15 +330,10 @@ impl Invariants {
     /// Has the effect of an [`Observed::Appended`] for each of the batches. Returns the number of new violations.
     pub fn observe_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) -> usize {
         // A custom invariant may need any batch, so each one is reported.
-        if !self.own.is_empty() {
+        if !self.custom.is_empty() {
             let observe = |batch| {
-                self.observe(
-                    now,
-                    &Observation {
-                        node,
-                        what: Observed::Appended(&batch),
-                    },
-                )
+                let what = Observed::Appended(&batch);
+                self.observe(now, &Observation { node, what })
             };
             return batches.scan().map(observe).sum();
         }
@@ -372,7 +369,7 @@ impl Invariants {
 
     /// Whether any invariant can look at the records of an [`Observed::CheckpointContent`].
     pub fn needs_checkpoint_records(&self) -> bool {
-        !self.own.is_empty() || self.logs.begins_at_zero()
+        !self.custom.is_empty() || self.logs.begins_at_zero()
     }
 
     /// Like [`Self::needs_checkpoint_records`], for the snapshot with this end offset and these encoded records. A snapshot that is
@@ -382,13 +379,13 @@ impl Invariants {
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        !self.own.is_empty()
+        !self.custom.is_empty()
             || (self.logs.begins_at_zero() && !self.logs.verify_snapshot(end, values))
     }
 
     /// Resets the invariants when every disk has been replaced externally. That starts a new cluster, to which the guarantees of the
     /// old one do not apply.
-    fn follow_disks(&mut self, seen: &Observation<'_>) {
+    fn track_disk_replacement(&mut self, seen: &Observation<'_>) {
         match seen.what {
             Observed::Started => {
                 if let Some(pedantic) = &mut self.pedantic {
@@ -407,10 +404,10 @@ impl Invariants {
                     self.logs = Logs::default();
                     self.checkers = Checkers::default();
                     if self.strict.is_some() {
-                        self.checkers.responses_match_log.checker.0 = History::strict();
+                        *self.checkers.history_mut() = History::strict();
                     }
-                    for own in &mut self.own {
-                        own.now = own.fresh.clone();
+                    for custom in &mut self.custom {
+                        custom.current = custom.initial.clone();
                     }
                 }
             }
@@ -418,7 +415,7 @@ impl Invariants {
         }
     }
 
-    /// Records the violation of an invariant that is checked by waiting. Returns whether the violation is new.
+    /// Like [`Self::judge_as`], with a [`Breach::NoProgress`] that `what` describes.
     pub fn judge(&mut self, now: Time, id: &str, what: String) -> bool {
         self.judge_as(now, id, Breach::NoProgress { unmet: what })
     }
@@ -442,17 +439,17 @@ impl Invariants {
         &self.logs
     }
 
-    /// The ids of the invariants for `id`: the invariant itself, or those whose source contains the KAFKA id of a
-    /// bug.
+    /// Resolves an invariant id to itself, and a `KAFKA-` issue id to the invariants that cite it.
     pub fn named(id: &str) -> Vec<&'static str> {
         let is_bug = id.starts_with("KAFKA-");
-        let names = |source: &str| {
+        let cites_id = |source: &str| {
             let mut words = source.split(|c: char| !c.is_ascii_alphanumeric() && c != '-');
             words.any(|word| word == id)
         };
-        let meant = Self::catalogue().into_iter();
-        let meant = meant.filter(|(known, _, source)| *known == id || (is_bug && names(source)));
-        meant.map(|(known, ..)| known).collect()
+        let matching = Self::catalogue().into_iter();
+        let matching =
+            matching.filter(|(known, _, source)| *known == id || (is_bug && cites_id(source)));
+        matching.map(|(known, ..)| known).collect()
     }
 
     /// Id, description and source of all invariants, sorted by id.
@@ -461,13 +458,13 @@ impl Invariants {
         let observing = checkers.all().into_iter().chain(strict.all());
         let liveness = LIVENESS_PROPERTIES.map(LivenessProperty::definition);
         let stricter = [StrictProperty::ResponsesMatch, StrictProperty::EffectsMatch];
-        let mut all: Vec<_> = observing
+        let mut entries: Vec<_> = observing
             .map(|(checker, ..)| definition(checker))
             .chain(liveness)
             .chain(stricter.map(StrictProperty::definition))
             .collect();
-        all.sort_unstable();
-        all
+        entries.sort_unstable();
+        entries
     }
 }
 

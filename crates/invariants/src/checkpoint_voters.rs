@@ -16,7 +16,7 @@ pub struct CheckpointVoters {
 }
 
 /// Voters, sorted by node id and directory id.
-type Members = Vec<(i32, Uuid)>;
+pub(crate) type Members = Vec<(i32, Uuid)>;
 
 impl Checker for CheckpointVoters {
     const ID: &str = "SNAP-4";
@@ -53,8 +53,7 @@ impl CheckpointVoters {
         voters: Option<&VotersRecord>,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
-        let before = self.committed.iter().rev();
-        let Some((at, expected)) = before.into_iter().find(|(at, _)| *at < end_offset) else {
+        let Some((at, expected)) = self.committed.iter().rfind(|(at, _)| *at < end_offset) else {
             return Ok(());
         };
         compared.mark();
@@ -88,7 +87,7 @@ fn members(record: &VotersRecord) -> Members {
 }
 
 /// The voter sets in a control batch, with their offsets.
-fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
+pub(crate) fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
     let records = batch.shared_control_records().unwrap_or_default();
     let sets = (batch.base_offset()..).zip(records.iter());
     sets.filter_map(|(offset, record)| match record {
@@ -101,29 +100,18 @@ fn voter_sets(batch: &Batch) -> Vec<(i64, Members)> {
 #[cfg(test)]
 mod tests {
     use records::OffsetAndEpoch;
-    use records::control::{Voter, VotersRecord};
+    use records::control::VotersRecord;
 
-    use super::super::testing::{Bench, voters};
     use super::{CheckpointVoters, Observed};
-
-    fn record(ids: &[i32]) -> VotersRecord {
-        let voter = |id: &i32| Voter {
-            voter_id: *id,
-            ..Voter::default()
-        };
-        VotersRecord {
-            voters: ids.iter().map(voter).collect(),
-            ..VotersRecord::default()
-        }
-    }
+    use crate::testing::{Harness, voters, voters_record};
 
     #[test]
     fn only_the_voters_at_the_end_offset_are_accepted() {
-        let mut bench = Bench::<CheckpointVoters>::new();
+        let mut harness = Harness::<CheckpointVoters>::new();
         for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1, 2, 3])] {
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
         }
-        assert_eq!(bench.see(1, Observed::HighWatermark(2)), Ok(()));
+        harness.accept(1, Observed::HighWatermark(2));
         let mut see = |offset, voters: Option<&VotersRecord>| {
             let id = OffsetAndEpoch { offset, epoch: 1 };
             let content = Observed::CheckpointContent {
@@ -131,9 +119,9 @@ mod tests {
                 voters,
                 records: &[],
             };
-            bench.see(1, content)
+            harness.see(1, content)
         };
-        let (two, three) = (record(&[2, 1]), record(&[1, 2, 3]));
+        let (two, three) = (voters_record(&[2, 1]), voters_record(&[1, 2, 3]));
         assert_eq!(see(0, None), Ok(()));
         assert_eq!(see(1, Some(&two)), Ok(()));
         assert_eq!(see(2, Some(&three)), Ok(()));

@@ -29,7 +29,7 @@ impl Checker for CheckpointOfCommitted {
             return Ok(());
         };
         compared.mark();
-        if id.offset > logs.committed_end().max(logs.given_end()) {
+        if id.offset > logs.committed_end().max(logs.imported_end()) {
             return Err(Breach::SnapshotUncommitted {
                 end: id.offset,
                 committed: logs.committed_end(),
@@ -93,8 +93,8 @@ impl Checker for CheckpointAtLogStart {
 mod tests {
     use records::OffsetAndEpoch;
 
-    use super::super::testing::{Bench, data, no_op};
     use super::*;
+    use crate::testing::{Harness, data, no_op};
 
     fn snapshot(offset: i64, epoch: i32, alignment: SnapshotAlignment) -> Observed<'static> {
         let id = OffsetAndEpoch { offset, epoch };
@@ -104,47 +104,45 @@ mod tests {
     #[test]
     fn a_snapshot_ends_at_a_committed_batch_boundary() {
         use SnapshotAlignment::{AnyOffset, BatchBoundary};
-        let mut bench = Bench::<CheckpointOfCommitted>::new();
+        let mut harness = Harness::<CheckpointOfCommitted>::new();
         for batch in [data(0, 1, &[no_op(), no_op()]), data(2, 2, &[no_op()])] {
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
         }
         assert!(
-            bench.see(1, snapshot(2, 1, BatchBoundary)).is_err(),
+            harness.see(1, snapshot(2, 1, BatchBoundary)).is_err(),
             "not committed"
         );
-        assert_eq!(bench.see(1, Observed::HighWatermark(3)), Ok(()));
-        assert_eq!(bench.see(1, snapshot(2, 1, BatchBoundary)), Ok(()));
+        harness.accept(1, Observed::HighWatermark(3));
+        harness.accept(1, snapshot(2, 1, BatchBoundary));
         assert!(
-            bench.see(1, snapshot(2, 2, BatchBoundary)).is_err(),
+            harness.see(1, snapshot(2, 2, BatchBoundary)).is_err(),
             "the epoch"
         );
         assert!(
-            bench.see(1, snapshot(1, 1, BatchBoundary)).is_err(),
+            harness.see(1, snapshot(1, 1, BatchBoundary)).is_err(),
             "within a batch"
         );
-        assert_eq!(bench.see(1, snapshot(1, 1, AnyOffset)), Ok(()));
+        harness.accept(1, snapshot(1, 1, AnyOffset));
     }
 
     #[test]
     fn only_a_snapshot_that_was_there_at_a_start_counts_as_committed() {
-        let mut bench = Bench::<CheckpointOfCommitted>::new();
+        let mut harness = Harness::<CheckpointOfCommitted>::new();
         for offset in [30, 40] {
             let latest = Some(OffsetAndEpoch { offset, epoch: 1 });
-            assert_eq!(
-                bench.see(1, Observed::LogBegins(LogBegin { start: 30, latest })),
-                Ok(())
-            );
+            harness.accept(1, Observed::LogBegins(LogBegin { start: 30, latest }));
         }
-        let mut fetched = |offset| bench.see(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
+        let mut fetched =
+            |offset| harness.see(2, snapshot(offset, 1, SnapshotAlignment::AnyOffset));
         assert!(fetched(30).is_ok() && fetched(40).is_err());
     }
 
     #[test]
     fn a_log_start_without_a_snapshot() {
-        let mut bench = Bench::<CheckpointAtLogStart>::new();
+        let mut harness = Harness::<CheckpointAtLogStart>::new();
         let mut begins = |start, offset: Option<i64>| {
             let latest = offset.map(|offset| OffsetAndEpoch { offset, epoch: 1 });
-            bench.see(1, Observed::LogBegins(LogBegin { start, latest }))
+            harness.see(1, Observed::LogBegins(LogBegin { start, latest }))
         };
         assert_eq!(begins(0, None), Ok(()));
         assert!(begins(4, None).is_err());

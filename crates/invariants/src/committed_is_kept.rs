@@ -63,16 +63,16 @@ impl Checker for CommittedIsKept {
                 }
                 let from = process.compared_to;
                 process.compared_to = offset;
-                compare(logs, seen.node, from, offset)
+                check_committed_range(logs, seen.node, from, offset)
             }
-            Observed::Leads(epoch) => complete(logs, seen.node, epoch),
+            Observed::Leads(epoch) => check_leader_completeness(logs, seen.node, epoch),
             _ => Ok(()),
         }
     }
 }
 
 /// Checks that a node's log contains the committed batches from `from` up to `end`.
-fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
+fn check_committed_range(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach> {
     let Some(log) = logs.of(node) else {
         return Ok(());
     };
@@ -93,7 +93,7 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach>
             if let Some(held) = log.batch_at(offset)
                 && (held.batch.leader_epoch() != epoch || !is_no_op(&held.batch))
             {
-                return Err(another_batch(offset, epoch, &held.batch));
+                return Err(replaced_batch(offset, epoch, &held.batch));
             }
             offset += 1;
             continue;
@@ -113,7 +113,7 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach>
             Some(held) if identity(&held.batch) == identity(committed) => {}
             Some(held) => {
                 let (offset, epoch) = (committed.base_offset(), committed.leader_epoch());
-                return Err(another_batch(offset, epoch, &held.batch));
+                return Err(replaced_batch(offset, epoch, &held.batch));
             }
             // Before the start of the log, a snapshot covers the batch.
             None if committed.base_offset() < log.end_offset() => {}
@@ -128,7 +128,7 @@ fn compare(logs: &Logs, node: NodeId, from: i64, end: i64) -> Result<(), Breach>
     Ok(())
 }
 
-fn another_batch(offset: i64, epoch: i32, held: &Batch) -> Breach {
+fn replaced_batch(offset: i64, epoch: i32, held: &Batch) -> Breach {
     Breach::CommittedReplaced {
         offset,
         epoch,
@@ -137,7 +137,7 @@ fn another_batch(offset: i64, epoch: i32, held: &Batch) -> Breach {
 }
 
 /// Checks that a new leader has the last committed batch. Log matching then implies all earlier batches.
-fn complete(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
+fn check_leader_completeness(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
     let (Some(log), Some(last)) = (logs.of(node), logs.committed().last()) else {
         return Ok(());
     };
@@ -162,39 +162,39 @@ fn complete(logs: &Logs, node: NodeId, epoch: i32) -> Result<(), Breach> {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, data, metadata_version, no_op};
     use super::{CommittedIsKept, Observed};
+    use crate::testing::{Harness, data, metadata_version, no_op};
 
-    fn committed() -> Bench<CommittedIsKept> {
-        let mut bench = Bench::new();
+    fn committed() -> Harness<CommittedIsKept> {
+        let mut harness = Harness::new();
         for offset in 0..3 {
             let batch = data(offset, 1, &[no_op()]);
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-            assert_eq!(bench.see(2, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
+            harness.append(2, &batch);
         }
-        assert_eq!(bench.see(1, Observed::HighWatermark(2)), Ok(()));
-        assert_eq!(bench.see(2, Observed::HighWatermark(1)), Ok(()));
-        bench
+        harness.accept(1, Observed::HighWatermark(2));
+        harness.accept(2, Observed::HighWatermark(1));
+        harness
     }
 
     #[test]
-    fn a_leader_lacks_what_was_committed_before_it_and_not_after_it() {
-        let mut bench = committed();
+    fn a_leader_needs_no_records_of_later_epochs() {
+        let mut harness = committed();
         let batch = data(0, 1, &[no_op()]);
-        assert_eq!(bench.see(3, Observed::Appended(&batch)), Ok(()));
-        assert_eq!(bench.see(3, Observed::Leads(0)), Ok(()));
-        assert!(bench.see(3, Observed::Leads(2)).is_err());
+        harness.append(3, &batch);
+        harness.accept(3, Observed::Leads(0));
+        harness.reject(3, Observed::Leads(2));
     }
 
     #[test]
     fn a_high_watermark_that_goes_down() {
         assert!(committed().see(1, Observed::HighWatermark(1)).is_err());
-        let mut again = committed();
-        assert_eq!(again.see(1, Observed::Started), Ok(()));
+        let mut restarted = committed();
+        restarted.accept(1, Observed::Started);
         let batch = data(0, 1, &[no_op()]);
-        assert_eq!(again.see(1, Observed::Appended(&batch)), Ok(()));
+        restarted.append(1, &batch);
         assert_eq!(
-            again.see(1, Observed::HighWatermark(1)),
+            restarted.see(1, Observed::HighWatermark(1)),
             Ok(()),
             "another process"
         );
@@ -208,25 +208,19 @@ mod tests {
 
     #[test]
     fn a_leader_without_what_is_committed() {
-        let mut bench = committed();
-        assert_eq!(bench.see(2, Observed::Leads(2)), Ok(()));
-        assert_eq!(
-            bench.see(3, Observed::Appended(&data(0, 1, &[no_op()]))),
-            Ok(())
-        );
-        assert!(bench.see(3, Observed::Leads(3)).is_err());
+        let mut harness = committed();
+        harness.accept(2, Observed::Leads(2));
+        harness.append(3, &data(0, 1, &[no_op()]));
+        harness.reject(3, Observed::Leads(3));
     }
 
     #[test]
     fn another_batch_where_one_was_committed() {
-        let mut bench = committed();
-        assert_eq!(
-            bench.see(3, Observed::Appended(&data(0, 1, &[no_op()]))),
-            Ok(())
-        );
+        let mut harness = committed();
+        harness.append(3, &data(0, 1, &[no_op()]));
         let other = data(1, 2, &[metadata_version(7)]);
-        assert_eq!(bench.see(3, Observed::Appended(&other)), Ok(()));
-        assert!(bench.see(3, Observed::HighWatermark(2)).is_err());
+        harness.append(3, &other);
+        harness.reject(3, Observed::HighWatermark(2));
     }
 
     #[test]

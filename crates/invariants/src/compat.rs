@@ -1,4 +1,4 @@
-//! What only earlier releases need: their names, and a reader for the frozen texts in stored results.
+//! Compatibility with earlier kraftsim releases: old names, and a converter for the wording in stored results.
 
 use std::collections::BTreeSet;
 

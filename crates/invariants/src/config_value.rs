@@ -1,5 +1,5 @@
 /// The value of a config for the text of a violation, which must not reveal a secret.
-pub(crate) fn shown<'a>(key: &str, value: &'a str) -> &'a str {
+pub(crate) fn redact_if_secret<'a>(key: &str, value: &'a str) -> &'a str {
     if releases::may_be_secret(key) {
         "(redacted)"
     } else {

@@ -17,8 +17,8 @@ pub struct CommittedBatch {
 }
 
 impl CommittedBatch {
-    /// Decodes a batch. It shares its records with the batch `before` it if they are equal, as in a run of no-op records.
-    pub(super) fn new(batch: Batch, before: Option<&CommittedBatch>) -> Self {
+    /// Decodes a batch. It shares its records with the `previous` batch if they are equal, as in a run of no-op records.
+    pub(super) fn new(batch: Batch, previous: Option<&CommittedBatch>) -> Self {
         let records = if batch.is_control() {
             Arc::default()
         } else {
@@ -26,7 +26,7 @@ impl CommittedBatch {
                 .shared_data_records_in(Schemas::Declared)
                 .unwrap_or_else(|_| Arc::new(records(&batch)))
         };
-        let same = before.filter(|before| before.metadata == records);
+        let same = previous.filter(|previous| previous.metadata == records);
         let metadata = same.map_or(records, |same| same.metadata.clone());
         CommittedBatch { batch, metadata }
     }
@@ -68,7 +68,7 @@ fn decoded(batch: &Batch) -> impl Iterator<Item = VersionedRecord> {
     values.map_while(|value| Schemas::Declared.decode(&value).ok())
 }
 
-/// The builds that may have added the version of this record.
+/// The custom Kafka builds that may have added the version of this record.
 pub(crate) fn newer_builds(record: &VersionedRecord) -> impl Iterator<Item = &'static Build> {
     let kind = record.record.kind();
     // Kafka also writes and reads a version that no schema declares.

@@ -43,22 +43,23 @@ impl FormatOptions<'_> {
             (Some(reason), Ok(_)) => Err(Breach::FormatAccepted { reason }),
             (None, Ok(records)) => self.check_records(records),
             // Releases differ in the explicit levels of kraft.version that they accept.
-            (None, Err(error)) if self.given(KRAFT_VERSION).is_none() => {
+            (None, Err(error)) if self.given_level(KRAFT_VERSION).is_none() => {
                 Err(Breach::FormatRefused { error })
             }
             (_, Err(_)) => Ok(()),
         }
     }
 
-    fn given(&self, feature: &str) -> Option<i16> {
+    fn given_level(&self, feature: &str) -> Option<i16> {
         self.features
             .iter()
             .rfind(|(name, _)| name == feature)
             .map(|(_, level)| *level)
     }
 
+    /// Why the tool must refuse these options; `None` if it must accept them.
     fn refusal(&self, table: &FeatureTable) -> Option<&'static str> {
-        let version = match (self.release_version, self.given(METADATA_VERSION)) {
+        let version = match (self.release_version, self.given_level(METADATA_VERSION)) {
             (Some(_), Some(_)) => return Some("the metadata.version is given twice"),
             (Some(name), None) => table.metadata_version_named(name).map(|info| info.version),
             (None, level) => Some(level.map_or(table.latest_production, MetadataVersion)),
@@ -70,7 +71,9 @@ impl FormatOptions<'_> {
         };
         let level_of = |name: &str| match table.feature(name) {
             _ if name == METADATA_VERSION => version.0,
-            Some(feature) => self.given(name).unwrap_or(feature.default_level(version)),
+            Some(feature) => self
+                .given_level(name)
+                .unwrap_or(feature.default_level(version)),
             None => 0,
         };
         let is_possible = |name: &str, level: i16| {
@@ -117,15 +120,15 @@ impl FormatOptions<'_> {
             .features
             .iter()
             .filter(|(name, _)| name != KRAFT_VERSION);
-        if let Some((name, level)) =
-            given.find(|(name, _)| written(name).unwrap_or(0) != self.given(name).unwrap_or(0))
+        if let Some((name, level)) = given
+            .find(|(name, _)| written(name).unwrap_or(0) != self.given_level(name).unwrap_or(0))
         {
             return Err(Breach::FormattedLevel {
                 name: name.clone(),
                 level: *level,
             });
         }
-        let has = |user: &String| {
+        let has_credential = |user: &String| {
             records.iter().any(|record| {
                 matches!(&record.record, MetadataRecord::UserScramCredential(credential)
                 if credential.name == *user)
@@ -133,7 +136,7 @@ impl FormatOptions<'_> {
         };
         self.users
             .iter()
-            .find(|user| !has(user))
+            .find(|user| !has_credential(user))
             .map_or(Ok(()), |user| {
                 Err(Breach::FormattedCredential { user: user.clone() })
             })

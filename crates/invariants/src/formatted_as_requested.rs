@@ -67,31 +67,20 @@ fn check_disk(disk: &FormattedDisk<'_>) -> Result<(), Breach> {
 #[cfg(test)]
 mod tests {
     use records::NodeId;
-    use records::control::{Voter, VotersRecord};
 
-    use super::super::testing::{Bench, metadata_version};
     use super::{FormattedAsRequested, FormattedDisk, Observed};
+    use crate::testing::{Harness, metadata_version, voters_record};
 
     #[test]
     fn a_voter_or_a_level_is_missing() {
-        let voters = |ids: &[i32]| VotersRecord {
-            voters: ids
-                .iter()
-                .map(|id| Voter {
-                    voter_id: *id,
-                    ..Voter::default()
-                })
-                .collect(),
-            ..VotersRecord::default()
-        };
         let see = |written: &[i32], level: i16| {
             let disk = FormattedDisk {
                 given_voters: &[NodeId(1), NodeId(2)],
-                voters: Some(&voters(written)),
+                voters: Some(&voters_record(written)),
                 levels: &[("metadata.version", 33)],
                 records: &[metadata_version(level)],
             };
-            Bench::<FormattedAsRequested>::new().see(1, Observed::Formatted(disk))
+            Harness::<FormattedAsRequested>::new().see(1, Observed::Formatted(disk))
         };
         assert_eq!(see(&[2, 1], 33), Ok(()));
         assert!(see(&[1], 33).is_err());

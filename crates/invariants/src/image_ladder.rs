@@ -158,7 +158,7 @@ fn check_snapshot(
     if records.is_empty() && logs.replays().verified_snapshot == Some(end_offset) {
         return Ok(());
     }
-    let expected = plain.state(logs.committed(), plain.number_at(end_offset - 1));
+    let expected = plain.state(logs.committed(), plain.index_at(end_offset - 1));
     let difference = expected.difference(&PlainState::of_records(records));
     difference.map_or(Ok(()), |what| {
         Err(Breach::SnapshotDiffers {
@@ -172,8 +172,8 @@ fn check_snapshot(
 mod tests {
     use releases::Release;
 
-    use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
     use super::{BOOT_2, ImageLadder, KnownUpTo, Observed, SNAP_3, TXN_1};
+    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
     use image::{Delta, Dialect, MetadataImage};
     use records::OffsetAndEpoch;
     use records::metadata::VersionedRecord;
@@ -189,14 +189,14 @@ mod tests {
         ]
     }
 
-    fn bench<const K: u8>() -> Bench<ImageLadder<K>> {
-        let mut bench = Bench::new();
+    fn harness<const K: u8>() -> Harness<ImageLadder<K>> {
+        let mut harness = Harness::new();
         for (offset, record) in (0..).zip(log()) {
             let batch = data(offset, 1, &[record]);
-            bench.see(1, Observed::Appended(&batch)).unwrap();
+            harness.append(1, &batch);
         }
-        bench.see(1, Observed::HighWatermark(6)).unwrap();
-        bench
+        harness.accept(1, Observed::HighWatermark(6));
+        harness
     }
 
     fn image_of(records: &[VersionedRecord]) -> MetadataImage {
@@ -213,10 +213,8 @@ mod tests {
     #[test]
     fn an_image_that_differs_from_the_replay() {
         let rules = Release::V4_0_2.rules();
-        let (right, wrong) = (
-            &image_of(&[metadata_version(20)]),
-            &image_of(&[metadata_version(21)]),
-        );
+        let right = &image_of(&[metadata_version(20)]);
+        let wrong = &image_of(&[metadata_version(21)]);
         assert_ne!(right, wrong);
         let known = |offset, image| KnownUpTo {
             offset,
@@ -224,30 +222,28 @@ mod tests {
             image,
             rules: &rules,
         };
-        let mut snapshots = bench::<SNAP_3>();
-        assert_eq!(snapshots.see(2, Observed::Image(known(0, right))), Ok(()));
-        assert_eq!(snapshots.see(2, Observed::Image(known(3, right))), Ok(()));
-        assert!(snapshots.see(2, Observed::Image(known(3, wrong))).is_err());
-        let mut stable = bench::<BOOT_2>();
-        assert_eq!(stable.see(2, Observed::Stable(known(5, right))), Ok(()));
-        assert!(stable.see(2, Observed::Stable(known(5, wrong))).is_err());
+        let mut snapshots = harness::<SNAP_3>();
+        snapshots.accept(2, Observed::Image(known(0, right)));
+        snapshots.accept(2, Observed::Image(known(3, right)));
+        snapshots.reject(2, Observed::Image(known(3, wrong)));
+        let mut stable = harness::<BOOT_2>();
+        stable.accept(2, Observed::Stable(known(5, right)));
+        stable.reject(2, Observed::Stable(known(5, wrong)));
     }
 
-    /// Both sides of the first comparison would have the same mistake, so only the plain state shows it.
+    /// A bug in `MetadataImage` would affect the node and the replay alike, so only the plain state can show it.
     #[test]
     fn an_image_with_the_hash_of_the_replay_and_other_content() {
         let rules = Release::V4_0_2.rules();
-        let (right, wrong) = (
-            image_of(&[metadata_version(20)]),
-            image_of(&[metadata_version(21)]),
-        );
+        let right = image_of(&[metadata_version(20)]);
+        let wrong = image_of(&[metadata_version(21)]);
         let known = KnownUpTo {
             offset: 0,
             hash: right.hash(),
             image: &wrong,
             rules: &rules,
         };
-        assert!(bench::<SNAP_3>().see(2, Observed::Image(known)).is_err());
+        assert!(harness::<SNAP_3>().see(2, Observed::Image(known)).is_err());
     }
 
     #[test]
@@ -260,7 +256,7 @@ mod tests {
                 voters,
                 records,
             };
-            bench::<SNAP_3>().see(1, content)
+            harness::<SNAP_3>().see(1, content)
         };
         assert_eq!(see(&[metadata_version(20)]), Ok(()));
         assert!(see(&[metadata_version(21)]).is_err());
@@ -277,8 +273,8 @@ mod tests {
             image: &image,
             rules: &rules,
         };
-        let mut bench = bench::<TXN_1>();
-        assert!(bench.see(2, Observed::Image(known(2))).is_err());
-        assert_eq!(bench.see(2, Observed::Image(known(3))), Ok(()));
+        let mut harness = harness::<TXN_1>();
+        harness.reject(2, Observed::Image(known(2)));
+        harness.accept(2, Observed::Image(known(3)));
     }
 }

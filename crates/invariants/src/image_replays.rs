@@ -28,19 +28,21 @@ pub(super) enum ReplayResult {
 pub(super) struct ImageReplays {
     by_release: BTreeMap<&'static str, ImageReplay>,
     plain: PlainHistory,
-    /// The hashes of the images that match a plain state, each with the number of that state. This avoids repeated comparisons, because
+    /// The hashes of the images that match a plain state, each with the index of that state. This avoids repeated comparisons, because
     /// most nodes have the same images.
-    agreed: BTreeSet<(u64, usize)>,
+    verified_images: BTreeSet<(u64, usize)>,
     /// How the last observed image differs from what is expected.
     difference: Option<String>,
-    /// The differing record for each difference of hashes. A hash is a sum over entries, so a lasting difference is searched once.
+    /// Caches the differing record by the difference of the two hashes. A hash is a sum over entries, so that key stays
+    /// the same while the same records differ.
     differing_records: BTreeMap<u64, Option<String>>,
     /// Whether comparisons are disabled. Nodes may have loaded records that are not in the log, as releases up to
     /// 4.2 do with the zero checkpoint of a newer tool. Or the log has a config that some releases drop, so that an image depends on
     /// which release wrote the underlying snapshot.
     is_disabled: bool,
-    /// Whether a node has run on jars. No rerun can then name a cause, so modelled nodes need their differing record too.
-    has_jars: bool,
+    /// Whether a node has run real Kafka jars. Failures are then attributed by their differing record, even on modelled
+    /// nodes.
+    has_real_nodes: bool,
     /// The end offset of the snapshot that is being observed, if its records are known to be correct.
     pub(super) verified_snapshot: Option<i64>,
 }
@@ -56,7 +58,7 @@ struct ImageReplay {
     /// The replays of shared batches, which have the hashes for their own offsets.
     shared: Vec<Arc<ImageReplay>>,
     /// The offset after the last replayed batch.
-    folded: i64,
+    next_offset: i64,
     /// Whether a replayed config is one that some releases drop.
     has_unsupported_config: bool,
     has_had_tokens: bool,
@@ -100,18 +102,18 @@ impl ImageReplays {
         self.is_disabled = true;
     }
 
-    /// Compares the encoded records of a snapshot with the plain state at its end.
+    /// Whether the encoded records of a snapshot match the plain state at its end offset.
     pub(super) fn verify_snapshot(
         &mut self,
         committed: &[CommittedBatch],
         end: i64,
         values: impl Iterator<Item = impl AsRef<[u8]>>,
     ) -> bool {
-        self.plain.follow(committed, 0);
+        self.plain.catch_up(committed, 0);
         let is_right = self
             .plain
-            .state(committed, self.plain.number_at(end - 1))
-            .is_set_by(values);
+            .state(committed, self.plain.index_at(end - 1))
+            .matches_records(values);
         self.verified_snapshot = is_right.then_some(end);
         is_right
     }
@@ -133,14 +135,14 @@ impl ImageReplays {
                     .or_default();
                 replay.catch_up(committed, ranges, &Dialect::of(known.rules));
                 self.is_disabled |= replay.has_unsupported_config;
-                self.plain.follow(committed, shared_end);
+                self.plain.catch_up(committed, shared_end);
                 self.compare_with_plain_state(committed, known);
-                self.has_jars |= known.rules.release.is_jars();
-                if self.has_jars {
+                self.has_real_nodes |= known.rules.release.is_jars();
+                if self.has_real_nodes {
                     self.find_differing_record(committed, ranges, known);
                 }
             }
-            Observed::CheckpointContent { .. } => self.plain.follow(committed, shared_end),
+            Observed::CheckpointContent { .. } => self.plain.catch_up(committed, shared_end),
             _ => {}
         }
     }
@@ -175,16 +177,16 @@ impl ImageReplays {
         if self.result_at(known) != Some(ReplayResult::Hash(known.hash)) {
             return;
         }
-        let number = self.plain.number_at(known.offset);
-        if self.agreed.contains(&(known.hash, number)) {
+        let index = self.plain.index_at(known.offset);
+        if self.verified_images.contains(&(known.hash, index)) {
             return;
         }
         self.difference = self
             .plain
-            .state(committed, number)
+            .state(committed, index)
             .difference_of_image(known.image);
         if self.difference.is_none() {
-            self.agreed.insert((known.hash, number));
+            self.verified_images.insert((known.hash, index));
         }
     }
 }
@@ -200,21 +202,21 @@ impl ImageReplay {
         for range in &ranges[self.shared.len()..] {
             let before = committed
                 .partition_point(|batch| batch.base_offset() < range.first().base_offset());
-            self.fold_all(&committed[..before], dialect);
-            self.fold_shared(range, dialect);
+            self.apply_new_batches(&committed[..before], dialect);
+            self.apply_shared(range, dialect);
         }
-        self.fold_all(committed, dialect);
+        self.apply_new_batches(committed, dialect);
     }
 
-    fn fold_all(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
-        for batch in from_offset(committed, self.folded) {
-            self.fold(batch, dialect);
-            self.folded = batch.next_offset();
+    fn apply_new_batches(&mut self, committed: &[CommittedBatch], dialect: &Dialect) {
+        for batch in from_offset(committed, self.next_offset) {
+            self.apply_batch(batch, dialect);
+            self.next_offset = batch.next_offset();
         }
     }
 
     /// Replays shared batches, once for all runs. The result is not shared with the nodes, which it must check.
-    fn fold_shared(&mut self, range: &SharedBatches, dialect: &Dialect) {
+    fn apply_shared(&mut self, range: &SharedBatches, dialect: &Dialect) {
         let state = (
             self.image.hash(),
             self.before.as_ref().map(MetadataImage::hash),
@@ -228,18 +230,18 @@ impl ImageReplay {
                     ..ImageReplay::default()
                 };
                 for batch in range.scan() {
-                    part.fold(&CommittedBatch::new(batch, None), dialect);
+                    part.apply_batch(&CommittedBatch::new(batch, None), dialect);
                 }
                 part
             });
         (self.image, self.before) = (part.image.clone(), part.before.clone());
-        self.folded = range.last().next_offset();
+        self.next_offset = range.last().next_offset();
         self.has_unsupported_config |= part.has_unsupported_config;
         self.has_had_tokens |= part.has_had_tokens;
         self.shared.push(part);
     }
 
-    fn fold(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
+    fn apply_batch(&mut self, batch: &CommittedBatch, dialect: &Dialect) {
         if batch.is_control() {
             self.record_hash(batch.last_offset());
             return;

@@ -43,7 +43,7 @@ pub enum Inspection<'a> {
     /// Raft has taken a request from its queue.
     RaftRequest {
         node: NodeView<'a>,
-        /// Its epoch before that.
+        /// The node's epoch before it handled the request.
         epoch: i32,
         was_leader: bool,
         /// The candidate for which it had voted in that epoch.
@@ -61,7 +61,7 @@ pub enum Inspection<'a> {
     /// An administrator has sent a request.
     Sent {
         number: u32,
-        /// In its general form; `None` if it is not for the quorum controller.
+        /// The full controller request; `None` if the request is not for the quorum controller.
         request: Option<&'a ControllerRequest>,
         /// The receiver, if nothing else can change its metadata now.
         idle: Option<&'a ActiveController<'a>>,
@@ -114,9 +114,9 @@ pub enum Damage {
     Content,
     /// The files come from elsewhere, and may be unreadable or belong to another node.
     Imported,
-    /// They have replaced files on which the node had run.
+    /// Imported files have replaced the files on which the node had run.
     Rewound,
-    /// Its cluster id is not that of most nodes.
+    /// The disk's cluster id differs from the cluster id of most nodes.
     OtherCluster,
 }
 

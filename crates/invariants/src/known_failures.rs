@@ -77,8 +77,9 @@ pub struct KnownFailure {
     pub needs: &'static [Circumstance],
     symptoms: &'static [&'static [Symptom]],
     exits: &'static [ExitReason],
-    /// If all of one group hold, the exit is left out of run hashes and version 1 verdicts, which were frozen without it.
-    outside_version_1: &'static [&'static [Circumstance]],
+    /// If all circumstances of any group hold, run hashes and the verdicts of version 1 scenarios omit the exit, for
+    /// compatibility.
+    unhashed_if: &'static [&'static [Circumstance]],
 }
 
 /// Replicas disagree about the metadata.
@@ -114,7 +115,7 @@ const WRONG_VOTERS: &[Symptom] = &[
     FeatureChangePending,
 ];
 
-/// The name of a finding without symptoms. It explains the failure of an upgrade path that fails only with such a format step.
+/// The name of the finding for an upgrade path that fails only because it reformats a voter during an outage.
 pub const FORMATTED_IN_OUTAGE: &str = "formatted-during-an-outage";
 
 /// The number of leading rows that have a page in `docs/findings`.
@@ -131,22 +132,22 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .exits(&[Exit::LevelTooNew]).needs(&[Downgrade]),
     finding("new-controller-killed-early", "A new controller that is killed after it learns of the leader, and before it has \
                    the voter set, exits at its next start if it contacts the leader first.")
-        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(&["LEADER-WITHOUT-ADDRESS"]).outside_version_1(&[&[Restart]]),
+        .exits(&[Exit::Assertion(Assertion::IsFollower)]).fixed_by(&["LEADER-WITHOUT-ADDRESS"]).unhashed_if(&[&[Restart]]),
     finding("sole-voter-killed-while-voting", "On 3.9, the next start of the only voter fails if it was killed between voting \
                    for itself and becoming leader.")
-        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).outside_version_1(&[&[Restart, NoPreVote]]),
+        .exits(&[Exit::Assertion(Assertion::IsNotLeader)]).needs(&[Restart, NoPreVote]).unhashed_if(&[&[Restart, NoPreVote]]),
     finding("removed-voter-voted-for-itself", "A removed voter whose quorum-state holds a vote for itself does not start again.")
         .exits(&[Exit::Assertion(Assertion::IsVoter)]).fixed_by(&["OWN-VOTE-OF-NO-VOTER", "KAFKA-17067"]),
     finding("leader-with-an-empty-disk", "A leader that restarts immediately with an empty disk exits when the other nodes \
                    report it as the leader.")
-        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).outside_version_1(&[&[Restart]]),
+        .exits(&[Exit::Assertion(Assertion::LeaderIsConsistent)]).needs(&[Reformat]).unhashed_if(&[&[Restart]]),
     finding("voter-of-a-lost-directory", "If a node was reformatted, an upgrade to kraft.version 1 can record it under its old \
                    directory id. The quorum then has one voter fewer than its voter set lists.")
         .symptoms(&[&[NoActiveController, VoterChangePending]]).needs(&[KRaftVersionUpgrade]),
     finding("removed-voter-answers", "A leader exits when a voter that was just removed responds to its BeginQuorumEpoch request.")
-        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).outside_version_1(&[&[VoterSetInLog]]),
+        .exits(&[Exit::Assertion(Assertion::ResponderIsVoter)]).needs(&[Removal]).unhashed_if(&[&[VoterSetInLog]]),
     finding("vote-left-by-4.x", "After a rollback from 4.x to 3.9, a controller that voted for itself in the epoch of the last leader exits.")
-        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).outside_version_1(&[&[OldVote], &[Restart, NoPreVote]]),
+        .exits(&[Exit::Assertion(Assertion::RequestIsValid)]).needs(&[OldVote]).unhashed_if(&[&[OldVote], &[Restart, NoPreVote]]),
     finding("formatted-by-4.4-for-an-older-server", "A server before 4.3 treats the bootstrap records in the zero checkpoint as committed, and never writes them to \
                    the log.")
         .symptoms(&[&[ActiveWithoutVersion, RecordBeforeVersion, ImageDiffers, SnapshotDiffers]])
@@ -156,9 +157,9 @@ pub const KNOWN_FAILURES: &[KnownFailure] = &[
         .symptoms(&[&[ImageDiffers, BrokerImageDiffers]]).exits(&[Exit::LevelTooNew]).needs(&[KRaftVersionTooEarly, MixedReleases]),
     finding("leader-outside-the-voter-set", "A replica exits when it learns of a leader whose address is not in its voter set.")
         .exits(&[Exit::Assertion(Assertion::LeaderHasEndpoints)]).needs(&[DynamicVoters, LeaderOutsideVoters])
-        .outside_version_1(&[&[DynamicVoters]]),
+        .unhashed_if(&[&[DynamicVoters]]),
     finding("batch-larger-than-a-segment", "With the small segments of some random runs, a process exits on a batch that does not fit.")
-        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).outside_version_1(&[&[SmallSegments]]),
+        .exits(&[Exit::BatchTooLarge]).needs(&[SmallSegments]).unhashed_if(&[&[SmallSegments]]),
     finding("retired-controller-blocks-upgrade", "A controller that was retired on an older release stays registered, so every level \
                    that it did not support is refused (KAFKA-20295).")
         .symptoms(&[&[FeatureChangePending]]).needs(&[RetiredController]),
@@ -237,7 +238,7 @@ const fn bugs(bugs: &'static [&'static str]) -> KnownFailure {
         needs: &[],
         symptoms: &[],
         exits: &[],
-        outside_version_1: &[],
+        unhashed_if: &[],
     }
 }
 
@@ -265,12 +266,9 @@ impl KnownFailure {
         KnownFailure { bugs, ..self }
     }
 
-    const fn outside_version_1(
-        self,
-        outside_version_1: &'static [&'static [Circumstance]],
-    ) -> Self {
+    const fn unhashed_if(self, unhashed_if: &'static [&'static [Circumstance]]) -> Self {
         KnownFailure {
-            outside_version_1,
+            unhashed_if,
             ..self
         }
     }
@@ -278,7 +276,7 @@ impl KnownFailure {
     /// The row of a known bug, or of the finding with this name.
     pub fn named(name: &str) -> Option<&'static KnownFailure> {
         let is_named = |row: &&KnownFailure| {
-            row.bugs.contains(&name) || row.finding.is_some_and(|(own, _)| own == name)
+            row.bugs.contains(&name) || row.finding.is_some_and(|(finding, _)| finding == name)
         };
         KNOWN_FAILURES.iter().find(is_named)
     }
@@ -297,17 +295,20 @@ pub fn findings() -> impl Iterator<Item = (&'static str, &'static str)> {
     KNOWN_FAILURES.iter().filter_map(|row| row.finding)
 }
 
-/// Whether run hashes and the verdicts of version 1 were frozen without such an exit.
-pub(crate) fn is_outside_version_1(reason: ExitReason, held: &BTreeSet<Circumstance>) -> bool {
+/// Whether run hashes and the verdicts of version 1 scenarios omit an exit for this reason in these circumstances.
+pub(crate) fn is_unhashed_exit(reason: ExitReason, held: &BTreeSet<Circumstance>) -> bool {
     let rows = KNOWN_FAILURES
         .iter()
         .filter(|row| row.exits.contains(&reason));
-    let mut groups = rows.flat_map(|row| row.outside_version_1);
+    let mut groups = rows.flat_map(|row| row.unhashed_if);
     groups.any(|group| group.iter().all(|needed| held.contains(needed)))
 }
 
 /// Whether a batch other than the bootstrap records sets kraft.version with a metadata record, which raft ignores.
-pub(crate) fn only_pretends_an_upgrade(batch: &CommittedBatch, earlier: &[CommittedBatch]) -> bool {
+pub(crate) fn is_ineffective_kraft_upgrade(
+    batch: &CommittedBatch,
+    earlier: &[CommittedBatch],
+) -> bool {
     let sets_kraft_version = |record: &VersionedRecord| match &record.record {
         MetadataRecord::FeatureLevel(level) => level.name == KRAFT_VERSION,
         _ => false,

@@ -1,4 +1,5 @@
-//! The known failures that a violation in a run with real nodes resembles. No rerun can confirm them, so they excuse nothing by themselves.
+//! Guesses the known cause of a violation in a run with real nodes. A rerun cannot confirm the guess, so it does not
+//! excuse the violation.
 
 use node::ExitReason;
 use raft::Assertion;
@@ -11,7 +12,7 @@ use crate::signature::signature;
 use crate::violation::Violation;
 
 /// The methods of Kafka that throw where the model has an assertion (`4.4:raft/src/main/java/org/apache/kafka/raft`, and `3.9`).
-const THROWN: [(&str, Assertion); 7] = [
+const THROWING_METHODS: [(&str, Assertion); 7] = [
     ("QuorumState.followerStateOrThrow", Assertion::IsFollower),
     ("QuorumState.transitionToCandidate", Assertion::IsNotLeader),
     ("CandidateState.<init>", Assertion::IsVoter),
@@ -30,8 +31,9 @@ const THROWN: [(&str, Assertion); 7] = [
     ),
 ];
 
-/// The signatures with which bugs first show. Their rows list all that can follow from them, which would fit most new bugs too.
-const FIRST_SIGNS: &[(&str, &[&str])] = &[
+/// The signature prefix of the first violation that each bug causes. [`KNOWN_FAILURES`] also lists all follow-up
+/// symptoms, which would match most new bugs too.
+const INITIAL_SIGNATURES: &[(&str, &[&str])] = &[
     (
         "DUR-3/voters-not-stored",
         &["VOTERS-AFTER-TRUNCATION", "VOTERS-AFTER-CHECKPOINT"],
@@ -84,8 +86,9 @@ const CIRCUMSTANTIAL: &[(&str, Circumstance, &str)] = &[
     ("SNAP-3/image-differs/PartitionRecord-PartitionRecord", Circumstance::DisabledElr, "ELR-NOT-IN-SNAPSHOT"),
 ];
 
-/// Bugs that concern one kind of entity: the name, the end of the signature with which it shows, and a part of those that can follow.
-const OF_ONE_ENTITY: [(&str, &str, &str); 3] = [
+/// Bugs that affect one kind of entity: the name, the suffix of the first signature, and a substring of the follow-up
+/// signatures.
+const ENTITY_BUGS: [(&str, &str, &str); 3] = [
     (
         "CONFIG-OF-A-DELETED-TOPIC",
         "SNAP-3/image-differs/ConfigRecord-not-exist",
@@ -105,7 +108,7 @@ const OF_ONE_ENTITY: [(&str, &str, &str); 3] = [
 
 /// The likely causes that only real nodes have.
 pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
-    OF_ONE_ENTITY
+    ENTITY_BUGS
         .into_iter()
         .map(|(name, ..)| name)
         .filter(|name| KnownBug::named(name).is_err())
@@ -113,13 +116,11 @@ pub fn bugs_of_real_nodes() -> impl Iterator<Item = &'static str> + Clone {
 
 /// Whether a known bug or finding that has shown in a run is known to lead to such a violation.
 pub fn can_follow(cause: &str, violation: &Violation) -> bool {
-    let (own, exit) = (
-        signature(violation).to_lowercase(),
-        violation.breach.exit_reason(),
-    );
-    match OF_ONE_ENTITY.iter().find(|(name, ..)| *name == cause) {
-        Some((.., later)) => {
-            own.contains(later)
+    let actual = signature(violation).to_lowercase();
+    let exit = violation.breach.exit_reason();
+    match ENTITY_BUGS.iter().find(|(name, ..)| *name == cause) {
+        Some((.., follow_up)) => {
+            actual.contains(follow_up)
                 || KnownFailure::named(cause).is_some()
                     && violation.breach.symptom() == Symptom::BrokerImageDiffers
         }
@@ -139,29 +140,32 @@ pub fn likely_causes(
             .ok()
             .is_none_or(|bug| releases.iter().any(|release| bug.is_in(release.base())))
     };
-    let own = signature(violation);
-    if let Some((_, names)) = FIRST_SIGNS.iter().find(|(sign, _)| own.starts_with(sign)) {
+    let actual = signature(violation);
+    if let Some((_, names)) = INITIAL_SIGNATURES
+        .iter()
+        .find(|(pattern, _)| actual.starts_with(pattern))
+    {
         return names.iter().copied().filter(is_present).collect();
     }
-    if let Some((name, ..)) = OF_ONE_ENTITY
+    if let Some((name, ..)) = ENTITY_BUGS
         .iter()
-        .find(|(_, sign, _)| own.ends_with(sign))
+        .find(|(_, pattern, _)| actual.ends_with(pattern))
     {
         return vec![name];
     }
     let exit = violation.breach.exit_reason();
     let held = remarks.circumstances_at(violation.at, exit);
     // No model has KAFKA-20247, so its circumstance includes the release.
-    if let Some((.., name)) = CIRCUMSTANTIAL.iter().find(|(sign, needed, name)| {
-        own.starts_with(sign)
+    if let Some((.., name)) = CIRCUMSTANTIAL.iter().find(|(pattern, needed, name)| {
+        actual.starts_with(pattern)
             && held.contains(needed)
             && (*needed == Circumstance::UnregisteredController || is_present(name))
     }) {
         return vec![name];
     }
-    let thrown = THROWN
+    let thrown = THROWING_METHODS
         .iter()
-        .find(|(place, _)| exit == Some(ExitReason::Thrown(place)));
+        .find(|(method, _)| exit == Some(ExitReason::Thrown(method)));
     let exit = thrown
         .map(|(_, assertion)| ExitReason::Assertion(*assertion))
         .or(exit);

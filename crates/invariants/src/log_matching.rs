@@ -11,7 +11,7 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 /// If two logs have a batch at the same offset with the same epoch, all earlier batches must be equal too.
 ///
 /// For every position of a batch (last offset and epoch), this stores a digest of the batch and of all earlier ones,
-/// and the first node that had it. If a log does not begin at offset 0, only its single batches are compared.
+/// and the first node that had it. If a log does not begin at offset 0, its batches are compared without their prefixes.
 #[derive(Clone, Debug, Default)]
 pub struct LogMatching {
     /// Sorted by position. A log grows at its end, so most insertions are at the end of this list.
@@ -24,8 +24,7 @@ pub struct LogMatching {
 struct SeenRange {
     node: NodeId,
     held: HeldRange,
-    /// Whether the log begins at offset 0.
-    is_whole: bool,
+    starts_at_zero: bool,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -40,12 +39,12 @@ struct SeenBatch {
 }
 
 impl SeenBatch {
-    fn of(node: NodeId, held: &Held, is_whole: bool) -> Self {
+    fn of(node: NodeId, held: &Held, starts_at_zero: bool) -> Self {
         SeenBatch {
             position: (held.batch.last_offset(), held.batch.leader_epoch()),
             node,
             identity: identity(&held.batch),
-            prefix: if is_whole { held.prefix } else { 0 },
+            prefix: if starts_at_zero { held.prefix } else { 0 },
         }
     }
 }
@@ -55,14 +54,14 @@ impl SeenRange {
         Some(SeenBatch::of(
             self.node,
             self.held.batch_at(offset)?,
-            self.is_whole,
+            self.starts_at_zero,
         ))
     }
 }
 
 impl LogMatching {
-    /// Returns the first batch that was seen at the same position. If there is none, `new` becomes it.
-    fn first(&mut self, new: SeenBatch) -> Option<SeenBatch> {
+    /// Returns the first batch that was seen at the same position. If there is none, stores `new` and returns `None`.
+    fn find_or_insert(&mut self, new: SeenBatch) -> Option<SeenBatch> {
         let at = partition_point_near_end(&self.seen, |batch| batch.position < new.position);
         let shared = self
             .ranges
@@ -89,7 +88,7 @@ impl LogMatching {
         if is_forgotten(&new) {
             return Ok(());
         }
-        let Some(first) = self.first(new) else {
+        let Some(first) = self.find_or_insert(new) else {
             return Ok(());
         };
         compared.mark();
@@ -124,12 +123,12 @@ impl LogMatching {
         let new = SeenRange {
             node,
             held: held.clone(),
-            is_whole: log.is_whole(),
+            starts_at_zero: log.starts_at_zero(),
         };
         if self
             .ranges
             .iter()
-            .any(|known| known.held.is_same(held) && known.is_whole == new.is_whole)
+            .any(|known| known.held.is_same(held) && known.starts_at_zero == new.starts_at_zero)
         {
             compared.mark();
 
@@ -206,7 +205,7 @@ impl Checker for LogMatching {
         };
         self.compare(
             logs,
-            SeenBatch::of(seen.node, held, log.is_whole()),
+            SeenBatch::of(seen.node, held, log.starts_at_zero()),
             compared,
         )
     }
@@ -214,36 +213,30 @@ impl Checker for LogMatching {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, data, metadata_version, no_op};
     use super::{LogMatching, Observed};
+    use crate::testing::{Harness, data, metadata_version, no_op};
 
     #[test]
     fn logs_that_diverge_and_then_match() {
-        let mut bench = Bench::<LogMatching>::new();
+        let mut harness = Harness::<LogMatching>::new();
         let (ours, theirs) = (data(0, 1, &[no_op()]), data(0, 1, &[metadata_version(7)]));
         let later = data(1, 2, &[no_op()]);
-        assert_eq!(bench.see(1, Observed::Appended(&ours)), Ok(()));
-        assert_eq!(bench.see(2, Observed::Appended(&ours)), Ok(()));
-        assert_eq!(bench.see(1, Observed::Appended(&later)), Ok(()));
-        assert_eq!(bench.see(2, Observed::Appended(&later)), Ok(()));
-        assert!(bench.see(3, Observed::Appended(&theirs)).is_err());
+        harness.append(1, &ours);
+        harness.append(2, &ours);
+        harness.append(1, &later);
+        harness.append(2, &later);
+        harness.reject(3, Observed::Appended(&theirs));
         assert!(
-            bench.see(3, Observed::Appended(&later)).is_err(),
+            harness.see(3, Observed::Appended(&later)).is_err(),
             "same there, not before"
         );
     }
 
     #[test]
     fn another_epoch_may_have_other_records() {
-        let mut bench = Bench::<LogMatching>::new();
-        assert_eq!(
-            bench.see(1, Observed::Appended(&data(0, 1, &[no_op()]))),
-            Ok(())
-        );
-        assert_eq!(bench.see(1, Observed::Truncated(0)), Ok(()));
-        assert_eq!(
-            bench.see(1, Observed::Appended(&data(0, 2, &[metadata_version(7)]))),
-            Ok(())
-        );
+        let mut harness = Harness::<LogMatching>::new();
+        harness.append(1, &data(0, 1, &[no_op()]));
+        harness.accept(1, Observed::Truncated(0));
+        harness.append(1, &data(0, 2, &[metadata_version(7)]));
     }
 }

@@ -34,7 +34,7 @@ pub struct Logs {
     forgotten: ByOffset<i32>,
     forgotten_before: i64,
     committed_end: i64,
-    given_end: i64,
+    imported_end: i64,
     replays: ImageReplays,
     unknown_records: UnknownRecords,
 }
@@ -106,8 +106,8 @@ impl Logs {
 
     /// The end of the newest snapshot that a process found at startup. If it is beyond [`Self::committed_end`], an earlier cluster
     /// committed it, and a replica can fetch it before the current cluster has a high watermark.
-    pub(super) fn given_end(&self) -> i64 {
-        self.given_end
+    pub(super) fn imported_end(&self) -> i64 {
+        self.imported_end
     }
 
     /// Whether a snapshot is known to be correct. Records that earlier snapshots also had are not decoded again.
@@ -121,7 +121,6 @@ impl Logs {
             && self.replays.verify_snapshot(&self.committed, end, values)
     }
 
-    /// The replays of the committed log.
     pub(super) fn replays(&self) -> &ImageReplays {
         &self.replays
     }
@@ -136,14 +135,14 @@ impl Logs {
             Observed::LogStart(start) => log.advance_start(start),
             Observed::HighWatermark(offset) => {
                 log.high_watermark = Some(offset);
-                let known = self.committed.len();
-                if offset <= self.given_end
+                let first_new = self.committed.len();
+                if offset <= self.imported_end
                     && log.held.is_empty()
                     && log.ranges.is_empty()
                     && self.committed_end == 0
                 {
                     // The node has only an imported snapshot, which gives no information about the batches.
-                    return known;
+                    return first_new;
                 }
                 let is_old = |held: &Held| held.batch.base_offset() < self.committed_end;
                 let new = log.held[partition_point_near_end(&log.held, is_old)..].iter();
@@ -154,18 +153,18 @@ impl Logs {
                 for range in &log.ranges {
                     if let Some(new) = between(&range.batches, self.committed_end..offset) {
                         self.committed.extend(new.significant());
-                        self.committed[known..].sort_by_key(|batch| batch.base_offset());
+                        self.committed[first_new..].sort_by_key(|batch| batch.base_offset());
                         self.committed_ranges.push(new);
                     }
                 }
                 self.committed_end = self.committed_end.max(offset);
-                self.unknown_records.committed(&self.committed[known..]);
-                return known;
+                self.unknown_records.committed(&self.committed[first_new..]);
+                return first_new;
             }
             Observed::LogBegins(begin) => {
                 let end = begin.latest.map_or(0, |id| id.offset);
                 if log.snapshot_end.replace(end).is_none() {
-                    self.given_end = self.given_end.max(end);
+                    self.imported_end = self.imported_end.max(end);
                 }
                 self.forget_no_ops();
             }
@@ -213,11 +212,12 @@ fn between(batches: &SharedBatches, offsets: Range<i64>) -> Option<SharedBatches
 
 /// Removes and returns the no-op batches at these offsets. The first and the last batch stay, because they mark the bounds of the log.
 fn forget<T>(log: &mut Vec<T>, batch: fn(&T) -> &Batch, offsets: Range<i64>) -> Vec<T> {
-    let place = |offset| log.partition_point(|entry| batch(entry).last_offset() < offset);
-    let places = place(offsets.start).max(1)..place(offsets.end).min(log.len().saturating_sub(1));
-    if places.is_empty() {
+    let index_of = |offset| log.partition_point(|entry| batch(entry).last_offset() < offset);
+    let indexes =
+        index_of(offsets.start).max(1)..index_of(offsets.end).min(log.len().saturating_sub(1));
+    if indexes.is_empty() {
         return Vec::new();
     }
-    log.extract_if(places, |entry| is_no_op(batch(entry)))
+    log.extract_if(indexes, |entry| is_no_op(batch(entry)))
         .collect()
 }

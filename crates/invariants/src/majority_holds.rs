@@ -70,19 +70,19 @@ impl Checker for MajorityHolds {
 #[cfg(test)]
 mod tests {
     use super::super::observation::Voters;
-    use super::super::testing::{Bench, data, no_op};
     use super::{Breach, Checker as _, Inspection, MajorityHolds, Observed};
+    use crate::testing::{Harness, data, no_op};
     use records::NodeId;
 
     #[test]
     fn a_leader_commits_no_earlier_epoch_before_its_own() {
-        let mut bench = Bench::<MajorityHolds>::new();
+        let mut harness = Harness::<MajorityHolds>::new();
         for batch in [data(0, 1, &[no_op()]), data(1, 2, &[no_op()])] {
-            bench.see(1, Observed::Appended(&batch)).unwrap();
+            harness.append(1, &batch);
         }
         let check = |offset| {
             MajorityHolds.inspect(
-                &bench.logs,
+                &harness.logs,
                 NodeId(1),
                 &Inspection::Committed { offset, epoch: 2 },
                 &mut crate::Compared::default(),
@@ -101,20 +101,20 @@ mod tests {
 
     #[test]
     fn a_minority_is_not_enough() {
-        let mut bench = Bench::<MajorityHolds>::new();
+        let mut harness = Harness::<MajorityHolds>::new();
         let batch = data(0, 1, &[no_op()]);
         let ids = [NodeId(1), NodeId(2), NodeId(3)];
         let commits = |offset, at_home| Observed::Commits {
             offset,
             voters: Voters { count: 3, at_home },
         };
-        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-        assert!(bench.see(1, commits(1, &ids)).is_err());
-        assert_eq!(bench.see(3, Observed::Appended(&batch)), Ok(()));
-        assert_eq!(bench.see(1, commits(1, &ids)), Ok(()));
-        assert!(bench.see(1, commits(2, &ids)).is_err(), "one offset more");
+        harness.append(1, &batch);
+        harness.reject(1, commits(1, &ids));
+        harness.append(3, &batch);
+        harness.accept(1, commits(1, &ids));
+        assert!(harness.see(1, commits(2, &ids)).is_err(), "one offset more");
         assert!(
-            bench.see(1, commits(1, &ids[..2])).is_err(),
+            harness.see(1, commits(1, &ids[..2])).is_err(),
             "the third has another disk now"
         );
     }

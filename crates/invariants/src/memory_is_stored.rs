@@ -48,8 +48,8 @@ fn difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
     let voted = |state: &ElectionState| state.voted.map(|key| key.id);
     // quorum-state contains no directory id while kraft.version is 0.
     let directory = |state: &ElectionState| state.voted.and_then(|key| key.directory_id);
-    let other_directory = directory(files).is_some() && directory(files) != directory(memory);
-    if voted(memory) != voted(files) || other_directory {
+    let directory_differs = directory(files).is_some() && directory(files) != directory(memory);
+    if voted(memory) != voted(files) || directory_differs {
         let (vote, stored) = (voted(memory), voted(files));
         return Some(Breach::VoteNotStored {
             epoch,
@@ -67,8 +67,8 @@ fn difference(memory: &ElectionState, files: &ElectionState) -> Option<Breach> {
 mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
-    use super::super::testing::Bench;
     use super::{ElectionState, MemoryIsStored, Observed};
+    use crate::testing::Harness;
 
     #[test]
     fn each_difference_is_found() {
@@ -81,7 +81,7 @@ mod tests {
         };
         let see = |files| {
             let seen = Observed::Beliefs { memory, files };
-            Bench::<MemoryIsStored>::new().see(1, seen)
+            Harness::<MemoryIsStored>::new().see(1, seen)
         };
         assert_eq!(see(memory), Ok(()));
         let without_directory = Some(ReplicaKey::of_node(NodeId(2)));

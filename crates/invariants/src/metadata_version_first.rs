@@ -17,23 +17,23 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 /// been set. An activation is checked when all its records are committed.
 #[derive(Clone, Debug, Default)]
 pub struct MetadataVersionFirst {
-    known: bool,
+    has_version: bool,
     /// Whether the committed log begins after offset 0, so that a snapshot replaces the earlier records.
-    begins_later: bool,
-    open: Option<Open>,
+    starts_after_zero: bool,
+    open: Option<OpenTransaction>,
     /// The offset after the last committed batch that was observed.
     next_offset: i64,
     /// The nodes whose controllers loaded a snapshot, and whether that snapshot sets metadata.version.
-    by_snapshot: BTreeMap<NodeId, SnapshotContent>,
+    snapshots: BTreeMap<NodeId, SnapshotContent>,
     /// Nodes whose activation is not checked yet: the epoch, and the log end offset after the activation.
-    waiting: BTreeMap<NodeId, (i32, i64)>,
+    pending: BTreeMap<NodeId, (i32, i64)>,
 }
 
 /// The effects of an open transaction.
 #[derive(Clone, Debug, Default)]
-struct Open {
-    known: bool,
-    problem: Option<Breach>,
+struct OpenTransaction {
+    has_version: bool,
+    breach: Option<Breach>,
 }
 
 impl Checker for MetadataVersionFirst {
@@ -52,16 +52,16 @@ impl Checker for MetadataVersionFirst {
     ) -> Result<(), Breach> {
         match seen.what {
             Observed::Started => {
-                self.by_snapshot.remove(&seen.node);
-                self.waiting.remove(&seen.node);
+                self.snapshots.remove(&seen.node);
+                self.pending.remove(&seen.node);
                 Ok(())
             }
             Observed::SnapshotLoaded(content) => {
-                self.by_snapshot.insert(seen.node, content);
+                self.snapshots.insert(seen.node, content);
                 Ok(())
             }
             Observed::Activated(activation) => {
-                self.waiting
+                self.pending
                     .insert(seen.node, (activation.epoch, activation.end_offset));
                 self.check_activation(logs, seen.node, compared)
             }
@@ -75,15 +75,15 @@ impl Checker for MetadataVersionFirst {
                 let is_overtaken = |(epoch, end): &(i32, i64)| {
                     batch.leader_epoch() > *epoch && batch.base_offset() < *end
                 };
-                if self.waiting.get(&seen.node).is_some_and(is_overtaken) {
-                    self.waiting.remove(&seen.node);
+                if self.pending.get(&seen.node).is_some_and(is_overtaken) {
+                    self.pending.remove(&seen.node);
                 }
                 Ok(())
             }
             Observed::Truncated(_) => {
                 // The node has lost the records of its activation, or will lose them. A later write is not its first
                 // one any more.
-                self.waiting.remove(&seen.node);
+                self.pending.remove(&seen.node);
                 Ok(())
             }
             _ => Ok(()),
@@ -92,11 +92,11 @@ impl Checker for MetadataVersionFirst {
 }
 
 impl MetadataVersionFirst {
-    fn knows(&self, node: NodeId) -> bool {
-        self.known
-            || match self.by_snapshot.get(&node) {
+    fn has_version_on(&self, node: NodeId) -> bool {
+        self.has_version
+            || match self.snapshots.get(&node) {
                 Some(content) => *content == SnapshotContent::WithMetadataVersion,
-                None => self.begins_later,
+                None => self.starts_after_zero,
             }
     }
 
@@ -107,7 +107,7 @@ impl MetadataVersionFirst {
         node: NodeId,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
-        let Some((epoch, end_offset)) = self.waiting.get(&node).copied() else {
+        let Some((epoch, end_offset)) = self.pending.get(&node).copied() else {
             return Ok(());
         };
         let high_watermark = logs
@@ -118,53 +118,54 @@ impl MetadataVersionFirst {
         }
         // The batches below this high watermark are observed immediately after it.
         let unobserved = from_offset(logs.committed(), self.next_offset);
-        let open = self.open.as_ref().is_some_and(|open| open.known);
-        let unobserved = unobserved
+        let open = self.open.as_ref().is_some_and(|open| open.has_version);
+        let is_version_imminent = unobserved
             .iter()
             .any(|batch| sets_version(batch) || open && ends_transaction(batch));
-        self.waiting.remove(&node);
+        self.pending.remove(&node);
         compared.mark();
-        if unobserved || self.knows(node) {
+        if is_version_imminent || self.has_version_on(node) {
             return Ok(());
         }
         Err(Breach::ActiveWithoutVersion { epoch, end_offset })
     }
 
     fn committed(&mut self, node: NodeId, batch: &CommittedBatch) -> Result<(), Breach> {
-        self.begins_later |= self.next_offset == 0 && batch.base_offset() > 0;
+        self.starts_after_zero |= self.next_offset == 0 && batch.base_offset() > 0;
         self.next_offset = batch.next_offset();
         batch
             .with_offsets()
-            .try_for_each(|(offset, record)| self.record(node, offset, record))
+            .try_for_each(|(offset, record)| self.check_record(node, offset, record))
     }
 
-    fn record(
+    fn check_record(
         &mut self,
         node: NodeId,
         offset: i64,
         record: &VersionedRecord,
     ) -> Result<(), Breach> {
         match &record.record {
-            MetadataRecord::BeginTransaction(_) => self.open = Some(Open::default()),
+            MetadataRecord::BeginTransaction(_) => self.open = Some(OpenTransaction::default()),
             MetadataRecord::AbortTransaction(_) => self.open = None,
             MetadataRecord::EndTransaction(_) => {
                 let open = self.open.take().unwrap_or_default();
-                self.known |= open.known;
-                return open.problem.map_or(Ok(()), Err);
+                self.has_version |= open.has_version;
+                return open.breach.map_or(Ok(()), Err);
             }
             other => {
-                let known = self.knows(node) || self.open.as_ref().is_some_and(|open| open.known);
-                let sets = sets_metadata_version(record);
-                let problem = (!known && !sets).then(|| {
+                let has_version = self.has_version_on(node)
+                    || self.open.as_ref().is_some_and(|open| open.has_version);
+                let is_version_record = sets_metadata_version(record);
+                let breach = (!has_version && !is_version_record).then(|| {
                     let record = other.kind().name();
                     Breach::RecordBeforeVersion { record, offset }
                 });
                 if let Some(open) = &mut self.open {
-                    open.known |= sets;
-                    open.problem = open.problem.take().or(problem);
+                    open.has_version |= is_version_record;
+                    open.breach = open.breach.take().or(breach);
                 } else {
-                    self.known |= sets;
-                    return problem.map_or(Ok(()), Err);
+                    self.has_version |= is_version_record;
+                    return breach.map_or(Ok(()), Err);
                 }
             }
         }
@@ -172,12 +173,10 @@ impl MetadataVersionFirst {
     }
 }
 
-/// Whether a batch sets metadata.version.
 fn sets_version(batch: &CommittedBatch) -> bool {
     batch.metadata().iter().any(sets_metadata_version)
 }
 
-/// Whether a batch commits a transaction.
 fn ends_transaction(batch: &CommittedBatch) -> bool {
     let is_end =
         |record: &VersionedRecord| matches!(record.record, MetadataRecord::EndTransaction(_));
@@ -186,10 +185,10 @@ fn ends_transaction(batch: &CommittedBatch) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, abort, begin, data, end, metadata_version, no_op};
     use super::super::{Observed, ObservedActivation};
     use super::{MetadataVersionFirst, SnapshotContent};
     use crate::SourceKind;
+    use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
     use records::metadata::VersionedRecord;
 
     fn active(end_offset: i64) -> ObservedActivation {
@@ -206,33 +205,33 @@ mod tests {
     /// One node appends and commits these batches.
     fn committed(
         batches: &[&[VersionedRecord]],
-    ) -> (Bench<MetadataVersionFirst>, Result<(), String>) {
-        let mut bench = Bench::new();
+    ) -> (Harness<MetadataVersionFirst>, Result<(), String>) {
+        let mut harness = Harness::new();
         let mut at = 0;
         for records in batches {
             let batch = data(at, 1, records);
             at = batch.next_offset();
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
         }
-        let outcome = bench.see(1, Observed::HighWatermark(at));
-        (bench, outcome)
+        let outcome = harness.see(1, Observed::HighWatermark(at));
+        (harness, outcome)
     }
 
     #[test]
     fn active_over_a_log_without_metadata_version() {
-        let (mut bench, outcome) = committed(&[]);
+        let (mut harness, outcome) = committed(&[]);
         assert_eq!(outcome, Ok(()));
-        assert!(bench.see(1, Observed::Activated(&active(0))).is_err());
+        harness.reject(1, Observed::Activated(&active(0)));
     }
 
     #[test]
     fn not_checked_before_its_first_write_is_committed() {
-        let mut bench = Bench::<MetadataVersionFirst>::new();
+        let mut harness = Harness::<MetadataVersionFirst>::new();
         let batch = data(0, 1, &[metadata_version(20)]);
-        assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-        assert_eq!(bench.see(1, Observed::Activated(&active(1))), Ok(()));
-        assert_eq!(bench.see(1, Observed::HighWatermark(0)), Ok(()));
-        assert_eq!(bench.see(1, Observed::HighWatermark(1)), Ok(()));
+        harness.append(1, &batch);
+        harness.accept(1, Observed::Activated(&active(1)));
+        harness.accept(1, Observed::HighWatermark(0));
+        harness.accept(1, Observed::HighWatermark(1));
     }
 
     #[test]
@@ -243,12 +242,12 @@ mod tests {
                 .1
                 .is_err()
         );
-        let cut = committed(&[
+        let aborted = committed(&[
             &[begin(), no_op(), abort()],
             &[metadata_version(20), no_op()],
         ]);
         assert_eq!(
-            cut.1,
+            aborted.1,
             Ok(()),
             "what an aborted transaction held does not count"
         );
@@ -261,21 +260,21 @@ mod tests {
             (SnapshotContent::WithMetadataVersion, true),
             (SnapshotContent::WithoutMetadataVersion, false),
         ] {
-            let mut bench = Bench::<MetadataVersionFirst>::new();
+            let mut harness = Harness::<MetadataVersionFirst>::new();
             let batch = data(80, 1, &[no_op()]);
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-            assert_eq!(bench.see(1, Observed::HighWatermark(81)), Ok(()));
-            assert_eq!(bench.see(1, Observed::SnapshotLoaded(content)), Ok(()));
-            let result = bench.see(1, Observed::Activated(&active(81)));
+            harness.append(1, &batch);
+            harness.accept(1, Observed::HighWatermark(81));
+            harness.accept(1, Observed::SnapshotLoaded(content));
+            let result = harness.see(1, Observed::Activated(&active(81)));
             assert_eq!(result.is_ok(), holds, "{result:?}");
         }
     }
 
     #[test]
     fn an_aborted_transaction_sets_nothing() {
-        let (mut bench, outcome) = committed(&[&[begin(), metadata_version(20), abort()]]);
+        let (mut harness, outcome) = committed(&[&[begin(), metadata_version(20), abort()]]);
         assert_eq!(outcome, Ok(()));
-        assert!(bench.see(1, Observed::HighWatermark(3)).is_ok());
+        assert!(harness.see(1, Observed::HighWatermark(3)).is_ok());
         assert!(
             committed(&[&[begin(), metadata_version(20), abort()], &[no_op()]])
                 .1
@@ -285,10 +284,10 @@ mod tests {
 
     #[test]
     fn a_snapshot_may_set_the_version() {
-        let mut bench = Bench::<MetadataVersionFirst>::new();
+        let mut harness = Harness::<MetadataVersionFirst>::new();
         let with = SnapshotContent::WithMetadataVersion;
-        assert_eq!(bench.see(1, Observed::SnapshotLoaded(with)), Ok(()));
-        assert_eq!(bench.see(1, Observed::HighWatermark(0)), Ok(()));
-        assert_eq!(bench.see(1, Observed::Activated(&active(0))), Ok(()));
+        harness.accept(1, Observed::SnapshotLoaded(with));
+        harness.accept(1, Observed::HighWatermark(0));
+        harness.accept(1, Observed::Activated(&active(0)));
     }
 }

@@ -53,23 +53,23 @@ impl Checker for MonotonicEpoch {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Bench;
     use super::{MonotonicEpoch, Observed};
+    use crate::testing::Harness;
 
     #[test]
     fn an_epoch_that_goes_down_anywhere() {
-        let mut bench = Bench::<MonotonicEpoch>::new();
+        let mut harness = Harness::<MonotonicEpoch>::new();
         let on_disk = |epoch| Observed::Election { epoch, voted: None };
-        assert_eq!(bench.see(1, Observed::Epoch(3)), Ok(()));
-        assert_eq!(bench.see(2, Observed::Epoch(1)), Ok(()));
-        assert_eq!(bench.see(1, on_disk(2)), Ok(()));
-        assert!(bench.see(1, on_disk(1)).is_err());
-        assert_eq!(bench.see(1, Observed::Started), Ok(()));
+        harness.accept(1, Observed::Epoch(3));
+        harness.accept(2, Observed::Epoch(1));
+        harness.accept(1, on_disk(2));
+        harness.reject(1, on_disk(1));
+        harness.accept(1, Observed::Started);
         assert!(
-            bench.see(1, Observed::Epoch(2)).is_err(),
+            harness.see(1, Observed::Epoch(2)).is_err(),
             "not even across processes"
         );
-        assert_eq!(bench.see(1, Observed::DiskReplaced), Ok(()));
-        assert_eq!(bench.see(1, Observed::Epoch(0)), Ok(()));
+        harness.accept(1, Observed::DiskReplaced);
+        harness.accept(1, Observed::Epoch(0));
     }
 }

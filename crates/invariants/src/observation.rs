@@ -16,7 +16,7 @@ use releases::raft::SnapshotAlignment;
 
 use super::admin_model::{Request, Response, Server};
 use super::content::CommittedBatch;
-use crate::config_value::shown;
+use crate::config_value::redact_if_secret;
 use raft_log::SourceKind;
 
 /// An event or a state change on one node.
@@ -74,9 +74,9 @@ pub enum Observed<'a> {
         /// According to `quorum-state` and the log on disk.
         files: ElectionState,
     },
-    /// A replica leads. This is reported from time to time.
+    /// A periodic report on a leader.
     Leading(Leadership),
-    /// A process received a request of raft in this version for the first time.
+    /// A process received a raft request in this version for the first time.
     Request {
         api: ApiKey,
         version: i16,
@@ -85,13 +85,13 @@ pub enum Observed<'a> {
     },
     /// An administrator requested a change.
     Asked {
-        /// The number of the request.
+        /// Pairs the request with its response.
         number: u32,
         wish: &'a AdminChange,
     },
     /// An administrator received the response to this request.
     Answered {
-        /// The number of the request.
+        /// Pairs the request with its response.
         number: u32,
         answer: Answer,
     },
@@ -155,7 +155,6 @@ pub struct ElectionState {
     pub leader: Option<NodeId>,
     /// The replica that received the vote of this epoch.
     pub voted: Option<ReplicaKey>,
-    /// Log end offset.
     pub log_end: i64,
 }
 
@@ -168,7 +167,6 @@ pub struct Leadership {
     pub unheard_for: Time,
     /// The longest time after which the leader must resign.
     pub limit: Time,
-    /// Whether the leader is one of the voters.
     pub is_voter: bool,
 }
 
@@ -210,7 +208,7 @@ impl fmt::Display for AdminChange {
             AdminChange::DeleteTopic(name) => write!(f, "delete topic {name}"),
             AdminChange::EditTopicConfig(name, key) => write!(f, "edit {key} of topic {name}"),
             AdminChange::SetTopicConfig(name, key, value) => {
-                write!(f, "{key}={} of topic {name}", shown(key, value))
+                write!(f, "{key}={} of topic {name}", redact_if_secret(key, value))
             }
         }
     }
@@ -243,19 +241,16 @@ impl Answer {
     }
 }
 
-/// The relevant content of a loaded snapshot.
+/// Whether a loaded snapshot sets metadata.version.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SnapshotContent {
-    /// The snapshot sets metadata.version.
     WithMetadataVersion,
-    /// The snapshot does not set metadata.version.
     WithoutMetadataVersion,
 }
 
 /// The voters that a leader counts.
 #[derive(Clone, Copy, Debug)]
 pub struct Voters<'a> {
-    /// Number of voters.
     pub count: usize,
     /// The voters whose machines have the directory id from the voter set. In a static quorum these are all voters.
     pub at_home: &'a [NodeId],
@@ -264,7 +259,6 @@ pub struct Voters<'a> {
 /// The start of a log, and its latest snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogBegin {
-    /// The log start offset.
     pub start: i64,
     /// The durable snapshot with the highest id.
     pub latest: Option<OffsetAndEpoch>,
@@ -275,7 +269,6 @@ pub struct LogBegin {
 pub struct KnownUpTo<'a> {
     /// Offset of the last included record; −1 if there is none.
     pub offset: i64,
-    /// The hash of the image.
     pub hash: u64,
     pub image: &'a MetadataImage,
     /// The rules of the release that computed the image.

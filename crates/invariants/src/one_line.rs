@@ -7,8 +7,8 @@ use records::visit::{Secrecy, Visitor};
 #[derive(Debug, Default)]
 pub struct OneLine {
     text: String,
-    /// Whether the next value is the first one of its struct or array, so that it needs no comma before it.
-    first: Position,
+    /// Where the next value goes, which decides whether a comma precedes it.
+    position: Position,
     secrecy: Secrecy,
 }
 
@@ -27,10 +27,10 @@ impl OneLine {
     }
 
     fn separate(&mut self) {
-        if self.first == Position::Later {
+        if self.position == Position::Later {
             self.text.push_str(", ");
         }
-        self.first = Position::Later;
+        self.position = Position::Later;
     }
 
     fn value(&mut self, value: &dyn std::fmt::Display) {
@@ -45,12 +45,12 @@ impl OneLine {
     fn open(&mut self, bracket: char) {
         self.separate();
         self.text.push(bracket);
-        self.first = Position::First;
+        self.position = Position::First;
     }
 
     fn close(&mut self, bracket: char) {
         self.text.push(bracket);
-        self.first = Position::Later;
+        self.position = Position::Later;
     }
 }
 
@@ -67,7 +67,7 @@ impl Visitor for OneLine {
         self.separate();
         self.text.push_str(name);
         self.text.push_str(": ");
-        self.first = Position::AfterName;
+        self.position = Position::AfterName;
         self.secrecy = secrecy;
     }
 

@@ -2,10 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use raft_log::batch::Batch;
-use records::control::ControlRecord;
-use records::{NodeId, Uuid};
+use records::NodeId;
 
+use super::checkpoint_voters::{Members, voter_sets};
 use super::logs::Logs;
 use super::{Breach, Checker, Compared, Observation, Observed};
 
@@ -14,13 +13,10 @@ use super::{Breach, Checker, Compared, Observation, Observed};
 #[derive(Clone, Debug, Default)]
 pub struct OneVoterChange {
     /// The epoch in which each node leads.
-    leads: BTreeMap<NodeId, i32>,
+    leader_epochs: BTreeMap<NodeId, i32>,
     /// The voter sets in the logs of the nodes, in order: the last offset of the batch, and the members.
     sets: BTreeMap<NodeId, Vec<(i64, Members)>>,
 }
-
-/// Voters, sorted by node id and directory id.
-type Members = Vec<(i32, Uuid)>;
 
 impl Checker for OneVoterChange {
     const ID: &str = "Q-1";
@@ -39,18 +35,19 @@ impl Checker for OneVoterChange {
         match seen.what {
             Observed::Started | Observed::DiskReplaced => {
                 sets.clear();
-                self.leads.remove(&seen.node);
+                self.leader_epochs.remove(&seen.node);
             }
             Observed::Leads(epoch) => {
-                self.leads.insert(seen.node, epoch);
+                self.leader_epochs.insert(seen.node, epoch);
             }
             // The log begins again at a snapshot. The voter sets before it are in no batch of this log.
             Observed::LogStart(_) => sets.clear(),
             Observed::Truncated(end) => sets.retain(|(offset, _)| *offset < end),
             Observed::Appended(batch) if batch.is_control() => {
-                if let Some(members) = members(batch) {
-                    let own = self.leads.get(&seen.node) == Some(&batch.leader_epoch());
-                    let result = match sets.last().filter(|_| own) {
+                if let Some((_, members)) = voter_sets(batch).into_iter().next() {
+                    let is_leader_append =
+                        self.leader_epochs.get(&seen.node) == Some(&batch.leader_epoch());
+                    let result = match sets.last().filter(|_| is_leader_append) {
                         Some((at, before)) => {
                             compared.mark();
                             check_change(logs, (*at, before), (batch.last_offset(), &members))
@@ -70,70 +67,44 @@ impl Checker for OneVoterChange {
 /// Checks whether one voter set can follow another.
 fn check_change(
     logs: &Logs,
-    before: (i64, &Members),
-    after: (i64, &Members),
+    (previous_offset, before): (i64, &Members),
+    (offset, after): (i64, &Members),
 ) -> Result<(), Breach> {
-    let gone = before
-        .1
-        .iter()
-        .filter(|voter| !after.1.contains(voter))
-        .count();
-    let new = after
-        .1
-        .iter()
-        .filter(|voter| !before.1.contains(voter))
-        .count();
-    let (at, was_at) = (after.0, before.0);
+    let gone = before.iter().filter(|voter| !after.contains(voter)).count();
+    let new = after.iter().filter(|voter| !before.contains(voter)).count();
     if gone + new > 1 {
         return Err(Breach::SeveralVoterChanges {
-            offset: at,
-            before: was_at,
+            offset,
+            before: previous_offset,
             new,
             gone,
         });
     }
-    if gone + new > 0 && was_at >= logs.committed_end() {
+    if gone + new > 0 && previous_offset >= logs.committed_end() {
         return Err(Breach::VoterChangeTooEarly {
-            offset: at,
-            before: was_at,
+            offset,
+            before: previous_offset,
         });
     }
     Ok(())
 }
 
-/// The members of the voter set in a batch, if there is one.
-fn members(batch: &Batch) -> Option<Members> {
-    let records = batch.shared_control_records().unwrap_or_default();
-    let mut sets = records.iter().filter_map(|record| match record {
-        ControlRecord::KRaftVoters(set) => Some(&set.voters),
-        _ => None,
-    });
-    let voters = sets.next()?.iter();
-    let mut members: Members = voters
-        .map(|voter| (voter.voter_id, voter.voter_directory_id))
-        .collect();
-    members.sort_unstable();
-    Some(members)
-}
-
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, voters};
     use super::{Observed, OneVoterChange};
+    use crate::testing::{Harness, voters};
 
     /// Between the two sets, a snapshot replaced the log, with changes that no batch of this log shows.
     #[test]
     fn voter_sets_before_and_after_a_snapshot() {
         let after = |what: Option<Observed<'_>>| {
-            let mut bench = Bench::<OneVoterChange>::new();
-            bench
-                .see(1, Observed::Appended(&voters(0, 1, &[1, 2, 3])))
-                .unwrap();
+            let mut harness = Harness::<OneVoterChange>::new();
+            harness.append(1, &voters(0, 1, &[1, 2, 3]));
             if let Some(what) = what {
-                bench.see(1, what).unwrap();
+                harness.accept(1, what);
             }
-            bench.see(1, Observed::Leads(3)).unwrap();
-            bench.see(1, Observed::Appended(&voters(9, 3, &[1])))
+            harness.accept(1, Observed::Leads(3));
+            harness.see(1, Observed::Appended(&voters(9, 3, &[1])))
         };
         assert!(after(None).is_err());
         assert_eq!(after(Some(Observed::LogStart(9))), Ok(()));
@@ -141,46 +112,30 @@ mod tests {
 
     #[test]
     fn two_uncommitted_voter_sets() {
-        let mut bench = Bench::<OneVoterChange>::new();
-        assert_eq!(bench.see(1, Observed::Leads(3)), Ok(()));
+        let mut harness = Harness::<OneVoterChange>::new();
+        harness.accept(1, Observed::Leads(3));
+        harness.append(1, &voters(0, 3, &[1, 2]));
+        harness.append(2, &voters(0, 3, &[1, 2]));
         assert_eq!(
-            bench.see(1, Observed::Appended(&voters(0, 3, &[1, 2]))),
-            Ok(())
-        );
-        assert_eq!(
-            bench.see(2, Observed::Appended(&voters(0, 3, &[1, 2]))),
-            Ok(())
-        );
-        assert_eq!(
-            bench.see(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
+            harness.see(2, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
             Ok(()),
             "a follower copies"
         );
-        let mut other = Bench::<OneVoterChange>::new();
-        assert_eq!(other.see(1, Observed::Leads(3)), Ok(()));
-        assert_eq!(
-            other.see(1, Observed::Appended(&voters(0, 3, &[1, 2]))),
-            Ok(())
-        );
-        assert_eq!(other.see(1, Observed::HighWatermark(1)), Ok(()));
-        assert_eq!(
-            other.see(1, Observed::Appended(&voters(1, 3, &[1, 2, 3]))),
-            Ok(())
-        );
-        assert!(
-            bench
-                .see(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])))
-                .is_err()
-        );
+        let mut other = Harness::<OneVoterChange>::new();
+        other.accept(1, Observed::Leads(3));
+        other.append(1, &voters(0, 3, &[1, 2]));
+        other.accept(1, Observed::HighWatermark(1));
+        other.append(1, &voters(1, 3, &[1, 2, 3]));
+        harness.reject(1, Observed::Appended(&voters(1, 3, &[1, 2, 3])));
         assert!(
             other
                 .see(1, Observed::Appended(&voters(2, 3, &[4])))
                 .is_err(),
             "three changes at once"
         );
-        let mut same = Bench::<OneVoterChange>::new();
-        assert_eq!(same.see(1, Observed::Leads(3)), Ok(()));
-        assert_eq!(same.see(1, Observed::Appended(&voters(0, 3, &[1]))), Ok(()));
+        let mut same = Harness::<OneVoterChange>::new();
+        same.accept(1, Observed::Leads(3));
+        same.append(1, &voters(0, 3, &[1]));
         assert_eq!(
             same.see(1, Observed::Appended(&voters(1, 3, &[1]))),
             Ok(()),

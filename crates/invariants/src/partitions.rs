@@ -72,7 +72,7 @@ impl Partitions {
     fn compare(
         &mut self,
         before: &MetadataImage,
-        now: &MetadataImage,
+        after: &MetadataImage,
         offset: i64,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
@@ -84,21 +84,22 @@ impl Partitions {
                 .map(|broker| broker.broker_id)
                 .collect()
         };
-        let (was_unfenced, mut is_unfenced) = (unfenced(before), unfenced(now));
+        let (unfenced_before, mut unfenced_after) = (unfenced(before), unfenced(after));
         let epoch = |image: &MetadataImage, id: i32| {
             image
                 .cluster()
                 .broker(NodeId(id))
                 .map(|broker| broker.broker_epoch)
         };
-        let is_replaced = |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(now, **id);
+        let is_replaced =
+            |id: &&i32| self.keeps_leaders && epoch(before, **id) < epoch(after, **id);
         self.replaced
-            .extend(was_unfenced.iter().filter(is_replaced));
-        self.replaced.retain(|id| !is_unfenced.contains(id));
+            .extend(unfenced_before.iter().filter(is_replaced));
+        self.replaced.retain(|id| !unfenced_after.contains(id));
         self.excused += self.replaced.len();
-        is_unfenced.extend(&self.replaced);
-        let fenced: Vec<&i32> = was_unfenced.difference(&is_unfenced).collect();
-        for topic in now.topics().iter() {
+        unfenced_after.extend(&self.replaced);
+        let fenced: Vec<&i32> = unfenced_before.difference(&unfenced_after).collect();
+        for topic in after.topics().iter() {
             let old_topic = before.topics().with_id(topic.id());
             // Images share what has not changed.
             if fenced.is_empty() && old_topic.is_some_and(|old| std::ptr::eq(old, topic)) {
@@ -113,11 +114,11 @@ impl Partitions {
                 let is_excused = self.elects_fenced
                     && new.leader_recovery_state == RECOVERING
                     && new.isr == [new.leader];
-                let wrong = wrong_state(new, &is_unfenced);
-                self.excused += usize::from(is_excused && wrong.is_some());
-                if let Some(what) = wrong
+                let error = state_error(new, &unfenced_after);
+                self.excused += usize::from(is_excused && error.is_some());
+                if let Some(what) = error
                     .filter(|_| !is_excused)
-                    .or_else(|| wrong_change(old?, new))
+                    .or_else(|| change_error(old?, new))
                 {
                     let partition = format!("{}-{}", topic.name(), new.partition_id);
                     return Err(Breach::PartitionState {
@@ -132,7 +133,7 @@ impl Partitions {
     }
 }
 
-fn wrong_state(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
+fn state_error(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<&'static str> {
     let (isr, leader) = (&partition.isr, partition.leader);
     Some(if isr.iter().any(|id| !partition.replicas.contains(id)) {
         "its ISR has a broker that is no replica"
@@ -156,7 +157,7 @@ fn wrong_state(partition: &PartitionRecord, unfenced: &BTreeSet<i32>) -> Option<
     })
 }
 
-fn wrong_change(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
+fn change_error(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static str> {
     let is_elected = new.leader != old.leader && new.leader != NO_LEADER;
     // The end of a reassignment changes the ISR and the leader in one record.
     let mut candidates = old
@@ -186,7 +187,7 @@ fn wrong_change(old: &PartitionRecord, new: &PartitionRecord) -> Option<&'static
 
 #[cfg(test)]
 mod tests {
-    use super::{PartitionRecord, wrong_change, wrong_state};
+    use super::{PartitionRecord, change_error, state_error};
 
     fn partition(
         leader: i32,
@@ -205,9 +206,9 @@ mod tests {
 
     #[test]
     fn each_wrong_state_is_found() {
-        let wrong =
-            |leader, isr: &[i32]| wrong_state(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
-        assert_eq!((wrong(1, &[1, 2]), wrong(-1, &[3])), (None, None));
+        let error =
+            |leader, isr: &[i32]| state_error(&partition(leader, isr, (0, 0)), &[1, 2, 4].into());
+        assert_eq!((error(1, &[1, 2]), error(-1, &[3])), (None, None));
         for (leader, isr, words) in [
             (1, &[1, 4][..], "no replica"),
             (1, &[1, 1], "twice"),
@@ -215,24 +216,24 @@ mod tests {
             (3, &[3], "leader is fenced"),
             (1, &[1, 3], "a fenced broker"),
         ] {
-            assert!(wrong(leader, isr).unwrap().contains(words), "{words}");
+            assert!(error(leader, isr).unwrap().contains(words), "{words}");
         }
         let both = PartitionRecord {
             eligible_leader_replicas: Some(vec![1]),
             ..partition(1, &[1], (0, 0))
         };
-        assert!(wrong_state(&both, &[1].into()).is_some());
+        assert!(state_error(&both, &[1].into()).is_some());
     }
 
     #[test]
     fn each_wrong_change_is_found() {
-        let wrong = |leader, isr: &[i32], epochs| {
-            wrong_change(
+        let error = |leader, isr: &[i32], epochs| {
+            change_error(
                 &partition(1, &[1, 2], (5, 7)),
                 &partition(leader, isr, epochs),
             )
         };
-        assert_eq!(wrong(2, &[2], (6, 8)), None);
+        assert_eq!(error(2, &[2], (6, 8)), None);
         for (leader, isr, epochs, words) in [
             (1, &[1][..], (4, 8), "decreased"),
             (1, &[1], (5, 7), "partition epoch"),
@@ -240,7 +241,7 @@ mod tests {
             (3, &[3], (6, 8), "unclean"),
         ] {
             assert!(
-                wrong(leader, isr, epochs).unwrap().contains(words),
+                error(leader, isr, epochs).unwrap().contains(words),
                 "{words}"
             );
         }

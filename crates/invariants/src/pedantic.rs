@@ -24,7 +24,7 @@ pub(crate) struct Pedantic(BTreeMap<NodeId, Process>);
 struct Process {
     /// The time of the last event, and whether raft was spinning after it.
     last_event: (Time, bool),
-    spun: Time,
+    excess_spin: Time,
     /// The last epoch whose leader has told this process of its resignation.
     resigned_epoch: Option<i32>,
     /// The image after the last event.
@@ -58,7 +58,7 @@ impl Pedantic {
                         }),
                     );
                 }
-                if let Some(breach) = process.other_factor(node.image()) {
+                if let Some(breach) = process.find_factor_mismatch(node.image()) {
                     report(StrictProperty::EffectsMatch.definition(), Err(breach));
                 }
             }
@@ -77,12 +77,12 @@ impl Process {
         let (then, was_spinning) =
             std::mem::replace(&mut self.last_event, (now, node.is_spinning()));
         let elapsed = now.since(then);
-        self.spun = if was_spinning {
-            self.spun + elapsed
+        self.excess_spin = if was_spinning {
+            self.excess_spin + elapsed
         } else {
-            self.spun.since(elapsed.min(self.spun))
+            self.excess_spin.since(elapsed.min(self.excess_spin))
         };
-        if self.spun > MAX_SPIN {
+        if self.excess_spin > MAX_SPIN {
             Err(Breach::RaftSpins {
                 millis: MAX_SPIN.as_millis(),
             })
@@ -115,7 +115,7 @@ impl Process {
 
     /// Finds a partition that the last event has added with another number of replicas than partition 0. Neither of them may have
     /// changed meanwhile.
-    fn other_factor(&mut self, image: &MetadataImage) -> Option<Breach> {
+    fn find_factor_mismatch(&mut self, image: &MetadataImage) -> Option<Breach> {
         if self.image.hash() == image.hash() {
             return None;
         }

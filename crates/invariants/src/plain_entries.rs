@@ -69,12 +69,12 @@ fn hash(value: impl Hash) -> u64 {
     digest.value()
 }
 
-fn entry(key: Key<&str>, value: impl Hash, visit: &mut Visitor<'_>) {
+fn emit(key: Key<&str>, value: impl Hash, visit: &mut Visitor<'_>) {
     visit(key, hash((key, value)));
 }
 
-/// Passes the entry of a controller registration. The order of listeners and features is ignored.
-fn controller(record: &RegisterControllerRecord, visit: &mut Visitor<'_>) {
+/// Visits the entry of a controller registration. The order of listeners and features is ignored.
+fn visit_controller(record: &RegisterControllerRecord, visit: &mut Visitor<'_>) {
     let listeners = record.end_points.iter().map(|listener| {
         hash((
             &listener.name,
@@ -91,30 +91,30 @@ fn controller(record: &RegisterControllerRecord, visit: &mut Visitor<'_>) {
         ))
     });
     let sum = listeners.chain(features).fold(0, u64::wrapping_add);
-    entry(
+    emit(
         Key::Controller(record.controller_id),
         (record.incarnation_id, record.zk_migration_ready, sum),
         visit,
     );
 }
 
-fn broker(record: &RegisterBrokerRecord, visit: &mut Visitor<'_>) {
-    entry(
+fn visit_broker(record: &RegisterBrokerRecord, visit: &mut Visitor<'_>) {
+    emit(
         Key::Broker(record.broker_id),
         (record.incarnation_id, record.broker_epoch),
         visit,
     );
-    entry(Key::Fencing(record.broker_id), record.fenced, visit);
+    emit(Key::Fencing(record.broker_id), record.fenced, visit);
 }
 
-fn credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>) {
+fn visit_credential(record: &UserScramCredentialRecord, visit: &mut Visitor<'_>) {
     let value = (
         &record.salt,
         &record.stored_key,
         &record.server_key,
         record.iterations,
     );
-    entry(
+    emit(
         Key::Credential(record.mechanism, &record.name),
         value,
         visit,
@@ -132,65 +132,64 @@ pub(crate) fn entries_of_image(image: &MetadataImage, visit: &mut Visitor<'_>) {
         .filter(|(name, _)| *name != KRAFT_VERSION)
         .chain(version)
     {
-        entry(Key::Feature(name), level, visit);
+        emit(Key::Feature(name), level, visit);
     }
-    image
-        .cluster()
-        .controllers()
-        .for_each(|record| controller(record, visit));
-    image
-        .cluster()
-        .brokers()
-        .for_each(|record| broker(record, visit));
+    for record in image.cluster().controllers() {
+        visit_controller(record, visit);
+    }
+    for record in image.cluster().brokers() {
+        visit_broker(record, visit);
+    }
     for topic in image.topics().iter() {
-        entry(Key::Topic(topic.id()), topic.name(), visit);
+        emit(Key::Topic(topic.id()), topic.name(), visit);
         for record in topic.partitions() {
-            entry(Key::Partition(topic.id(), record.partition_id), (), visit);
+            emit(Key::Partition(topic.id(), record.partition_id), (), visit);
         }
     }
     for (kind, owner, name, value) in image.configs().iter() {
-        entry(Key::Config(kind, owner, name), value, visit);
+        emit(Key::Config(kind, owner, name), value, visit);
     }
-    image
-        .scram()
-        .iter()
-        .for_each(|record| credential(record, visit));
+    for record in image.scram().iter() {
+        visit_credential(record, visit);
+    }
     if let Some(next) = image.producer_ids().next_producer_id() {
-        entry(Key::NextProducerId, next, visit);
+        emit(Key::NextProducerId, next, visit);
     }
 }
 
-/// Passes the entries that a record sets. Returns false if the record removes entries instead.
+/// Visits the entries that a record sets. Returns false if the record removes entries instead.
 pub(crate) fn entries_of_record(record: &MetadataRecord, visit: &mut Visitor<'_>) -> bool {
     match record {
         MetadataRecord::FeatureLevel(record) if record.name == KRAFT_VERSION => {}
         MetadataRecord::FeatureLevel(record) if record.feature_level != 0 => {
-            entry(Key::Feature(&record.name), record.feature_level, visit);
+            emit(Key::Feature(&record.name), record.feature_level, visit);
         }
-        MetadataRecord::RegisterController(record) => controller(record, visit),
-        MetadataRecord::RegisterBroker(record) => broker(record, visit),
-        MetadataRecord::FenceBroker(record) => entry(Key::Fencing(record.id), true, visit),
-        MetadataRecord::UnfenceBroker(record) => entry(Key::Fencing(record.id), false, visit),
+        MetadataRecord::RegisterController(record) => visit_controller(record, visit),
+        MetadataRecord::RegisterBroker(record) => visit_broker(record, visit),
+        MetadataRecord::FenceBroker(record) => emit(Key::Fencing(record.id), true, visit),
+        MetadataRecord::UnfenceBroker(record) => emit(Key::Fencing(record.id), false, visit),
         MetadataRecord::BrokerRegistrationChange(record) if record.fenced != 0 => {
-            entry(Key::Fencing(record.broker_id), record.fenced > 0, visit);
+            emit(Key::Fencing(record.broker_id), record.fenced > 0, visit);
         }
-        MetadataRecord::Topic(record) => entry(Key::Topic(record.topic_id), &record.name, visit),
-        MetadataRecord::Partition(record) => entry(
+        MetadataRecord::Topic(record) => {
+            emit(Key::Topic(record.topic_id), &record.name, visit);
+        }
+        MetadataRecord::Partition(record) => emit(
             Key::Partition(record.topic_id, record.partition_id),
             (),
             visit,
         ),
         MetadataRecord::Config(record) => match &record.value {
-            Some(value) => entry(
+            Some(value) => emit(
                 Key::Config(record.resource_type, &record.resource_name, &record.name),
                 value,
                 visit,
             ),
             None => return false,
         },
-        MetadataRecord::UserScramCredential(record) => credential(record, visit),
+        MetadataRecord::UserScramCredential(record) => visit_credential(record, visit),
         MetadataRecord::ProducerIds(record) => {
-            entry(Key::NextProducerId, record.next_producer_id, visit);
+            emit(Key::NextProducerId, record.next_producer_id, visit);
         }
         MetadataRecord::FeatureLevel(_)
         | MetadataRecord::UnregisterController(_)

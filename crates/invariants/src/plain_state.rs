@@ -16,7 +16,7 @@ use super::content::{CommittedBatch, from_offset};
 use super::plain_entries::{Key, entries_of_image, entries_of_record};
 
 /// Finalized features, controllers, brokers, topics, configs, SCRAM credentials and producer ids. For partitions, the map has only the
-/// numbers. It does not contain quotas, access control entries and tokens.
+/// partition ids. It does not contain quotas, access control entries and tokens.
 ///
 /// A copy shares its entries with the original, because there is one state for each record.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -44,7 +44,7 @@ impl PlainState {
     }
 
     /// Whether these encoded records only set entries, and exactly those of this state.
-    pub(crate) fn is_set_by(&self, values: impl Iterator<Item = impl AsRef<[u8]>>) -> bool {
+    pub(crate) fn matches_records(&self, values: impl Iterator<Item = impl AsRef<[u8]>>) -> bool {
         // Most records of a snapshot were in the previous one too.
         thread_local!(static SUMS: RecentResults<u64> = const { RecentResults::new() });
         let sum_of = |value: &[u8]| {
@@ -56,7 +56,7 @@ impl PlainState {
         let sum = SUMS.with(|recent| {
             let mut sums =
                 values.map(|value| recent.get_or(value.as_ref(), || sum_of(value.as_ref())));
-            sums.try_fold(0_u64, |all, sum| Some(all.wrapping_add(sum.ok()?)))
+            sums.try_fold(0_u64, |total, sum| Some(total.wrapping_add(sum.ok()?)))
         });
         sum == Some(self.sum)
     }
@@ -74,13 +74,8 @@ impl PlainState {
     }
 
     fn set(&mut self, key: Key<&str>, hash: u64, topic: Option<&str>) {
-        let before = self.entries.insert(
-            key.owned(),
-            Entry {
-                hash,
-                topic: topic.map(Arc::from),
-            },
-        );
+        let topic = topic.map(Arc::from);
+        let before = self.entries.insert(key.owned(), Entry { hash, topic });
         self.sum = self
             .sum
             .wrapping_add(hash)
@@ -98,22 +93,22 @@ impl PlainState {
             return;
         };
         let belongs = |key: &Key| match key {
-            Key::Partition(of, _) => *of == id,
+            Key::Partition(topic_id, _) => *topic_id == id,
             Key::Config(TOPIC, owner, _) => *owner == topic,
             _ => false,
         };
-        let firsts = [
+        let range_starts = [
             Key::Partition(id, i32::MIN),
             Key::Config(TOPIC, topic.clone(), "".into()),
         ];
-        let run = |first: Key| {
+        let keys_from = |first: Key| {
             self.entries
                 .range(first..)
                 .map(|(key, _)| key.clone())
                 .take_while(belongs)
         };
-        let gone: Vec<Key> = firsts.into_iter().flat_map(run).collect();
-        for key in gone {
+        let removed: Vec<Key> = range_starts.into_iter().flat_map(keys_from).collect();
+        for key in removed {
             self.remove(&key);
         }
     }
@@ -126,7 +121,7 @@ impl PlainState {
         if entries_of_record(record, &mut |key, hash| self.set(key, hash, topic)) {
             return;
         }
-        let gone = match record {
+        let removed = match record {
             MetadataRecord::RemoveTopic(record) => return self.remove_topic(record.topic_id),
             MetadataRecord::FeatureLevel(record) => Key::Feature(record.name.as_str()),
             MetadataRecord::UnregisterController(record) => Key::Controller(record.controller_id),
@@ -144,7 +139,7 @@ impl PlainState {
             }
             _ => return,
         };
-        self.remove(&gone.owned());
+        self.remove(&removed.owned());
     }
 
     /// The first entry in which `found` differs from this state.
@@ -179,26 +174,26 @@ const STATE_INTERVAL: usize = 4096;
 pub(super) struct PlainHistory {
     /// The states, each with the offset of the record that led to it; `None` if it is not kept.
     states: Vec<(i64, Option<PlainState>)>,
-    now: PlainState,
+    current: PlainState,
     /// The state before the open transaction.
     before: Option<PlainState>,
     /// The offset after the last replayed batch.
-    folded: i64,
+    next_offset: i64,
 }
 
 impl PlainHistory {
     /// Replays the new committed batches. Few states before `shared_end` are kept.
-    pub(super) fn follow(&mut self, committed: &[CommittedBatch], shared_end: i64) {
-        for batch in from_offset(committed, self.folded) {
+    pub(super) fn catch_up(&mut self, committed: &[CommittedBatch], shared_end: i64) {
+        for batch in from_offset(committed, self.next_offset) {
             for (offset, record) in batch.with_offsets() {
                 if self.replay(&record.record) {
                     let is_kept =
                         offset >= shared_end || self.states.len().is_multiple_of(STATE_INTERVAL);
                     self.states
-                        .push((offset, is_kept.then(|| self.now.clone())));
+                        .push((offset, is_kept.then(|| self.current.clone())));
                 }
             }
-            self.folded = batch.next_offset();
+            self.next_offset = batch.next_offset();
         }
     }
 
@@ -206,33 +201,33 @@ impl PlainHistory {
     fn replay(&mut self, record: &MetadataRecord) -> bool {
         match record {
             MetadataRecord::NoOp(_) => return false,
-            MetadataRecord::BeginTransaction(_) => self.before = Some(self.now.clone()),
+            MetadataRecord::BeginTransaction(_) => self.before = Some(self.current.clone()),
             MetadataRecord::EndTransaction(_) => self.before = None,
             MetadataRecord::AbortTransaction(_) => {
-                self.now = self.before.take().unwrap_or_default();
+                self.current = self.before.take().unwrap_or_default();
             }
-            record => self.now.apply(record),
+            record => self.current.apply(record),
         }
         self.before.is_none()
     }
 
-    /// The number of the state after the record at `offset`. Records of an open transaction have no effect.
-    pub(super) fn number_at(&self, offset: i64) -> usize {
+    /// The index of the state after the record at `offset`. Records of an open transaction have no effect.
+    pub(super) fn index_at(&self, offset: i64) -> usize {
         self.states.partition_point(|(at, _)| *at <= offset)
     }
 
-    /// The state with this number; number 0 is the state before all records.
-    pub(super) fn state(&self, committed: &[CommittedBatch], number: usize) -> PlainState {
-        let states = &self.states[..number];
+    /// The state with this index; index 0 is the state before all records.
+    pub(super) fn state(&self, committed: &[CommittedBatch], index: usize) -> PlainState {
+        let states = &self.states[..index];
         let kept = states
             .iter()
             .rev()
             .find_map(|(offset, state)| Some((*offset, state.clone()?)));
-        let (Some((kept_at, now)), Some((last, _))) = (kept, states.last()) else {
+        let (Some((kept_at, current)), Some((last, _))) = (kept, states.last()) else {
             return PlainState::default();
         };
         let mut history = PlainHistory {
-            now,
+            current,
             ..PlainHistory::default()
         };
         let records = from_offset(committed, kept_at)
@@ -243,14 +238,14 @@ impl PlainHistory {
                 history.replay(&record.record);
             }
         }
-        history.now
+        history.current
     }
 }
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{abort, begin, data, end, metadata_version};
     use super::{PlainHistory, PlainState};
+    use crate::testing::{abort, begin, data, end, metadata_version};
 
     #[test]
     fn a_transaction_takes_effect_at_its_end_or_never() {
@@ -265,13 +260,13 @@ mod tests {
             end(),
         ];
         let committed = [super::CommittedBatch::new(data(0, 1, &log), None)];
-        history.follow(&committed, 0);
+        history.catch_up(&committed, 0);
         for (offset, level) in [(0, 20), (2, 20), (3, 20), (5, 20), (6, 22), (9, 22)] {
             let expected = PlainState::of_records(&[metadata_version(level)]);
-            let found = history.state(&committed, history.number_at(offset));
+            let found = history.state(&committed, history.index_at(offset));
             assert_eq!(found, expected, "at {offset}");
         }
-        assert_eq!(history.number_at(-1), 0);
+        assert_eq!(history.index_at(-1), 0);
         assert_eq!(history.state(&committed, 0), PlainState::default());
     }
 

@@ -13,8 +13,8 @@ use crate::violation::Violation;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Remarks {
-    /// The violations that scenarios of version 1 do not report. Most are exits: at most one for each node, reason and circumstances.
-    /// The others are those of EXIT-2, DUR-3 and SNAP-6 on a broker, or on a disk that was replaced.
+    /// The violations that run hashes and version 1 scenarios omit. Most are exits: at most one for each node, reason
+    /// and set of circumstances. The rest include EXIT-2, DUR-3 and SNAP-6 on a broker or on a replaced disk.
     pub exits: Vec<Violation>,
     /// The preconditions of known failures that held at any time. Those of one violation are [`Self::circumstances_at`].
     pub circumstances: BTreeSet<Circumstance>,
@@ -34,16 +34,17 @@ pub struct Remarks {
 }
 
 impl Remarks {
-    /// The circumstances of a violation at this time: those of the cluster, and those of the process that has last exited for the
-    /// reason `exit`. If several did so at the same moment, only what held for all of them counts.
+    /// The circumstances at time `at`, of the cluster and of the process that last exited for the reason `exit`. If
+    /// several processes exited at that moment, only their common circumstances count.
     pub fn circumstances_at(&self, at: Time, exit: Option<ExitReason>) -> BTreeSet<Circumstance> {
-        let exits = self.process_exits.iter().rev().filter(|known| {
-            known.violation.at <= at && known.violation.breach.exit_reason() == exit
-        });
-        let last = exits.clone().next().map(|known| known.violation.at);
+        let exits =
+            self.process_exits.iter().rev().filter(|past| {
+                past.violation.at <= at && past.violation.breach.exit_reason() == exit
+            });
+        let last = exits.clone().next().map(|past| past.violation.at);
         let mut held = exits
-            .take_while(|known| Some(known.violation.at) == last)
-            .map(|known| known.circumstances.clone())
+            .take_while(|past| Some(past.violation.at) == last)
+            .map(|past| past.circumstances.clone())
             .reduce(|common, more| &common & &more)
             .unwrap_or_default();
         let current = self

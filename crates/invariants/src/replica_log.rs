@@ -21,7 +21,7 @@ pub struct Held {
 #[derive(Clone)]
 pub(super) struct HeldRange {
     pub(super) batches: SharedBatches,
-    /// The difference between the prefix of a batch in this log and in its file.
+    /// The difference between the prefix digest of a batch in this log and in its file.
     shift: u64,
     /// The batches of the file that have been accessed, by chunk.
     chunks: Arc<Vec<OnceLock<Vec<Held>>>>,
@@ -81,7 +81,7 @@ pub struct ReplicaLog {
     start: i64,
     /// The batches that were observed one by one.
     pub(super) held: Vec<Held>,
-    /// The other batches. The two lists can interleave.
+    /// The batches that were observed as shared ranges. Their offsets can interleave with `held`.
     pub(super) ranges: Vec<HeldRange>,
     pub(super) high_watermark: Option<i64>,
     /// The end of the latest durable snapshot, or 0; `None` if no process has opened the log.
@@ -134,8 +134,7 @@ impl ReplicaLog {
             .map_or(end, Batch::next_offset)
     }
 
-    /// Whether the log contains offset 0.
-    pub(super) fn is_whole(&self) -> bool {
+    pub(super) fn starts_at_zero(&self) -> bool {
         self.held
             .first()
             .is_some_and(|first| first.batch.base_offset() == 0)
@@ -145,7 +144,6 @@ impl ReplicaLog {
                 .is_some_and(|range| range.batches.first().base_offset() == 0)
     }
 
-    /// The last batch.
     pub fn last(&self) -> Option<&Held> {
         let Some(range) = self.ranges.last() else {
             return self.held.last();
@@ -158,7 +156,6 @@ impl ReplicaLog {
         single.or(Some(shared))
     }
 
-    /// The high watermark of the process.
     pub fn high_watermark(&self) -> Option<i64> {
         self.high_watermark
     }

@@ -17,7 +17,7 @@ type Levels = BTreeMap<String, i16>;
 /// `4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
 #[derive(Clone, Debug, Default)]
 pub struct ReportedFeatures {
-    now: Levels,
+    current: Levels,
     /// The levels before the open transaction.
     before: Option<Levels>,
     /// Each change, with its offset and the levels after it.
@@ -61,23 +61,24 @@ impl Checker for ReportedFeatures {
 impl ReportedFeatures {
     fn replay(&mut self, offset: i64, record: &MetadataRecord) {
         match record {
-            MetadataRecord::BeginTransaction(_) => self.before = Some(self.now.clone()),
+            MetadataRecord::BeginTransaction(_) => self.before = Some(self.current.clone()),
             MetadataRecord::EndTransaction(_) if self.before.take().is_some() => {
-                self.history.push((offset, self.now.clone()));
+                self.history.push((offset, self.current.clone()));
             }
             MetadataRecord::AbortTransaction(_) => {
                 if let Some(before) = self.before.take() {
-                    self.now = before;
+                    self.current = before;
                 }
             }
             MetadataRecord::FeatureLevel(record) if record.name != KRAFT_VERSION => {
                 if record.feature_level == 0 {
-                    self.now.remove(&record.name);
+                    self.current.remove(&record.name);
                 } else {
-                    self.now.insert(record.name.clone(), record.feature_level);
+                    self.current
+                        .insert(record.name.clone(), record.feature_level);
                 }
                 if self.before.is_none() {
-                    self.history.push((offset, self.now.clone()));
+                    self.history.push((offset, self.current.clone()));
                 }
             }
             _ => {}
@@ -107,17 +108,17 @@ impl ReportedFeatures {
 mod tests {
     use std::collections::BTreeMap;
 
-    use super::super::testing::{Bench, begin, data, end, metadata_version};
     use super::{Observed, ReportedFeatures};
+    use crate::testing::{Harness, begin, data, end, metadata_version};
 
     fn reported(epoch: Option<i64>, level: Option<i16>) -> Result<(), String> {
-        let mut bench = Bench::<ReportedFeatures>::new();
+        let mut harness = Harness::<ReportedFeatures>::new();
         let log = [metadata_version(20), begin(), metadata_version(21), end()];
-        bench.see(1, Observed::Appended(&data(0, 1, &log)))?;
-        bench.see(1, Observed::HighWatermark(4))?;
+        harness.see(1, Observed::Appended(&data(0, 1, &log)))?;
+        harness.see(1, Observed::HighWatermark(4))?;
         let levels = level.map(|level| ("metadata.version".to_owned(), level));
         let levels = &BTreeMap::from_iter(levels);
-        bench.see(1, Observed::ToldFeatures { epoch, levels })
+        harness.see(1, Observed::ToldFeatures { epoch, levels })
     }
 
     #[test]

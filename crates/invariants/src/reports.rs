@@ -10,7 +10,7 @@ use records::NodeId;
 use crate::breach::{Breach, Symptom};
 use crate::checker_groups::Definition;
 use crate::inspection::{Damage, Exit};
-use crate::known_failures::{Circumstance, is_outside_version_1};
+use crate::known_failures::{Circumstance, is_unhashed_exit};
 use crate::remarks::{Remarks, Skip};
 use crate::signature::signature;
 use crate::strict::exits::excuse;
@@ -23,7 +23,7 @@ pub(crate) struct Reports {
     pub(crate) violations: Vec<Violation>,
     pub(crate) remarks: Remarks,
     symptoms: BTreeSet<(&'static str, Symptom, Option<ExitReason>)>,
-    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 are left out of run hashes, as in 0.1.2.
+    /// The nodes whose violations of EXIT-1, EXIT-2, DUR-3 and SNAP-6 are left out of run hashes, as in kraftsim 0.1.2.
     pub(crate) unhashed_nodes: BTreeSet<NodeId>,
 }
 
@@ -74,7 +74,7 @@ impl Reports {
         }
         let has_id = |list: &[Violation]| list.iter().any(|known| known.id == id);
         if has_id(&self.violations) {
-            // A failure that a baseline shares, or that the user accepts, must not hide another one of its invariant.
+            // A failure that a baseline shares, or that the user accepts, must not hide a different failure of the same invariant.
             if self.remarks.skipped.contains(&Skip::RealNode) {
                 let later = violation(at, node, definition, breach);
                 let mut known = self.violations.iter().chain(&self.remarks.exits);
@@ -112,8 +112,8 @@ impl Reports {
         });
     }
 
-    /// Reports the last recorded exit, and returns it if it belongs in the journal. Stored transcripts fix which ones do: the exit that
-    /// the hash covers, and the first unhashed exit for each reason.
+    /// Reports the last recorded exit, and returns it if it belongs in the journal. To keep stored transcripts valid,
+    /// the journal has only the exit that the run hash covers, and the first unhashed exit for each reason.
     pub(crate) fn report_exit(&mut self, node: NodeId, exit: &Exit) -> Option<Violation> {
         let (last, earlier) = self.remarks.process_exits.split_last()?;
         if let Some(excuse) = last.excuse {
@@ -149,9 +149,9 @@ impl Reports {
     }
 }
 
-/// Whether the run hashes of 0.1.2 leave out such an exit.
+/// Whether the run hashes of kraftsim 0.1.2 leave out such an exit.
 fn is_unhashed(exit: &Exit) -> bool {
-    is_outside_version_1(exit.reason, &exit.circumstances)
+    is_unhashed_exit(exit.reason, &exit.circumstances)
         // On a node whose exits are hashed, only an ignored sync causes this damage.
         || exit.damage.iter().any(|damage| !matches!(damage, Damage::Election | Damage::Content))
         || exit.reason == ExitReason::BrokerRegistration
@@ -177,14 +177,9 @@ mod tests {
             "remove voter 1",
             "remove voter 2",
         ] {
-            reports.add(
-                Time::ZERO,
-                None,
-                ("LIN-2", "", ""),
-                Breach::WrongResult {
-                    request: request.to_owned(),
-                },
-            );
+            let request = request.to_owned();
+            let breach = Breach::WrongResult { request };
+            reports.add(Time::ZERO, None, ("LIN-2", "", ""), breach);
         }
         assert_eq!(
             (reports.violations.len(), reports.remarks.exits.len()),

@@ -13,9 +13,19 @@ use crate::testing::{data, metadata_version, voters};
 use crate::{Invariants, Observation, Observed, Symptom};
 
 /// The invariants of a strict run on one node.
-struct Bench(Invariants);
+struct Harness(Invariants);
 
-impl Bench {
+impl Harness {
+    fn send(&mut self, number: u32, request: &Request) -> Result<(), Symptom> {
+        let server = &Server::new(NodeId(1), Release::V4_4_0);
+        let requested = Observed::Requested {
+            number,
+            request,
+            server,
+        };
+        self.see(1, requested)
+    }
+
     fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), Symptom> {
         let node = NodeId(node);
         self.0
@@ -42,8 +52,7 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
         VersionedRecord::new(0, record)
     };
     let upgraded = |before: VersionedRecord, written: &[VersionedRecord]| {
-        let mut bench = Bench(Invariants::strict());
-        let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
+        let mut harness = Harness(Invariants::strict());
         let request = &Request::UpdateFeatures {
             levels: [("eligible.leader.replicas.version".to_owned(), 1)].into(),
             is_upgrade: true,
@@ -55,29 +64,22 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
             ..Default::default()
         };
         let written = [written, &[VersionedRecord::new(0, level)]].concat();
-        bench.see(
+        harness.see(
             1,
             Observed::Appended(&data(0, 1, &[metadata_version(30), before])),
         )?;
-        bench.see(
-            1,
-            Observed::Requested {
-                number,
-                request,
-                server,
-            },
-        )?;
-        bench.see(1, Observed::Appended(&data(2, 1, &written)))?;
-        bench.see(1, Observed::HighWatermark(2 + written.len() as i64))
+        harness.send(1, request)?;
+        harness.see(1, Observed::Appended(&data(2, 1, &written)))?;
+        harness.see(1, Observed::HighWatermark(2 + written.len() as i64))
     };
-    let (own, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
+    let (of_broker, removal) = (|| min_isr("7", Some("3")), || min_isr("7", None));
     let cluster = |value| min_isr("", Some(value));
-    assert_eq!(upgraded(own(), &[cluster("1"), removal()]), Ok(()));
+    assert_eq!(upgraded(of_broker(), &[cluster("1"), removal()]), Ok(()));
     assert_eq!(upgraded(cluster("2"), &[]), Ok(()));
     for (before, written) in [
-        (own(), vec![cluster("1")]),
-        (own(), vec![removal()]),
-        (own(), vec![cluster("2"), removal()]),
+        (of_broker(), vec![cluster("1")]),
+        (of_broker(), vec![removal()]),
+        (of_broker(), vec![cluster("2"), removal()]),
         (cluster("2"), vec![cluster("1")]),
     ] {
         assert_eq!(upgraded(before, &written), Err(Symptom::ElrConfig));
@@ -85,29 +87,22 @@ fn an_upgrade_that_enables_elr_writes_exactly_its_configs() {
 }
 
 /// A quorum of two at level 30 gets the request. The batch is committed before the response.
-fn checked(
+fn check_response(
     request: &Request,
     meanwhile: Option<Batch>,
     response: &Response,
 ) -> Result<(), Symptom> {
-    let mut bench = Bench(Invariants::strict());
-    bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-    bench.see(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
-    bench.see(1, Observed::HighWatermark(2))?;
-    let (number, server) = (1, &Server::new(NodeId(1), Release::V4_4_0));
-    bench.see(
-        1,
-        Observed::Requested {
-            number,
-            request,
-            server,
-        },
-    )?;
+    let mut harness = Harness(Invariants::strict());
+    harness.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+    harness.see(1, Observed::Appended(&data(1, 1, &[metadata_version(30)])))?;
+    harness.see(1, Observed::HighWatermark(2))?;
+    let number = 1;
+    harness.send(number, request)?;
     if let Some(batch) = meanwhile {
-        bench.see(1, Observed::Appended(&batch))?;
-        bench.see(1, Observed::HighWatermark(3))?;
+        harness.see(1, Observed::Appended(&batch))?;
+        harness.see(1, Observed::HighWatermark(3))?;
     }
-    bench.see(1, Observed::Responded { number, response })
+    harness.see(1, Observed::Responded { number, response })
 }
 
 #[test]
@@ -119,15 +114,18 @@ fn the_code_and_the_result_must_both_be_right() {
     };
     let written = |level| Some(data(2, 1, &[metadata_version(level)]));
     let [granted, refused] = [Errors::NONE, Errors::INVALID_UPDATE_VERSION].map(Response::Code);
-    assert_eq!(checked(&upgrade(31), written(31), &granted), Ok(()));
-    assert_eq!(checked(&upgrade(29), None, &refused), Ok(()));
+    assert_eq!(check_response(&upgrade(31), written(31), &granted), Ok(()));
+    assert_eq!(check_response(&upgrade(29), None, &refused), Ok(()));
     for (level, meanwhile, response, expected) in [
         (31, None, &refused, Symptom::WrongResponse),
         (99, written(99), &granted, Symptom::WrongResponse),
         (31, None, &granted, Symptom::WrongResult),
         (31, written(32), &granted, Symptom::UnrequestedChange),
     ] {
-        assert_eq!(checked(&upgrade(level), meanwhile, response), Err(expected));
+        assert_eq!(
+            check_response(&upgrade(level), meanwhile, response),
+            Err(expected)
+        );
     }
 }
 
@@ -135,7 +133,7 @@ fn the_code_and_the_result_must_both_be_right() {
 fn a_description_has_the_leader_the_high_watermark_and_the_voters() {
     let holds = |leader, high_watermark, voters: &[i32]| {
         let voters = voters.iter().copied().map(NodeId).collect();
-        checked(
+        check_response(
             &Request::DescribeQuorum,
             None,
             &Response::Quorum {

@@ -46,9 +46,9 @@ impl Checker for ResponsesMatchLog {
 mod tests {
     use records::{NodeId, ReplicaKey, Uuid};
 
-    use super::super::testing::{Bench, voters};
     use super::ResponsesMatchLog;
     use crate::observation::{AdminChange, Answer, Observed};
+    use crate::testing::{Harness, voters};
 
     fn key(id: i32) -> ReplicaKey {
         ReplicaKey::new(NodeId(id), Uuid::ZERO)
@@ -56,18 +56,18 @@ mod tests {
 
     /// An administrator requests voter 3 and gets `answer`. The voter set is committed before or after the response.
     fn adds(answer: Answer, committed_before: bool) -> Result<(), String> {
-        let mut bench = Bench::<ResponsesMatchLog>::new();
-        bench.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
-        bench.see(1, Observed::HighWatermark(1))?;
+        let mut harness = Harness::<ResponsesMatchLog>::new();
+        harness.see(1, Observed::Appended(&voters(0, 1, &[1, 2])))?;
+        harness.see(1, Observed::HighWatermark(1))?;
         let wish = &AdminChange::AddVoter(key(3));
-        bench.see(1, Observed::Asked { number: 7, wish })?;
-        bench.see(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
+        harness.see(1, Observed::Asked { number: 7, wish })?;
+        harness.see(1, Observed::Appended(&voters(1, 1, &[1, 2, 3])))?;
         if committed_before {
-            bench.see(1, Observed::HighWatermark(2))?;
+            harness.see(1, Observed::HighWatermark(2))?;
         }
         let number = 7;
-        bench.see(1, Observed::Answered { number, answer })?;
-        bench.see(1, Observed::HighWatermark(2))
+        harness.see(1, Observed::Answered { number, answer })?;
+        harness.see(1, Observed::HighWatermark(2))
     }
 
     #[test]
@@ -82,15 +82,15 @@ mod tests {
 
     #[test]
     fn an_earlier_change_is_not_attributed_to_a_refused_request() {
-        let mut bench = Bench::<ResponsesMatchLog>::new();
+        let mut harness = Harness::<ResponsesMatchLog>::new();
         for batch in [voters(0, 1, &[1, 2]), voters(1, 1, &[1])] {
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
+            harness.append(1, &batch);
         }
-        assert_eq!(bench.see(1, Observed::HighWatermark(2)), Ok(()));
+        harness.accept(1, Observed::HighWatermark(2));
         let wish = &AdminChange::RemoveVoter(key(2));
         let number = 1;
-        assert_eq!(bench.see(1, Observed::Asked { number, wish }), Ok(()));
+        harness.accept(1, Observed::Asked { number, wish });
         let answer = Answer::Refused;
-        assert_eq!(bench.see(1, Observed::Answered { number, answer }), Ok(()));
+        harness.accept(1, Observed::Answered { number, answer });
     }
 }

@@ -150,8 +150,8 @@ impl SharedBatches {
         rest.fold(self.summary.sums[chunk], u64::wrapping_add)
     }
 
-    /// The offset after the batches that both have, from the one that contains `offset` up to the first difference; `None` if they
-    /// do not have the same batch there.
+    /// The end offset of the run of equal batches that starts at `offset` in both ranges; `None` if they differ or have
+    /// no batch there.
     pub fn common_end(&self, other: &Self, offset: i64) -> Option<i64> {
         let own = self.slice(self.find(offset)?..self.count())?;
         let other = other.slice(other.find(offset)?..other.count())?;
@@ -171,18 +171,18 @@ impl SharedBatches {
 
     /// The batches that have something other than no-op records.
     pub fn without_no_ops(&self) -> impl DoubleEndedIterator<Item = &Batch> {
-        self.listed(&self.summary.without_no_ops, 0)
+        self.batches_in(&self.summary.without_no_ops, 0)
     }
 
     /// The first batch of [`Self::without_no_ops`] that ends at `offset` or later.
     pub fn next_without_no_ops(&self, offset: i64) -> Option<&Batch> {
-        self.listed(&self.summary.without_no_ops, self.index_at(offset))
+        self.batches_in(&self.summary.without_no_ops, self.index_at(offset))
             .next()
     }
 
     /// The control batches, and the batches that set metadata.version.
     pub fn quorum_changes(&self) -> impl Iterator<Item = &Batch> {
-        self.listed(&self.summary.quorum_changes, 0)
+        self.batches_in(&self.summary.quorum_changes, 0)
     }
 
     /// The batches that the built-in invariants must see when the range is committed: the first, the last, and all that are not
@@ -202,7 +202,7 @@ impl SharedBatches {
                 .get_or_init(|| decode(self.file.batch(significant[at])))
                 .clone()
         };
-        let mut batches: Vec<_> = self.within(significant, 0).map(cached).collect();
+        let mut batches: Vec<_> = self.positions_in(significant, 0).map(cached).collect();
         if batches
             .first()
             .is_none_or(|first| first.base_offset() != self.first().base_offset())
@@ -218,18 +218,18 @@ impl SharedBatches {
         batches
     }
 
-    fn listed<'a>(
+    fn batches_in<'a>(
         &'a self,
         list: &'a [usize],
         from: usize,
     ) -> impl DoubleEndedIterator<Item = &'a Batch> {
-        list[self.within(list, from)]
+        list[self.positions_in(list, from)]
             .iter()
             .map(|index| self.file.batch(*index))
     }
 
-    /// The part of a list of the summary that concerns this range, from the batch `from` on.
-    fn within(&self, list: &[usize], from: usize) -> Range<usize> {
+    /// The positions in `list`, an index list of the summary, that lie in this range at or after its batch `from`.
+    fn positions_in(&self, list: &[usize], from: usize) -> Range<usize> {
         let Range { start, end } = self.in_file();
         list.partition_point(|index| *index < start + from)
             ..list.partition_point(|index| *index < end)

@@ -6,8 +6,8 @@ use raft::message::Errors;
 use crate::breach::Breach;
 use crate::violation::Violation;
 
-/// The words that classify a difference. The released breaches hold it only as text, which run hashes have frozen.
-const DIFFERENCES: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
+/// The words that classify a difference, which [`Breach`] stores only as text.
+const DIFFERENCE_KEYWORDS: &str = "feature features fencing broker controller controllers topic partition acl quota credential token producer \
                            missing another not exist";
 
 /// The invariant, the symptom, and what else stays the same in all runs that fail in this way, such as
@@ -33,24 +33,16 @@ fn details(breach: &Breach) -> Vec<String> {
         [request, found].into_iter().chain(expected).collect()
     };
     match breach {
-        // The compiler numbers the lambdas of a class.
-        Breach::ProcessExits {
-            reason: ExitReason::Thrown(place),
-            ..
-        } => vec![place.replace(char::is_numeric, "")],
-        Breach::ProcessExits {
-            reason: ExitReason::Assertion(assertion),
-            ..
-        } => vec![assertion.name().to_owned()],
-        Breach::ProcessExits { reason, .. } => vec![reason.name().to_owned()],
-        Breach::UnexpectedError { error, .. } => vec![
-            error
-                .split(' ')
-                .take(3)
-                .collect::<Vec<_>>()
-                .join(" ")
-                .replace(char::is_numeric, ""),
-        ],
+        Breach::ProcessExits { reason, .. } => vec![match reason {
+            // Drop digits, because javac's numbering of lambdas varies between builds.
+            ExitReason::Thrown(method) => method.replace(char::is_numeric, ""),
+            ExitReason::Assertion(assertion) => assertion.name().to_owned(),
+            _ => reason.name().to_owned(),
+        }],
+        Breach::UnexpectedError { error, .. } => {
+            let words: Vec<_> = error.split(' ').take(3).collect();
+            vec![words.join(" ").replace(char::is_numeric, "")]
+        }
         Breach::WrongResponse {
             request,
             found,
@@ -133,7 +125,7 @@ fn kind_of(difference: &str) -> String {
         depth += word.matches('{').count();
         let is_kind = depth == 0
             && (word.ends_with("Record")
-                || DIFFERENCES
+                || DIFFERENCE_KEYWORDS
                     .split(' ')
                     .any(|kind| kind.eq_ignore_ascii_case(word)));
         depth = depth.saturating_sub(word.matches('}').count());
@@ -160,25 +152,23 @@ mod tests {
 
     #[test]
     fn a_response_is_identified_by_its_request_and_code_but_not_by_its_arguments() {
-        let of = |request: &str, found, expected| {
+        let details_of = |request: &str, found, expected| {
             details(&Breach::WrongResponse {
                 request: request.to_owned(),
                 found,
                 expected: vec![expected],
             })
         };
-        let (none, invalid, stale) = (
-            Errors::NONE,
-            Errors::INVALID_REQUEST,
-            Errors::STALE_BROKER_EPOCH,
-        );
-        let first = of("delete topic a", invalid, none);
-        assert_eq!(first, of("delete topic b", invalid, stale));
-        assert_ne!(first, of("create topic a", invalid, none));
-        assert_ne!(first, of("delete topic a", stale, none));
+        let none = Errors::NONE;
+        let invalid = Errors::INVALID_REQUEST;
+        let stale = Errors::STALE_BROKER_EPOCH;
+        let first = details_of("delete topic a", invalid, none);
+        assert_eq!(first, details_of("delete topic b", invalid, stale));
+        assert_ne!(first, details_of("create topic a", invalid, none));
+        assert_ne!(first, details_of("delete topic a", stale, none));
         assert_ne!(
-            of("add voter 1", none, invalid),
-            of("add voter 1", none, stale)
+            details_of("add voter 1", none, invalid),
+            details_of("add voter 1", none, stale)
         );
     }
 }

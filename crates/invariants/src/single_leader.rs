@@ -117,8 +117,8 @@ fn check_grant(
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::Bench;
     use super::{Breach, HandledRequest, NodeId, Observed, SingleLeader, check_grant};
+    use crate::testing::Harness;
 
     #[test]
     fn a_second_vote_is_granted_without_being_stored() {
@@ -145,11 +145,11 @@ mod tests {
 
     #[test]
     fn two_leaders_of_an_epoch() {
-        let mut bench = Bench::<SingleLeader>::new();
-        assert_eq!(bench.see(1, Observed::Leads(3)), Ok(()));
-        assert_eq!(bench.see(2, Observed::Leads(4)), Ok(()));
-        assert_eq!(bench.see(1, Observed::Leads(3)), Ok(()));
-        assert!(bench.see(2, Observed::Leads(3)).is_err());
+        let mut harness = Harness::<SingleLeader>::new();
+        harness.accept(1, Observed::Leads(3));
+        harness.accept(2, Observed::Leads(4));
+        harness.accept(1, Observed::Leads(3));
+        harness.reject(2, Observed::Leads(3));
     }
 
     #[test]
@@ -158,12 +158,12 @@ mod tests {
             epoch,
             voted: Some(NodeId(node)),
         };
-        let mut bench = Bench::<SingleLeader>::new();
-        assert_eq!(bench.see(1, vote(3, 2)), Ok(()));
-        assert_eq!(bench.see(1, vote(3, 2)), Ok(()));
-        assert_eq!(bench.see(1, vote(4, 3)), Ok(()));
-        assert_eq!(bench.see(1, Observed::DiskReplaced), Ok(()));
-        assert_eq!(bench.see(1, vote(4, 2)), Ok(()));
-        assert!(bench.see(1, vote(4, 1)).is_err());
+        let mut harness = Harness::<SingleLeader>::new();
+        harness.accept(1, vote(3, 2));
+        harness.accept(1, vote(3, 2));
+        harness.accept(1, vote(4, 3));
+        harness.accept(1, Observed::DiskReplaced);
+        harness.accept(1, vote(4, 2));
+        harness.reject(1, vote(4, 1));
     }
 }

@@ -22,14 +22,11 @@ pub(super) fn metadata_version(level: i16) -> VersionedRecord {
 }
 
 pub(super) fn begin() -> VersionedRecord {
-    let name = Some("Bootstrap records".to_owned());
-    VersionedRecord::new(
-        0,
-        BeginTransactionRecord {
-            name,
-            ..BeginTransactionRecord::default()
-        },
-    )
+    let record = BeginTransactionRecord {
+        name: Some("Bootstrap records".to_owned()),
+        ..BeginTransactionRecord::default()
+    };
+    VersionedRecord::new(0, record)
 }
 
 pub(super) fn end() -> VersionedRecord {
@@ -54,54 +51,71 @@ pub(super) fn data(offset: i64, epoch: i32, records: &[VersionedRecord]) -> Batc
     builder.finish()
 }
 
-/// A control batch with a voter set.
-pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
-    let mut builder = BatchBuilder::control(offset, epoch, 1_700_000_000_000);
+pub(super) fn voters_record(ids: &[i32]) -> VotersRecord {
     let voter = |id: &i32| Voter {
         voter_id: *id,
         ..Voter::default()
     };
-    let record = ControlRecord::KRaftVoters(VotersRecord {
+    VotersRecord {
         voters: ids.iter().map(voter).collect(),
         ..VotersRecord::default()
-    });
+    }
+}
+
+/// A control batch with a voter set.
+pub(super) fn voters(offset: i64, epoch: i32, ids: &[i32]) -> Batch {
+    let mut builder = BatchBuilder::control(offset, epoch, 1_700_000_000_000);
+    let record = ControlRecord::KRaftVoters(voters_record(ids));
     builder.append_control(&record).unwrap();
     builder.finish()
 }
 
-/// An invariant with its logs, and helper functions for nodes.
-pub(super) struct Bench<I> {
+/// Feeds observations to one checker, and maintains the logs that it reads.
+pub(super) struct Harness<I> {
     invariant: I,
     pub(super) compared: Compared,
     pub(super) logs: Logs,
 }
 
-impl<I: Checker + Default> Bench<I> {
+impl<I: Checker + Default> Harness<I> {
     pub(super) fn new() -> Self {
-        Bench {
+        Harness {
             invariant: I::default(),
             compared: Compared::default(),
             logs: Logs::default(),
         }
     }
 
+    /// Appends a batch to a node's log, and asserts that the checker accepts it.
+    #[track_caller]
+    pub(super) fn append(&mut self, node: i32, batch: &Batch) {
+        assert_eq!(self.see(node, Observed::Appended(batch)), Ok(()));
+    }
+
+    #[track_caller]
+    pub(super) fn accept(&mut self, node: i32, what: Observed<'_>) {
+        assert_eq!(self.see(node, what), Ok(()));
+    }
+
+    #[track_caller]
+    pub(super) fn reject(&mut self, node: i32, what: Observed<'_>) {
+        assert!(self.see(node, what).is_err());
+    }
+
     pub(super) fn see(&mut self, node: i32, what: Observed<'_>) -> Result<(), String> {
-        let seen = Observation {
-            node: NodeId(node),
-            what,
-        };
-        let known = self.logs.observe(&seen);
+        let node = NodeId(node);
+        let seen = Observation { node, what };
+        let first_new = self.logs.observe(&seen);
         let mut check = |seen: &Observation<'_>| {
             let result = self.invariant.check(&self.logs, seen, &mut self.compared);
             result.map_err(|breach| breach.to_string())
         };
         check(&seen)?;
-        self.logs.committed()[known..].iter().try_for_each(|batch| {
-            let seen = Observation {
-                node: NodeId(node),
-                what: Observed::Committed(batch),
-            };
-            check(&seen)
-        })
+        self.logs.committed()[first_new..]
+            .iter()
+            .try_for_each(|batch| {
+                let what = Observed::Committed(batch);
+                check(&Observation { node, what })
+            })
     }
 }

@@ -41,24 +41,26 @@ impl Checker for VersionsAllowed {
         compared: &mut Compared,
     ) -> Result<(), Breach> {
         match seen.what {
-            Observed::Committed(batch) if batch.is_control() => self.control(logs, batch, compared),
+            Observed::Committed(batch) if batch.is_control() => {
+                self.check_control_batch(logs, batch, compared)
+            }
             Observed::Committed(batch) => batch
                 .with_offsets()
-                .try_for_each(|(offset, record)| self.data(offset, record, compared)),
+                .try_for_each(|(offset, record)| self.check_record(offset, record, compared)),
             Observed::Request {
                 api,
                 version,
                 receiver,
             } => {
                 compared.mark();
-                request(api, version, receiver)
+                check_request(api, version, receiver)
             }
             _ => Ok(()),
         }
     }
 }
 
-fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
+fn check_request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
     let supported = receiver.raft.api_versions.versions(api.code());
     if supported.is_some_and(|range| range.contains(&version)) {
         return Ok(());
@@ -72,7 +74,7 @@ fn request(api: ApiKey, version: i16, receiver: &Rules) -> Result<(), Breach> {
 }
 
 impl VersionsAllowed {
-    fn control(
+    fn check_control_batch(
         &mut self,
         logs: &Logs,
         batch: &Batch,
@@ -96,9 +98,9 @@ impl VersionsAllowed {
         Ok(())
     }
 
-    /// Whether a build may write a record version that it has added. That needs a finalized level which its published release does not
-    /// support, because that release could still be running otherwise.
-    fn allows_new(&self, record: &VersionedRecord) -> bool {
+    /// Whether a custom build may write a record version that it has added. That needs a finalized level which its base
+    /// release does not support, because that release could still be running otherwise.
+    fn allows_build_version(&self, record: &VersionedRecord) -> bool {
         let version = MetadataVersion(self.metadata_version);
         newer_builds(record).any(|build| {
             let since = build
@@ -116,7 +118,7 @@ impl VersionsAllowed {
         })
     }
 
-    fn data(
+    fn check_record(
         &mut self,
         offset: i64,
         record: &VersionedRecord,
@@ -125,7 +127,7 @@ impl VersionsAllowed {
         if self.metadata_version > 0 && record.carried().is_none() {
             let version = MetadataVersion(self.metadata_version);
             let kind = record.record.kind();
-            let of_lines = |version| {
+            let max_record_version = |version| {
                 Line::ALL
                     .into_iter()
                     // The unstable levels of 3.7 and 3.8 had other meanings under the same numbers.
@@ -135,10 +137,13 @@ impl VersionsAllowed {
                     .filter_map(move |line| record_version_for(line, kind, version))
                     .max()
             };
-            let ever = of_lines(MetadataVersion(i16::MAX)).is_some();
-            let max = of_lines(version);
-            compared.mark_if(ever);
-            if ever && max.is_none_or(|max| record.version > max) && !self.allows_new(record) {
+            let is_ever_written = max_record_version(MetadataVersion(i16::MAX)).is_some();
+            let max = max_record_version(version);
+            compared.mark_if(is_ever_written);
+            if is_ever_written
+                && max.is_none_or(|max| record.version > max)
+                && !self.allows_build_version(record)
+            {
                 return Err(Breach::RecordVersion {
                     record: kind.name(),
                     version: record.version,
@@ -171,16 +176,16 @@ impl VersionsAllowed {
 
 #[cfg(test)]
 mod tests {
-    use super::super::testing::{Bench, begin, data, metadata_version, no_op, voters};
     use super::{Observed, VersionsAllowed};
+    use crate::testing::{Harness, begin, data, metadata_version, no_op, voters};
 
     #[test]
     fn a_version_that_is_not_known_yet() {
         for (level, holds) in [(13, true), (12, false)] {
-            let mut bench = Bench::<VersionsAllowed>::new();
+            let mut harness = Harness::<VersionsAllowed>::new();
             let batch = data(0, 1, &[metadata_version(level), no_op(), begin()]);
-            assert_eq!(bench.see(1, Observed::Appended(&batch)), Ok(()));
-            let seen = bench.see(1, Observed::HighWatermark(3));
+            harness.append(1, &batch);
+            let seen = harness.see(1, Observed::HighWatermark(3));
             assert_eq!(
                 seen.is_ok(),
                 holds,
@@ -191,12 +196,9 @@ mod tests {
 
     #[test]
     fn a_voter_set_without_kraft_version() {
-        let mut bench = Bench::<VersionsAllowed>::new();
-        assert_eq!(
-            bench.see(1, Observed::Appended(&voters(0, 1, &[1]))),
-            Ok(())
-        );
-        assert!(bench.see(1, Observed::HighWatermark(1)).is_err());
+        let mut harness = Harness::<VersionsAllowed>::new();
+        harness.append(1, &voters(0, 1, &[1]));
+        harness.reject(1, Observed::HighWatermark(1));
     }
 
     #[test]
@@ -209,7 +211,7 @@ mod tests {
                 receiver: &release.rules(),
             };
             assert_eq!(
-                Bench::<VersionsAllowed>::new().see(1, request).is_ok(),
+                Harness::<VersionsAllowed>::new().see(1, request).is_ok(),
                 holds
             );
         }

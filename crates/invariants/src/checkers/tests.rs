@@ -1,24 +1,16 @@
-use super::super::testing::{data, no_op};
 use super::{Invariants, NodeId, Observation, Observed, Time};
+use crate::testing::{data, no_op};
 
 fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) -> usize {
-    invariants.observe(
-        Time::ZERO,
-        &Observation {
-            node: NodeId(node),
-            what,
-        },
-    )
+    let node = NodeId(node);
+    invariants.observe(Time::ZERO, &Observation { node, what })
 }
 
 fn leader_of_a_committed_log(invariants: &mut Invariants) {
+    let batch = data(0, 1, &[no_op()]);
     for node in [1, 2] {
         see(invariants, node, Observed::Started);
-        see(
-            invariants,
-            node,
-            Observed::Appended(&data(0, 1, &[no_op()])),
-        );
+        see(invariants, node, Observed::Appended(&batch));
     }
     see(invariants, 1, Observed::HighWatermark(1));
 }

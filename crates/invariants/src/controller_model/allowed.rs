@@ -24,7 +24,7 @@ use crate::admin_model::{Request, Server};
 type Codes = &'static [Errors];
 type Configs = BTreeMap<String, String>;
 
-const GRANTED: Codes = &[Errors::NONE];
+const SUCCESS: Codes = &[Errors::NONE];
 const MAX_TOPIC_NAME: usize = 249;
 pub(super) const MAX_NEW_PARTITIONS: i32 = 10_000;
 
@@ -34,7 +34,7 @@ fn supports(supported: &Supported, feature: &str, level: i16) -> bool {
         .map_or(level == 0, |range| (range.min..=range.max).contains(&level))
 }
 
-fn is_topic_name(name: &str) -> bool {
+fn is_valid_topic_name(name: &str) -> bool {
     let is_legal = |byte: u8| byte.is_ascii_alphanumeric() || b"._-".contains(&byte);
     (1..=MAX_TOPIC_NAME).contains(&name.len())
         && name.bytes().all(is_legal)
@@ -42,8 +42,8 @@ fn is_topic_name(name: &str) -> bool {
 }
 
 /// Whether a topic config is valid; `None` if the model does not know its valid values.
-fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
-    let is_at_least = |min: i64, max: i64| {
+fn is_valid_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
+    let is_in_range = |min: i64, max: i64| {
         value
             .trim()
             .parse()
@@ -51,14 +51,14 @@ fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
     };
     let items = || value.split(',').map(str::trim);
     match key {
-        "min.insync.replicas" => Some(is_at_least(1, i32::MAX.into())),
-        "max.message.bytes" => Some(is_at_least(0, i32::MAX.into())),
-        "retention.ms" => Some(is_at_least(-1, i64::MAX)),
+        "min.insync.replicas" => Some(is_in_range(1, i32::MAX.into())),
+        "max.message.bytes" => Some(is_in_range(0, i32::MAX.into())),
+        "retention.ms" => Some(is_in_range(-1, i64::MAX)),
         "unclean.leader.election.enable" => {
             Some(["true", "false"].contains(&&*value.trim().to_lowercase()))
         }
         "compression.gzip.level" => {
-            Some(is_at_least(1, 9) || is_at_least(-1, -1)).filter(|_| release >= Release::V3_8_1)
+            Some(is_in_range(1, 9) || is_in_range(-1, -1)).filter(|_| release >= Release::V3_8_1)
         }
         "compression.type" => Some(
             ["uncompressed", "zstd", "lz4", "snappy", "gzip", "producer"].contains(&value.trim()),
@@ -94,7 +94,7 @@ fn is_topic_config(release: Release, key: &str, value: &str) -> Option<bool> {
 fn check_topic_configs(configs: &Configs, release: Release) -> Outcome<()> {
     let entries = configs.iter();
     let verdicts: Vec<_> = entries
-        .map(|(key, value)| is_topic_config(release, key, value))
+        .map(|(key, value)| is_valid_topic_config(release, key, value))
         .collect();
     require(!verdicts.contains(&Some(false)), ErrorCode::InvalidConfig)?;
     require(!verdicts.contains(&None), Stop::NotModelled)
@@ -125,7 +125,10 @@ impl Metadata {
         )?;
         let collides =
             name.contains(['.', '_']) && self.topics.keys().any(|other| collide(name, other));
-        require(is_topic_name(name) && !collides, ErrorCode::InvalidTopic)?;
+        require(
+            is_valid_topic_name(name) && !collides,
+            ErrorCode::InvalidTopic,
+        )?;
         let entries = request.configs.iter();
         let configs: Option<Configs> = entries
             .map(|(key, value)| Some((key.clone(), value.clone()?)))
@@ -141,7 +144,7 @@ impl Metadata {
         configs: &Configs,
         release: Release,
     ) -> Outcome<()> {
-        require(is_topic_name(topic), ErrorCode::InvalidTopic)?;
+        require(is_valid_topic_name(topic), ErrorCode::InvalidTopic)?;
         check_topic_configs(configs, release)?;
         require(
             self.topics.contains_key(topic),
@@ -155,7 +158,7 @@ impl State {
     pub(crate) fn allowed(&self, request: &Request, server: &Server) -> Option<Vec<Errors>> {
         match request {
             Request::Controller(ControllerRequest::CreateConfiguredTopics(request)) => {
-                self.new_topic(only(&request.topics).ok()?, server)
+                self.new_topic_codes(only(&request.topics).ok()?, server)
             }
             Request::Controller(ControllerRequest::AlterConfigs(request)) => {
                 let (topic, key, value) = only_setting(request)?;
@@ -165,7 +168,7 @@ impl State {
                         .metadata
                         .check_configs_of(topic, &configs, server.release)
                     {
-                        Ok(()) => GRANTED.to_vec(),
+                        Ok(()) => SUCCESS.to_vec(),
                         Err(Stop::Refused(Errors::INVALID_TOPIC_EXCEPTION)) => {
                             vec![Errors::INVALID_TOPIC_EXCEPTION, Errors::INVALID_REQUEST]
                         }
@@ -178,15 +181,14 @@ impl State {
                 )
             }
             Request::Controller(_) => None,
-            _ => Some(self.allowed_otherwise(request, server).to_vec()),
+            _ => Some(self.other_request_codes(request, server).to_vec()),
         }
     }
 
     /// Whether this state can be the result of the request's success.
     pub(crate) fn fulfils(&self, request: &Request) -> bool {
-        let (all, is_voter) = (&self.metadata, |key| {
-            self.voters.iter().any(|voters| voters.contains(key))
-        });
+        let metadata = &self.metadata;
+        let is_voter = |key| self.voters.iter().any(|voters| voters.contains(key));
         match request {
             Request::AddVoter(key) => is_voter(key),
             Request::RemoveVoter(key) => !is_voter(key),
@@ -203,7 +205,7 @@ impl State {
                 if request.execution == Execution::Apply =>
             {
                 request.topics.iter().all(|ConfiguredTopic { topic, .. }| {
-                    let count = all.partitions_of(&topic.name).count();
+                    let count = metadata.partitions_of(&topic.name).count();
                     count > 0
                         && usize::try_from(topic.partitions)
                             .ok()
@@ -216,14 +218,14 @@ impl State {
                 only_setting(request)
                     .is_none_or(|(topic, key, value)| self.config(TOPIC, topic, key) == Some(value))
             }
-            Request::DeleteTopic(name) => !all.topics.contains_key(name),
-            Request::RegisterBroker { id, .. } => all.brokers.contains_key(&id.0),
+            Request::DeleteTopic(name) => !metadata.topics.contains_key(name),
+            Request::RegisterBroker { id, .. } => metadata.brokers.contains_key(&id.0),
             _ => true,
         }
     }
 
-    fn allowed_otherwise(&self, request: &Request, server: &Server) -> Codes {
-        let (all, voters) = (&self.metadata, || self.voters.iter().flatten());
+    fn other_request_codes(&self, request: &Request, server: &Server) -> Codes {
+        let (metadata, voters) = (&self.metadata, || self.voters.iter().flatten());
         let table = server.release.features();
         match request {
             // A release that has these requests validates them first.
@@ -239,7 +241,7 @@ impl State {
             Request::AddVoter(key) if voters().any(|voter| voter.id == key.id) => {
                 &[Errors::DUPLICATE_VOTER]
             }
-            // It can be upgraded before the leader asks for its versions.
+            // The new voter can be upgraded before the leader asks for its versions.
             Request::AddVoter(_) if server.new_voter_is_too_old => {
                 &[Errors::INVALID_REQUEST, Errors::NONE]
             }
@@ -250,9 +252,9 @@ impl State {
             }
             Request::UpdateFeatures {
                 levels, is_upgrade, ..
-            } => self.feature_update(levels, *is_upgrade, server),
-            Request::UnregisterController(id) => self.unregistration(*id, server),
-            Request::DeleteTopic(name) if !all.topics.contains_key(name) => {
+            } => self.feature_update_codes(levels, *is_upgrade, server),
+            Request::UnregisterController(id) => self.unregistration_codes(*id, server),
+            Request::DeleteTopic(name) if !metadata.topics.contains_key(name) => {
                 &[Errors::UNKNOWN_TOPIC_OR_PARTITION, Errors::UNKNOWN_TOPIC_ID]
             }
             Request::RegisterBroker { id, features }
@@ -262,7 +264,7 @@ impl State {
                     .all(|(name, level)| supports(features, name, *level)) =>
             {
                 // The session of an earlier process is checked first.
-                if all.brokers.contains_key(&id.0) {
+                if metadata.brokers.contains_key(&id.0) {
                     &[
                         Errors::UNSUPPORTED_VERSION,
                         Errors::DUPLICATE_BROKER_REGISTRATION,
@@ -271,29 +273,32 @@ impl State {
                     &[Errors::UNSUPPORTED_VERSION]
                 }
             }
-            Request::RegisterBroker { id, .. } if all.brokers.contains_key(&id.0) => {
+            Request::RegisterBroker { id, .. } if metadata.brokers.contains_key(&id.0) => {
                 &[Errors::NONE, Errors::DUPLICATE_BROKER_REGISTRATION]
             }
             Request::Heartbeat { id, epoch }
-                if all
+                if metadata
                     .brokers
                     .get(&id.0)
                     .is_none_or(|broker| broker.epoch != *epoch) =>
             {
                 &[Errors::STALE_BROKER_EPOCH]
             }
-            _ => GRANTED,
+            _ => SUCCESS,
         }
     }
 
-    fn unregistration(&self, id: records::NodeId, server: &Server) -> Codes {
+    fn unregistration_codes(&self, id: records::NodeId, server: &Server) -> Codes {
         let table = server.release.features();
-        let is_in = |version| table.supports(version, Capability::ControllerUnregistration);
+        let has_unregistration =
+            |version| table.supports(version, Capability::ControllerUnregistration);
         match (
-            is_in(MetadataVersion(self.level(METADATA_VERSION))),
+            has_unregistration(MetadataVersion(self.level(METADATA_VERSION))),
             self.controllers.contains_key(&id),
         ) {
-            _ if id == server.id && is_in(table.latest_testing) => &[Errors::INVALID_REQUEST],
+            _ if id == server.id && has_unregistration(table.latest_testing) => {
+                &[Errors::INVALID_REQUEST]
+            }
             // An older server lacks the request, and its model checks the id first.
             _ if id == server.id => &[Errors::INVALID_REQUEST, Errors::UNSUPPORTED_VERSION],
             (false, true) => &[Errors::UNSUPPORTED_VERSION],
@@ -302,11 +307,11 @@ impl State {
                 Errors::CONTROLLER_ID_NOT_REGISTERED,
             ],
             (true, false) => &[Errors::CONTROLLER_ID_NOT_REGISTERED],
-            (true, true) => GRANTED,
+            (true, true) => SUCCESS,
         }
     }
 
-    fn new_topic(&self, request: &ConfiguredTopic, server: &Server) -> Option<Vec<Errors>> {
+    fn new_topic_codes(&self, request: &ConfiguredTopic, server: &Server) -> Option<Vec<Errors>> {
         let (topic, brokers) = (&request.topic, &self.metadata.brokers);
         let factor = usize::try_from(topic.replication_factor).unwrap_or(server.replication_factor);
         let has_replicas =
@@ -325,7 +330,7 @@ impl State {
             {
                 &[Errors::INVALID_CONFIG, Errors::POLICY_VIOLATION]
             }
-            // The topic needs a record too.
+            // The `TopicRecord` also counts toward the limit on records.
             _ if topic.partitions >= MAX_NEW_PARTITIONS => &[
                 Errors::POLICY_VIOLATION,
                 Errors::INVALID_REPLICATION_FACTOR,
@@ -350,7 +355,7 @@ impl State {
             {
                 &[Errors::NONE, Errors::INVALID_REPLICATION_FACTOR]
             }
-            _ => GRANTED,
+            _ => SUCCESS,
         };
         Some(codes.to_vec())
     }
@@ -365,42 +370,37 @@ impl State {
         brokers.collect()
     }
 
-    fn feature_update(
+    fn feature_update_codes(
         &self,
         levels: &BTreeMap<String, i16>,
         is_upgrade: bool,
         server: &Server,
     ) -> Codes {
         let rules = server.release.rules();
-        let (table, version) = (
-            rules.features,
-            MetadataVersion(self.level(METADATA_VERSION)),
-        );
-        let own = table.supported_features(server.unstable_feature_versions);
-        let own: Supported = own
+        let table = rules.features;
+        let version = MetadataVersion(self.level(METADATA_VERSION));
+        let local = table.supported_features(server.unstable_feature_versions);
+        let local: Supported = local
             .into_iter()
             .map(|(name, range): (&str, VersionRange)| (name.to_owned(), range))
             .collect();
-        let are_registered = table.supports(version, Capability::ControllerRegistration);
+        let has_registrations = table.supports(version, Capability::ControllerRegistration);
         let others = self
             .controllers
             .iter()
-            .filter(|(id, _)| are_registered && **id != server.id)
+            .filter(|(id, _)| has_registrations && **id != server.id)
             .map(|(_, supported)| supported);
         let brokers = self.supported_by_brokers();
-        let nodes: Vec<&Supported> = others.chain(&brokers).chain([&own]).collect();
-        let is_silent =
-            |id| are_registered && id != &server.id && !self.controllers.contains_key(id);
+        let nodes: Vec<&Supported> = others.chain(&brokers).chain([&local]).collect();
+        let is_unregistered =
+            |id| has_registrations && id != &server.id && !self.controllers.contains_key(id);
         let proposed = |name: &str| levels.get(name).copied().unwrap_or(self.level(name));
-        let is_allowed = |(name, level): (&String, &i16)| {
-            let (level, current) = (
-                *level,
-                if name == KRAFT_VERSION {
-                    self.kraft_version
-                } else {
-                    self.level(name)
-                },
-            );
+        let is_allowed = |(name, &level): (&String, &i16)| {
+            let current = if name == KRAFT_VERSION {
+                self.kraft_version
+            } else {
+                self.level(name)
+            };
             let is_consistent = match name.as_str() {
                 METADATA_VERSION => {
                     let mut skipped = table
@@ -427,18 +427,18 @@ impl State {
                 && nodes.iter().all(|node| supports(node, name, level))
         };
         // Only raft knows whether all voters support the level. Up to 4.0, the update writes a record that has no effect.
-        let is_open = levels.get(KRAFT_VERSION).is_some_and(|level| {
-            supports(&own, KRAFT_VERSION, *level)
+        let is_undetermined = levels.get(KRAFT_VERSION).is_some_and(|level| {
+            supports(&local, KRAFT_VERSION, *level)
                 && (*level > self.kraft_version
                     || rules.controller.kraft_version_update
                         != releases::controller::KRaftVersionUpdate::ByRaft)
         });
-        if server.static_voters.iter().any(is_silent) {
+        if server.static_voters.iter().any(is_unregistered) {
             &[Errors::INVALID_UPDATE_VERSION]
-        } else if is_open {
+        } else if is_undetermined {
             &[Errors::NONE, Errors::INVALID_UPDATE_VERSION]
         } else if levels.iter().all(is_allowed) {
-            GRANTED
+            SUCCESS
         } else {
             &[Errors::INVALID_UPDATE_VERSION]
         }

@@ -17,7 +17,7 @@ use super::step::{Session, Step};
 
 const PRODUCER_IDS_PER_BLOCK: i32 = 1000;
 
-pub(super) fn at_activation(metadata: &Metadata, before: Time) -> BTreeMap<i32, Session> {
+pub(super) fn sessions_at_activation(metadata: &Metadata, before: Time) -> BTreeMap<i32, Session> {
     let session = |broker: &Broker| Session {
         last_contact: (!broker.is_fenced).then_some(Time::ZERO..before),
         ..Session::default()
@@ -47,45 +47,37 @@ impl<'a> Step<'a> {
     }
 
     /// Removes a broker from the ISR, or makes it leader again, in each affected partition.
-    fn move_broker(
+    fn update_partitions(
         &mut self,
         change: Change,
-        is_concerned: impl Fn(&Partition) -> bool,
+        is_affected: impl Fn(&Partition) -> bool,
     ) -> Outcome<()> {
         for (at, old) in self
             .before
             .partitions
             .iter()
-            .filter(|(_, partition)| is_concerned(partition))
+            .filter(|(_, partition)| is_affected(partition))
         {
             let mut new = old.clone();
-            new.isr.retain(|id| Some(*id) != change.leaves);
+            new.isr.retain(|id| Some(*id) != change.leaving);
             let change = Change {
-                may_be_unclean: self.change_of(&at.0).may_be_unclean,
+                may_be_unclean: self.default_change(&at.0).may_be_unclean,
                 ..change
             };
-            let new = self.settle(&at.0, old, new, change)?;
+            let new = self.resolve_change(&at.0, old, new, change)?;
             self.after.partitions.insert(at.clone(), new);
         }
         Ok(())
     }
 
+    /// Whether the broker's session is unexpired. If the known time ranges allow both results, the actual response
+    /// decides.
     fn has_session(&self, id: i32) -> bool {
-        let timeout = Time::from_millis(
-            self.exchange
-                .config
-                .quorum
-                .broker_session_timeout_ms
-                .max(0)
-                .unsigned_abs()
-                .into(),
-        );
-        let (now, last_contact) = (
-            self.exchange.times(),
-            self.sessions
-                .get(&id)
-                .and_then(|session| session.last_contact.clone()),
-        );
+        let timeout_ms = self.exchange.config.quorum.broker_session_timeout_ms;
+        let timeout = Time::from_millis(timeout_ms.max(0).unsigned_abs().into());
+        let now = self.exchange.times();
+        let session = self.sessions.get(&id);
+        let last_contact = session.and_then(|session| session.last_contact.clone());
         last_contact.is_some_and(|last_contact| {
             let is_refused = *self.found == Err(ErrorCode::DuplicateBrokerRegistration.into());
             now.end <= last_contact.start + timeout
@@ -96,12 +88,12 @@ impl<'a> Step<'a> {
     pub(super) fn register(&mut self, request: &BrokerRegistration) -> Outcome {
         let id = request.broker_id.0;
         let known = self.before.brokers.get(&id);
-        let same = known.filter(|broker| broker.incarnation == request.incarnation_id);
+        let same_incarnation = known.filter(|broker| broker.incarnation == request.incarnation_id);
         require(
-            same.is_some() || known.is_none() || !self.has_session(id),
+            same_incarnation.is_some() || known.is_none() || !self.has_session(id),
             ErrorCode::DuplicateBrokerRegistration,
         )?;
-        let has_directories = self.can(Capability::DirectoryAssignment);
+        let has_directories = self.supports(Capability::DirectoryAssignment);
         let invalid = node::error_code(&RequestError::InvalidRegistration {
             reason: String::new(),
         });
@@ -114,29 +106,21 @@ impl<'a> Step<'a> {
             *self.found != Err(ErrorCode::UnsupportedVersion.into()),
             Stop::NotModelled,
         )?;
-        let epoch = if let Some(same) = same {
-            let last_contact = self
-                .sessions
-                .remove(&id)
-                .and_then(|session| session.last_contact);
-            self.sessions.insert(
-                id,
-                Session {
-                    last_contact,
-                    ..Session::default()
-                },
-            );
-            same.epoch
+        let epoch = if let Some(same_incarnation) = same_incarnation {
+            let session = self.sessions.entry(id).or_default();
+            session.offset = None;
+            session.shutdown = None;
+            same_incarnation.epoch
         } else {
-            let is_lossy = self.has_elr()
+            let may_have_lost_data = self.has_elr()
                 && (known.is_none() || known.map(|broker| broker.epoch) != request.previous_epoch);
             let change = Change {
-                leaves: Some(id),
-                is_lossy,
+                leaving: Some(id),
+                may_have_lost_data,
                 ..Change::default()
             };
-            self.move_broker(change, |partition| {
-                partition.isr.contains(&id) || (is_lossy && partition.elr.contains(&id))
+            self.update_partitions(change, |partition| {
+                partition.isr.contains(&id) || (may_have_lost_data && partition.elr.contains(&id))
             })?;
             self.sessions.insert(id, Session::default());
             let chosen = self.actual.brokers.get(&id).map(|broker| broker.epoch);
@@ -147,8 +131,9 @@ impl<'a> Step<'a> {
         let broker = Broker {
             epoch,
             incarnation: request.incarnation_id,
-            is_fenced: same.is_none_or(|broker| broker.is_fenced),
-            in_controlled_shutdown: same.is_some_and(|broker| broker.in_controlled_shutdown),
+            is_fenced: same_incarnation.is_none_or(|broker| broker.is_fenced),
+            in_controlled_shutdown: same_incarnation
+                .is_some_and(|broker| broker.in_controlled_shutdown),
             directories: request
                 .log_dirs
                 .iter()
@@ -177,18 +162,14 @@ impl<'a> Step<'a> {
             ErrorCode::BrokerIdNotRegistered,
         )?;
         self.sessions.remove(&id);
-        self.move_broker(
-            Change {
-                leaves: Some(id),
-                ..Change::default()
-            },
-            |partition| partition.isr.contains(&id) || partition.elr.contains(&id),
-        )?;
+        self.update_partitions(Change::without(id), |partition| {
+            partition.isr.contains(&id) || partition.elr.contains(&id)
+        })?;
         Ok(Response::Done)
     }
 
     /// Whether every other active broker has read the records that move all leaderships away from this broker.
-    fn may_stop(&self, written: &Range<i64>) -> bool {
+    fn may_stop(&self, shutdown_offsets: &Range<i64>) -> bool {
         let is_active = |(id, session): &(&i32, &Session)| {
             session.shutdown.is_none()
                 && self
@@ -206,33 +187,27 @@ impl<'a> Step<'a> {
             .unwrap_or(i64::MAX);
         let is_granted =
             matches!(self.found, Ok(Response::Heartbeat(reply)) if reply.should_shut_down);
-        lowest >= written.end - 1 || (lowest >= written.start && is_granted)
+        lowest >= shutdown_offsets.end - 1 || (lowest >= shutdown_offsets.start && is_granted)
     }
 
     /// The states before and after a heartbeat.
-    fn states(&self, beat: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
-        let id = beat.broker_id.0;
+    fn transition(&self, request: &BrokerHeartbeat, broker: &Broker) -> (State, State) {
+        let id = request.broker_id.0;
         let leads = self
             .before
             .partitions
             .values()
             .any(|partition| partition.leader == id && partition.isr.contains(&id));
-        if let Some(written) = self
+        if let Some(shutdown_offsets) = self
             .sessions
             .get(&id)
             .and_then(|session| session.shutdown.as_ref())
         {
-            let stops = !leads && self.may_stop(written);
-            return (
-                State::ControlledShutdown,
-                if stops {
-                    State::Stopped
-                } else {
-                    State::ControlledShutdown
-                },
-            );
+            let stops = !leads && self.may_stop(shutdown_offsets);
+            let current = State::ControlledShutdown;
+            return (current, if stops { State::Stopped } else { current });
         }
-        let next = match beat.wish {
+        let next = match request.wish {
             RequestedBrokerState::ShutDown if leads && !broker.is_fenced => {
                 State::ControlledShutdown
             }
@@ -240,53 +215,47 @@ impl<'a> Step<'a> {
                 State::Stopped
             }
             RequestedBrokerState::Serve
-                if !broker.is_fenced || beat.metadata_offset >= broker.epoch =>
+                if !broker.is_fenced || request.metadata_offset >= broker.epoch =>
             {
                 State::Unfenced
             }
             RequestedBrokerState::Serve | RequestedBrokerState::Fence => State::Fenced,
         };
-        (
-            if broker.is_fenced {
-                State::Fenced
-            } else {
-                State::Unfenced
-            },
-            next,
-        )
+        if broker.is_fenced {
+            (State::Fenced, next)
+        } else {
+            (State::Unfenced, next)
+        }
     }
 
-    pub(super) fn heartbeat(&mut self, beat: &BrokerHeartbeat) -> Outcome {
-        let id = beat.broker_id.0;
-        let known = self.registration(id, beat.broker_epoch)?;
+    pub(super) fn heartbeat(&mut self, request: &BrokerHeartbeat) -> Outcome {
+        let id = request.broker_id.0;
+        let known = self.registration(id, request.broker_epoch)?;
         let mut broker = known.clone();
-        let (current, next) = self.states(beat, &broker);
-        let leaves = Change {
-            leaves: Some(id),
-            ..Change::default()
-        };
+        let (current, next) = self.transition(request, &broker);
+        let leaving = Change::without(id);
         match next {
             _ if next == current => {}
-            State::Unfenced => self.move_broker(
+            State::Unfenced => self.update_partitions(
                 Change {
-                    returns: Some(id),
+                    returning: Some(id),
                     ..Change::default()
                 },
                 |partition| partition.leader == NO_LEADER,
             )?,
-            _ => self.move_broker(leaves, |partition| partition.isr.contains(&id))?,
+            _ => self.update_partitions(leaving, |partition| partition.isr.contains(&id))?,
         }
         broker.is_fenced = matches!(next, State::Fenced | State::Stopped);
         broker.in_controlled_shutdown |=
-            next == State::ControlledShutdown && self.can(Capability::InControlledShutdown);
-        for lost in &beat.offline_log_dirs {
+            next == State::ControlledShutdown && self.supports(Capability::InControlledShutdown);
+        for lost in &request.offline_log_dirs {
             if broker.directories.contains(lost) {
                 // Two records for one partition would both be computed from its old state.
                 require(
-                    next == current && beat.offline_log_dirs.len() == 1,
+                    next == current && request.offline_log_dirs.len() == 1,
                     Stop::NotModelled,
                 )?;
-                self.move_broker(leaves, |partition| {
+                self.update_partitions(leaving, |partition| {
                     partition.directories.get(&id) == Some(lost)
                 })?;
                 // In a record, an empty list means no change.
@@ -295,10 +264,10 @@ impl<'a> Step<'a> {
                 }
             }
         }
-        if let Some(cordoned) = beat
+        if let Some(cordoned) = request
             .cordoned_log_dirs
             .as_ref()
-            .filter(|_| self.can(Capability::CordonedLogDirs))
+            .filter(|_| self.supports(Capability::CordonedLogDirs))
         {
             broker.cordoned = Some(cordoned.iter().copied().collect());
         }
@@ -306,15 +275,15 @@ impl<'a> Step<'a> {
         session.last_contact = Some(self.exchange.times());
         // Kafka forgets the offset when it replays a change of the registration.
         let is_unchanged = *known == broker
-            && !beat
+            && !request
                 .offline_log_dirs
                 .iter()
                 .any(|lost| known.directories.contains(lost));
-        session.offset = is_unchanged.then_some(beat.metadata_offset);
+        session.offset = is_unchanged.then_some(request.metadata_offset);
         session.shutdown = (next == State::ControlledShutdown)
             .then(|| session.shutdown.take().unwrap_or(self.exchange.offsets()));
         let reply = HeartbeatReply {
-            is_caught_up: beat.metadata_offset >= broker.epoch,
+            is_caught_up: request.metadata_offset >= broker.epoch,
             is_fenced: broker.is_fenced,
             in_controlled_shutdown: next == State::ControlledShutdown,
             should_shut_down: next == State::Stopped,

@@ -19,7 +19,7 @@ const MIN_ISR: &str = "min.insync.replicas";
 type Configs = BTreeMap<String, String>;
 
 /// The value after a change; `None` deletes the key.
-fn changed(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<String>> {
+fn new_value(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<String>> {
     let default = match (change.operation, change.name.as_str()) {
         (ConfigOperation::Set, _) => return Ok(change.value.clone()),
         (ConfigOperation::Delete, _) => return Ok(None),
@@ -50,8 +50,8 @@ fn changed(change: &ConfigChange, current: Option<&str>) -> Outcome<Option<Strin
 }
 
 impl Step<'_> {
-    /// The value of a key that has the same name for topics and for brokers.
-    pub(super) fn effective(&self, topic: &str, key: &str) -> Option<&str> {
+    /// The value of `key` from the topic, the node, the cluster or the static config, in that order of precedence.
+    pub(super) fn effective_config(&self, topic: &str, key: &str) -> Option<&str> {
         let config = self.exchange.config;
         let owners = [
             (TOPIC, topic.to_owned()),
@@ -66,7 +66,7 @@ impl Step<'_> {
             .map(String::as_str)
     }
 
-    fn check_node(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
+    fn check_broker_resource(&self, name: &str, changes: &[ConfigChange]) -> Outcome<()> {
         for change in changes {
             let is_list_operation = matches!(
                 change.operation,
@@ -82,7 +82,8 @@ impl Step<'_> {
                 change.name != MIN_ISR || change.value.as_ref().is_none_or(is_count),
                 Stop::NotModelled,
             )?;
-            // All brokers must agree on it, so that a replica in the ELR has all that was committed.
+            // All brokers must agree on `min.insync.replicas`, so that a replica in the ELR has every committed
+            // record.
             let is_unsafe = change.name == MIN_ISR && (!name.is_empty() || change.value.is_none());
             require(!(is_unsafe && self.has_elr()), ErrorCode::InvalidConfig)?;
         }
@@ -92,11 +93,7 @@ impl Step<'_> {
         let id = NodeId(name.parse().map_err(|_| Stop::NotModelled)?);
         let is_registered = self.rules().replication.configurable_nodes
             == ConfigurableNodes::RegisteredControllersToo
-            && self.exchange.states[0]
-                .image
-                .cluster()
-                .controller(id)
-                .is_some();
+            && self.image().cluster().controller(id).is_some();
         let is_voter = self
             .exchange
             .config
@@ -111,30 +108,32 @@ impl Step<'_> {
 
     pub(super) fn alter_config(&mut self, request: &AlterConfigs) -> Outcome {
         let (ConfigResource { kind, name }, changes) = only(&request.resources)?;
-        let last: BTreeMap<&str, &ConfigChange> = changes
+        let by_key: BTreeMap<&str, &ConfigChange> = changes
             .iter()
             .map(|change| (change.name.as_str(), change))
             .collect();
         let is_topic = *kind == ResourceKind::Topic;
         require(
-            last.len() == changes.len()
+            by_key.len() == changes.len()
                 && (*kind == ResourceKind::Broker || (is_topic && !name.is_empty())),
             Stop::NotModelled,
         )?;
         if !is_topic {
-            self.check_node(name, changes)?;
+            self.check_broker_resource(name, changes)?;
         }
-        let is_own = |(of, owner, _): &(i8, String, String)| *of == *kind as i8 && owner == name;
+        let is_of_resource = |(resource_type, owner, _): &(i8, String, String)| {
+            *resource_type == *kind as i8 && owner == name
+        };
         let old: Configs = self
             .before
             .configs
             .iter()
-            .filter(|(at, _)| is_own(at))
+            .filter(|(at, _)| is_of_resource(at))
             .map(|(at, value)| (at.2.clone(), value.clone()))
             .collect();
         let mut new = old.clone();
         for change in changes {
-            match changed(change, old.get(&change.name).map(String::as_str))? {
+            match new_value(change, old.get(&change.name).map(String::as_str))? {
                 Some(value) => new.insert(change.name.clone(), value),
                 None => new.remove(&change.name),
             };
@@ -147,15 +146,15 @@ impl Step<'_> {
             self.before
                 .check_configs_of(name, &new, self.exchange.config.release)?;
         }
-        let is_written = if is_topic {
+        let writes_min_isr = if is_topic {
             old.get(MIN_ISR) != new.get(MIN_ISR)
         } else {
-            last.contains_key(MIN_ISR)
+            by_key.contains_key(MIN_ISR)
         };
-        if is_written && self.has_elr() {
+        if writes_min_isr && self.has_elr() {
             self.after.clear_elr(is_topic.then_some(name));
         }
-        self.after.configs.retain(|at, _| !is_own(at));
+        self.after.configs.retain(|at, _| !is_of_resource(at));
         self.after.configs.extend(
             new.into_iter()
                 .map(|(key, value)| ((*kind as i8, name.clone(), key), value)),

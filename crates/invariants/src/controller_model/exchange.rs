@@ -38,7 +38,7 @@ pub struct Exchange<'a> {
     pub config: &'a config::ServerConfig,
     pub request: &'a ControllerRequest,
     pub outcome: &'a Result<ControllerResponse, RequestError>,
-    /// When the request was sent, and when the response arrived.
+    /// The controller's state when the request was sent, and when the response arrived.
     pub states: [&'a ControllerState; 2],
 }
 
@@ -62,14 +62,14 @@ impl<'a> Exchange<'a> {
     /// cheap in a large cluster.
     pub(super) fn metadata(&self) -> [Metadata; 2] {
         let images = self.states.map(|state| &state.image);
-        let Some(named) = self.only_topic() else {
+        let Some(requested) = self.only_topic() else {
             return images.map(|image| Metadata::of(image, None));
         };
         let [before, after] = images;
         let mut topics: BTreeSet<&str> = before
             .topics()
             .changed(after.topics())
-            .chain([named])
+            .chain([requested])
             .collect();
         let configured = before.configs().changed(after.configs());
         topics.extend(
@@ -77,9 +77,9 @@ impl<'a> Exchange<'a> {
                 .filter(|(kind, _)| *kind == TOPIC)
                 .map(|(_, name)| &**name),
         );
-        if named.contains(['.', '_']) {
+        if requested.contains(['.', '_']) {
             let all = before.topics().iter().map(TopicImage::name);
-            topics.extend(all.filter(|topic| collide(topic, named)));
+            topics.extend(all.filter(|topic| collide(topic, requested)));
         }
         images.map(|image| Metadata::of(image, Some(&topics)))
     }

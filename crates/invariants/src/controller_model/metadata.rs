@@ -76,7 +76,7 @@ impl Broker {
             cordoned: record
                 .cordoned_log_dirs
                 .as_ref()
-                .map(|all| all.iter().copied().collect()),
+                .map(|dirs| dirs.iter().copied().collect()),
             endpoints: record
                 .end_points
                 .iter()
@@ -100,7 +100,7 @@ impl Broker {
             && self
                 .cordoned
                 .as_ref()
-                .is_some_and(|all| all.is_superset(&self.directories))
+                .is_some_and(|dirs| dirs.is_superset(&self.directories))
     }
 }
 
@@ -184,8 +184,12 @@ pub(super) fn by_replica(replicas: &[i32], directories: &[Uuid]) -> BTreeMap<i32
 
 /// Whether two topics would have the same name in metrics.
 pub(super) fn collide(first: &str, other: &str) -> bool {
-    let plain = |byte| if byte == b'.' { b'_' } else { byte };
-    first.len() == other.len() && first.bytes().map(plain).eq(other.bytes().map(plain))
+    let normalize = |byte| if byte == b'.' { b'_' } else { byte };
+    first.len() == other.len()
+        && first
+            .bytes()
+            .map(normalize)
+            .eq(other.bytes().map(normalize))
 }
 
 /// The first key whose values differ.
@@ -203,18 +207,16 @@ fn differing<'a, K: Ord, V: PartialEq>(
 }
 
 impl Metadata {
-    /// The content of an image, with all its topics or only with these.
+    /// The content of an image, with all its topics or with `only_topics`.
     pub(super) fn of(image: &MetadataImage, only_topics: Option<&BTreeSet<&str>>) -> Self {
-        let mut all = Metadata {
+        let mut metadata = Metadata {
             next_producer_id: image.producer_ids().next_producer_id().unwrap_or(0),
             ..Metadata::default()
         };
-        all.brokers.extend(
-            image
-                .cluster()
-                .brokers()
-                .map(|broker| (broker.broker_id, Broker::of(broker))),
-        );
+        for record in image.cluster().brokers() {
+            let broker = Broker::of(record);
+            metadata.brokers.insert(record.broker_id, broker);
+        }
         let (topics, configs): (Vec<_>, Vec<_>) = match only_topics {
             None => (
                 image.topics().iter().collect(),
@@ -242,34 +244,33 @@ impl Metadata {
             }
         };
         for topic in topics {
-            all.topics.insert(topic.name().to_owned(), topic.id());
-            all.partitions.extend(topic.partitions().map(|partition| {
-                (
-                    (topic.name().to_owned(), partition.partition_id),
-                    Partition::of(partition),
-                )
-            }));
+            metadata.topics.insert(topic.name().to_owned(), topic.id());
+            for partition in topic.partitions() {
+                let key = (topic.name().to_owned(), partition.partition_id);
+                metadata.partitions.insert(key, Partition::of(partition));
+            }
         }
         for (kind, name, key, value) in configs {
-            all.configs
+            metadata
+                .configs
                 .insert((kind, name.to_owned(), key.to_owned()), value.to_owned());
         }
         for binding in image.acls().iter() {
-            *all.acls.entry(acl(binding)).or_default() += 1;
+            *metadata.acls.entry(acl(binding)).or_default() += 1;
         }
         for (entity, key, value) in image.client_quotas().iter() {
-            all.quotas.insert(
+            metadata.quotas.insert(
                 (entity.clone().into_iter().collect(), key.to_owned()),
                 value,
             );
         }
         for credential in image.scram().iter() {
-            all.credentials.insert(
+            metadata.credentials.insert(
                 (credential.name.clone(), credential.mechanism),
                 Credential::of(credential),
             );
         }
-        all
+        metadata
     }
 
     /// Describes the first difference from `found`. Values of configs and credentials are left out, because they may be secrets.

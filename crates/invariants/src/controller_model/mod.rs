@@ -72,17 +72,18 @@ impl Sessions {
         };
         let [before, actual] = exchange.metadata();
         let found = Response::of(exchange.outcome);
-        let sessions = self
-            .0
-            .get_or_insert_with(|| brokers::at_activation(&before, exchange.times().start));
+        let sessions = self.0.get_or_insert_with(|| {
+            brokers::sessions_at_activation(&before, exchange.times().start)
+        });
         // An expired session fences its broker between two requests, which ends a controlled shutdown.
         for (id, session) in &mut *sessions {
-            session.shutdown.take_if(|_| {
-                before
-                    .brokers
-                    .get(id)
-                    .is_some_and(|broker| broker.is_fenced)
-            });
+            if before
+                .brokers
+                .get(id)
+                .is_some_and(|broker| broker.is_fenced)
+            {
+                session.shutdown = None;
+            }
         }
         let mut step = Step {
             exchange,
@@ -92,12 +93,12 @@ impl Sessions {
             after: before.clone(),
             sessions,
         };
-        let (mut expected, request) = (step.take(), command.to_owned());
+        let (mut expected, request) = (step.run(), command.to_owned());
         if let (Ok(Response::Heartbeat(reply)), Ok(Response::Heartbeat(actual))) =
             (&mut expected, &found)
             && exchange.config.release.is_jars()
         {
-            // The RPC has no such field, so only the metadata show the controlled shutdown of a real node's broker.
+            // A real heartbeat response has no such field, so a controlled shutdown shows only in the metadata.
             reply.in_controlled_shutdown = actual.in_controlled_shutdown;
         }
         let difference = match expected {

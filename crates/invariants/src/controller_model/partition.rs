@@ -21,28 +21,37 @@ fn reserved(id: u8) -> Uuid {
 #[derive(Clone, Copy, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 pub(super) struct Change {
-    pub(super) prefers_first: bool,
+    pub(super) is_preferred_election: bool,
     pub(super) may_be_unclean: bool,
     pub(super) ignores_elr: bool,
-    /// `leaves` is treated as out of service and `returns` as in service, regardless of their registrations.
-    pub(super) leaves: Option<i32>,
-    pub(super) returns: Option<i32>,
+    /// `leaving` is treated as out of service and `returning` as in service, regardless of their registrations.
+    pub(super) leaving: Option<i32>,
+    pub(super) returning: Option<i32>,
     /// The broker that leaves may have lost data.
-    pub(super) is_lossy: bool,
+    pub(super) may_have_lost_data: bool,
+}
+
+impl Change {
+    pub(super) fn without(broker: i32) -> Self {
+        Change {
+            leaving: Some(broker),
+            ..Change::default()
+        }
+    }
 }
 
 impl Step<'_> {
     /// The directory of a new replica. A broker with several directories chooses later.
-    pub(super) fn first_directory(&self, broker: i32) -> Uuid {
+    pub(super) fn initial_directory(&self, broker: i32) -> Uuid {
         let directories = self
             .before
             .brokers
             .get(&broker)
             .map(|broker| &broker.directories);
-        match directories.filter(|_| self.can(Capability::DirectoryAssignment)) {
-            Some(all) if all.len() > 1 => reserved(UNASSIGNED),
-            all => all
-                .and_then(|all| all.first().copied())
+        match directories.filter(|_| self.supports(Capability::DirectoryAssignment)) {
+            Some(ids) if ids.len() > 1 => reserved(UNASSIGNED),
+            ids => ids
+                .and_then(|ids| ids.first().copied())
                 .unwrap_or(Uuid::ZERO),
         }
     }
@@ -57,8 +66,8 @@ impl Step<'_> {
     }
 
     /// A change in which the topic's config decides about unclean elections.
-    pub(super) fn change_of(&self, topic: &str) -> Change {
-        let value = self.effective(topic, "unclean.leader.election.enable");
+    pub(super) fn default_change(&self, topic: &str) -> Change {
+        let value = self.effective_config(topic, "unclean.leader.election.enable");
         Change {
             may_be_unclean: value.is_some_and(|value| value.eq_ignore_ascii_case("true")),
             ..Change::default()
@@ -66,7 +75,7 @@ impl Step<'_> {
     }
 
     /// The state that results from requesting the change from `old` to `new`.
-    pub(super) fn settle(
+    pub(super) fn resolve_change(
         &self,
         topic: &str,
         old: &Partition,
@@ -74,16 +83,16 @@ impl Step<'_> {
         change: Change,
     ) -> Outcome<Partition> {
         let has_elr = self.has_elr() && !change.ignores_elr;
-        self.end_reassignment(&mut new);
+        self.maybe_complete_reassignment(&mut new);
         if has_elr {
-            let is_safe = new.isr.len() >= self.min_isr(topic)?;
-            let lost = change.leaves.filter(|_| change.is_lossy);
+            let has_min_isr = new.isr.len() >= self.min_isr(topic)?;
+            let lost = change.leaving.filter(|_| change.may_have_lost_data);
             new.elr.extend(&old.isr);
             new.elr
-                .retain(|id| !is_safe && !new.isr.contains(id) && Some(*id) != lost);
+                .retain(|id| !has_min_isr && !new.isr.contains(id) && Some(*id) != lost);
         }
         let is_unclean;
-        (new.leader, is_unclean) = self.leader(old, &new, change, has_elr);
+        (new.leader, is_unclean) = self.choose_leader(old, &new, change, has_elr);
         if new.leader != old.leader && (new.elr.remove(&new.leader) || is_unclean) {
             new.isr = vec![new.leader];
             if is_unclean {
@@ -100,20 +109,16 @@ impl Step<'_> {
         let lacks = |now: &[i32], before: &[i32]| before.iter().any(|id| !now.contains(id));
         let is_new_epoch = new.leader != old.leader
             || lacks(&new.replicas, &old.replicas)
-            || (lacks(&new.isr, &old.isr) && !self.can(Capability::LeaderEpochKeptOnIsrShrink));
+            || (lacks(&new.isr, &old.isr)
+                && !self.supports(Capability::LeaderEpochKeptOnIsrShrink));
         if is_new_epoch && has_elr && new.leader != NO_LEADER {
             new.last_known_leader.clear();
         } else if is_new_epoch && has_elr && old.last_known_leader.is_empty() {
             new.last_known_leader = vec![old.leader];
         }
-        let directory = |id: &i32| {
-            (
-                *id,
-                new.directories
-                    .get(id)
-                    .copied()
-                    .unwrap_or_else(|| self.first_directory(*id)),
-            )
+        let directory = |&id: &i32| {
+            let assigned = new.directories.get(&id).copied();
+            (id, assigned.unwrap_or_else(|| self.initial_directory(id)))
         };
         new.directories = new.replicas.iter().map(directory).collect();
         new.leader_epoch = old.leader_epoch.wrapping_add(is_new_epoch.into());
@@ -124,7 +129,7 @@ impl Step<'_> {
     /// The effective minimum ISR size, which is capped at the replica count of the topic's first partition.
     fn min_isr(&self, topic: &str) -> Outcome<usize> {
         let configured = self
-            .effective(topic, "min.insync.replicas")
+            .effective_config(topic, "min.insync.replicas")
             .map_or(Ok(1), str::parse);
         let replicas = self
             .before
@@ -134,12 +139,12 @@ impl Step<'_> {
         Ok(replicas.min(configured.map_err(|_| Stop::NotModelled)?))
     }
 
-    fn end_reassignment(&self, new: &mut Partition) {
+    fn maybe_complete_reassignment(&self, new: &mut Partition) {
         if new.adding.is_empty() && new.removing.is_empty() {
             return;
         }
-        let staying = |all: &[i32]| -> Vec<i32> {
-            all.iter()
+        let staying = |ids: &[i32]| -> Vec<i32> {
+            ids.iter()
                 .copied()
                 .filter(|id| !new.removing.contains(id))
                 .collect()
@@ -161,7 +166,7 @@ impl Step<'_> {
     }
 
     /// The leader, and whether it may lack committed data.
-    fn leader(
+    fn choose_leader(
         &self,
         old: &Partition,
         new: &Partition,
@@ -169,27 +174,30 @@ impl Step<'_> {
         has_elr: bool,
     ) -> (i32, bool) {
         let is_alive = |id: &i32| {
-            Some(*id) != change.leaves
-                && (Some(*id) == change.returns || self.before.is_in_service(*id))
+            Some(*id) != change.leaving
+                && (Some(*id) == change.returning || self.before.is_in_service(*id))
                 && old
                     .directories
                     .get(id)
                     .is_some_and(|directory| self.is_online(*id, *directory))
         };
-        let is_complete = |id: &i32| {
+        let is_in_sync = |id: &i32| {
             if new.isr.is_empty() {
                 new.elr.contains(id)
             } else {
                 new.isr.contains(id)
             }
         };
-        let preferred = new.replicas.first().filter(|_| change.prefers_first);
+        let preferred = new
+            .replicas
+            .first()
+            .filter(|_| change.is_preferred_election);
         let mut clean = preferred
             .into_iter()
             .chain([&old.leader])
             .chain(&new.replicas)
             .copied();
-        if let Some(leader) = clean.find(|id| is_complete(id) && is_alive(id)) {
+        if let Some(leader) = clean.find(|id| is_in_sync(id) && is_alive(id)) {
             return (leader, false);
         }
         let last_known = old

@@ -17,10 +17,10 @@ use super::response::{Outcome, Response, Stop, only, require};
 use super::step::Step;
 
 impl<'a> Step<'a> {
-    fn partition(&self, topic: &str, number: i32) -> Outcome<&'a Partition> {
+    fn partition(&self, topic: &str, index: i32) -> Outcome<&'a Partition> {
         self.before
             .partitions
-            .get(&(topic.to_owned(), number))
+            .get(&(topic.to_owned(), index))
             .ok_or(ErrorCode::UnknownTopicOrPartition.into())
     }
 
@@ -31,10 +31,10 @@ impl<'a> Step<'a> {
             .ok_or(ErrorCode::UnknownTopicId.into())
     }
 
-    fn store(&mut self, topic: &str, number: i32, partition: Partition) -> Response {
+    fn store(&mut self, topic: &str, index: i32, partition: Partition) -> Response {
         self.after
             .partitions
-            .insert((topic.to_owned(), number), partition);
+            .insert((topic.to_owned(), index), partition);
         Response::Done
     }
 
@@ -56,10 +56,10 @@ impl<'a> Step<'a> {
     }
 
     pub(super) fn elect_leader(&mut self, request: &ElectLeaders) -> Outcome {
-        let (topic, numbers) = only(&request.partitions)?;
-        let old = self.partition(topic, *only(numbers)?)?;
+        let (topic, indexes) = only(&request.partitions)?;
+        let old = self.partition(topic, *only(indexes)?)?;
         let is_preferred = request.kind == ElectionKind::Preferred;
-        let (is_needed, otherwise) = if is_preferred {
+        let (is_needed, unavailable) = if is_preferred {
             (
                 old.replicas.first() != Some(&old.leader),
                 ErrorCode::PreferredLeaderNotAvailable,
@@ -72,19 +72,19 @@ impl<'a> Step<'a> {
         };
         require(is_needed, ErrorCode::ElectionNotNeeded)?;
         let change = Change {
-            prefers_first: is_preferred,
+            is_preferred_election: is_preferred,
             may_be_unclean: !is_preferred,
             ..Change::default()
         };
-        let new = self.settle(topic, old, old.clone(), change)?;
-        require(new != *old, otherwise)?;
-        Ok(self.store(topic, numbers[0], new))
+        let new = self.resolve_change(topic, old, old.clone(), change)?;
+        require(new != *old, unavailable)?;
+        Ok(self.store(topic, indexes[0], new))
     }
 
     pub(super) fn reassign(&mut self, request: &Reassign) -> Outcome {
         let (topic, targets) = only(&request.topics)?;
-        let (number, target) = only(targets)?;
-        let old = self.partition(topic, *number)?;
+        let (index, target) = only(targets)?;
+        let old = self.partition(topic, *index)?;
         let (mut new, mut change) = (old.clone(), Change::default());
         if let Some(target) = target {
             self.check_replicas(target)?;
@@ -99,18 +99,16 @@ impl<'a> Step<'a> {
                 request.replication_factor == FactorChange::Allowed || factor == target.len(),
                 ErrorCode::InvalidReplicationFactor,
             )?;
-            let outside = |some: &[i32], all: &[i32]| -> BTreeSet<i32> {
-                some.iter()
+            let difference = |left: &[i32], right: &[i32]| -> BTreeSet<i32> {
+                left.iter()
                     .copied()
-                    .filter(|id| !all.contains(id))
+                    .filter(|id| !right.contains(id))
                     .collect()
             };
-            let (adding, removing) = (
-                outside(target, &old.replicas),
-                outside(&old.replicas, target),
-            );
+            let adding = difference(target, &old.replicas);
+            let removing = difference(&old.replicas, target);
             new.replicas = target.iter().chain(&removing).copied().collect();
-            // Kafka keeps each list of an earlier reassignment, unless it has a new one.
+            // Kafka keeps the adding and removing lists of an earlier reassignment where the new list is empty.
             for (list, wanted) in [(&mut new.adding, adding), (&mut new.removing, removing)] {
                 if !wanted.is_empty() {
                     *list = wanted;
@@ -121,7 +119,7 @@ impl<'a> Step<'a> {
                 !old.adding.is_empty() || !old.removing.is_empty(),
                 ErrorCode::NoReassignmentInProgress,
             )?;
-            change = self.change_of(topic);
+            change = self.default_change(topic);
             new.replicas.retain(|id| !old.adding.contains(id));
             new.isr.retain(|id| !old.adding.contains(id));
             if new.isr.is_empty() {
@@ -134,8 +132,8 @@ impl<'a> Step<'a> {
             new.adding.clear();
             new.removing.clear();
         }
-        let new = self.settle(topic, old, new, change)?;
-        Ok(self.store(topic, *number, new))
+        let new = self.resolve_change(topic, old, new, change)?;
+        Ok(self.store(topic, *index, new))
     }
 
     fn check_isr(&self, sender: i32, old: &Partition, wanted: &IsrChange) -> Outcome<()> {
@@ -182,7 +180,7 @@ impl<'a> Step<'a> {
             is_recovering: wanted.recovery_state != 0,
             ..old.clone()
         };
-        let new = self.settle(name, old, new, self.change_of(name))?;
+        let new = self.resolve_change(name, old, new, self.default_change(name))?;
         let state = PartitionState {
             leader: new.leader,
             leader_epoch: new.leader_epoch,
@@ -197,60 +195,40 @@ impl<'a> Step<'a> {
 
     pub(super) fn assign_directory(&mut self, request: &AssignReplicas) -> Outcome {
         require(
-            self.can(Capability::DirectoryAssignment),
+            self.supports(Capability::DirectoryAssignment),
             ErrorCode::UnsupportedVersion,
         )?;
         let id = request.broker;
         self.registration(id, request.broker_epoch)?;
         let (directory, topics) = only(&request.directories)?;
-        let (topic, numbers) = only(topics)?;
-        let (name, number) = (self.name_of(*topic)?, *only(numbers)?);
-        let old = self.partition(name, number)?;
+        let (topic, indexes) = only(topics)?;
+        let (name, index) = (self.name_of(*topic)?, *only(indexes)?);
+        let old = self.partition(name, index)?;
         require(old.replicas.contains(&id), ErrorCode::NotLeaderOrFollower)?;
         let mut wanted = old.clone();
         wanted.directories.insert(id, *directory);
         let ignores_elr = self.rules().replication.eligible_leaders_at_assignment
             == EligibleLeadersAtAssignment::Cleared;
-        let mut new = self.settle(
-            name,
-            old,
-            wanted.clone(),
-            Change {
-                ignores_elr,
-                ..Change::default()
-            },
-        )?;
+        let change = Change {
+            ignores_elr,
+            ..Change::default()
+        };
+        let mut new = self.resolve_change(name, old, wanted.clone(), change)?;
         if !self.is_online(id, *directory) {
             // A second record removes the replica from the ISR. It is also computed from the old state.
             let records = new.epoch.wrapping_sub(old.epoch);
-            require(
-                Partition {
-                    epoch: old.epoch,
-                    ..new
-                } == wanted,
-                Stop::NotModelled,
-            )?;
-            let without = Partition {
-                isr: old
-                    .isr
-                    .iter()
-                    .copied()
-                    .filter(|other| *other != id)
-                    .collect(),
-                ..old.clone()
+            new.epoch = old.epoch;
+            require(new == wanted, Stop::NotModelled)?;
+            let mut shrunk = old.clone();
+            shrunk.isr.retain(|other| *other != id);
+            let change = Change {
+                leaving: Some(id),
+                ..self.default_change(name)
             };
-            new = self.settle(
-                name,
-                old,
-                without,
-                Change {
-                    leaves: Some(id),
-                    ..self.change_of(name)
-                },
-            )?;
+            new = self.resolve_change(name, old, shrunk, change)?;
             require(new.replicas == old.replicas, Stop::NotModelled)?;
             (new.directories, new.epoch) = (wanted.directories, new.epoch.wrapping_add(records));
         }
-        Ok(self.store(name, number, new))
+        Ok(self.store(name, index, new))
     }
 }

@@ -59,7 +59,7 @@ pub(super) fn require(condition: bool, otherwise: impl Into<Stop>) -> Outcome<()
     }
 }
 
-/// The model knows only requests with one item.
+/// Returns the single item. The model does not cover requests with any other number of items.
 pub(super) fn only<T>(items: &[T]) -> Outcome<&T> {
     match items {
         [item] => Ok(item),
@@ -170,10 +170,10 @@ impl Response {
             ControllerResponse::AclsDeleted(filters) => {
                 Response::DeletedAcls(only(filters)?.iter().flatten().map(acl_fields).collect())
             }
-            ControllerResponse::TopicsDeleted(all)
-            | ControllerResponse::PartitionsCreated(all)
-            | ControllerResponse::ScramCredentialsAltered(all) => {
-                only(all).map(|_| Response::Done)?
+            ControllerResponse::TopicsDeleted(results)
+            | ControllerResponse::PartitionsCreated(results)
+            | ControllerResponse::ScramCredentialsAltered(results) => {
+                only(results).map(|_| Response::Done)?
             }
             ControllerResponse::LeadersElected(topics)
             | ControllerResponse::Reassigned { topics, .. } => {

@@ -61,7 +61,10 @@ impl Step<'_> {
         if AdminRules::of(self.exchange.config.release).checks_host {
             require(!acl.host.is_empty(), ErrorCode::InvalidRequest)?;
             if let Some((address, bits)) = acl.host.split_once('/') {
-                require(self.can(Capability::CidrAcl), ErrorCode::UnsupportedVersion)?;
+                require(
+                    self.supports(Capability::CidrAcl),
+                    ErrorCode::UnsupportedVersion,
+                )?;
                 // Java and Rust differ on leading zeros, signs and mapped addresses.
                 let is_plain = |number: &str| number == "0" || !number.starts_with(['0', '+']);
                 require(
@@ -96,7 +99,10 @@ impl Step<'_> {
     }
 
     pub(super) fn alter_credential(&mut self, request: &AlterScramCredentials) -> Outcome {
-        require(self.can(Capability::Scram), ErrorCode::UnsupportedVersion)?;
+        require(
+            self.supports(Capability::Scram),
+            ErrorCode::UnsupportedVersion,
+        )?;
         if request.upsertions.is_empty() {
             let at = only(&request.deletions)?;
             require(!at.0.is_empty(), ErrorCode::UnacceptableCredential)?;

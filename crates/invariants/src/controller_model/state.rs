@@ -29,7 +29,7 @@ pub(crate) struct State {
     /// `None` until the log contains a voter set.
     pub(crate) voters: Option<BTreeSet<ReplicaKey>>,
     pub(super) controllers: BTreeMap<NodeId, Supported>,
-    names: BTreeMap<Uuid, String>,
+    topic_names: BTreeMap<Uuid, String>,
     acls: BTreeMap<Uuid, Acl>,
 }
 
@@ -54,8 +54,9 @@ impl State {
     /// The configs of one kind of resource, by their owner and key.
     pub(crate) fn configs_of(&self, kind: i8) -> BTreeMap<(String, String), String> {
         let all = self.metadata.configs.iter();
-        let own = all.filter(|((of, ..), _)| *of == kind);
-        own.map(|((_, owner, key), value)| ((owner.clone(), key.clone()), value.clone()))
+        let matching = all.filter(|((resource_type, ..), _)| *resource_type == kind);
+        matching
+            .map(|((_, owner, key), value)| ((owner.clone(), key.clone()), value.clone()))
             .collect()
     }
 
@@ -89,12 +90,12 @@ impl State {
             }
             MetadataRecord::Topic(record) => {
                 let (name, id) = (record.name.clone(), record.topic_id);
-                self.names.insert(id, name.clone());
+                self.topic_names.insert(id, name.clone());
                 self.metadata.topics.insert(name.clone(), id);
                 Some(AdminChange::CreateTopic(name))
             }
             MetadataRecord::RemoveTopic(record) => {
-                let name = self.names.remove(&record.topic_id)?;
+                let name = self.topic_names.remove(&record.topic_id)?;
                 self.metadata.remove_topic(&name);
                 Some(AdminChange::DeleteTopic(name))
             }
@@ -115,8 +116,8 @@ impl State {
 
     /// Applies any other record. This is a separate step, because a production-size log has too many such records to apply them
     /// needlessly.
-    pub(crate) fn apply_rest(&mut self, record: &MetadataRecord) {
-        let all = &mut self.metadata;
+    pub(crate) fn apply_other_record(&mut self, record: &MetadataRecord) {
+        let metadata = &mut self.metadata;
         match record {
             MetadataRecord::RegisterController(record) => {
                 self.controllers
@@ -126,58 +127,65 @@ impl State {
                 self.controllers.remove(&NodeId(record.controller_id));
             }
             MetadataRecord::RegisterBroker(record) => {
-                all.brokers.insert(record.broker_id, Broker::of(record));
+                metadata
+                    .brokers
+                    .insert(record.broker_id, Broker::of(record));
             }
-            MetadataRecord::UnregisterBroker(record) => _ = all.brokers.remove(&record.broker_id),
-            MetadataRecord::FenceBroker(record) => self.fence(record.id, true),
-            MetadataRecord::UnfenceBroker(record) => self.fence(record.id, false),
+            MetadataRecord::UnregisterBroker(record) => {
+                metadata.brokers.remove(&record.broker_id);
+            }
+            MetadataRecord::FenceBroker(record) => self.set_fenced(record.id, true),
+            MetadataRecord::UnfenceBroker(record) => self.set_fenced(record.id, false),
             MetadataRecord::BrokerRegistrationChange(record) => _ = self.change_broker(record),
             MetadataRecord::Partition(record) => {
-                let at = self.names.get(&record.topic_id).cloned();
-                all.partitions
-                    .extend(at.map(|topic| ((topic, record.partition_id), Partition::of(record))));
+                if let Some(topic) = self.topic_names.get(&record.topic_id) {
+                    let key = (topic.clone(), record.partition_id);
+                    metadata.partitions.insert(key, Partition::of(record));
+                }
             }
             MetadataRecord::PartitionChange(record) => _ = self.change_partition(record),
             MetadataRecord::ClearElr(record) => {
-                all.clear_elr(Some(&*record.topic_name).filter(|name| !name.is_empty()));
+                metadata.clear_elr(Some(&*record.topic_name).filter(|name| !name.is_empty()));
             }
             MetadataRecord::AccessControlEntry(record) => {
                 self.acls.insert(record.id, metadata::acl(record));
-                *all.acls.entry(metadata::acl(record)).or_default() += 1;
+                *metadata.acls.entry(metadata::acl(record)).or_default() += 1;
             }
             MetadataRecord::RemoveAccessControlEntry(record) => {
                 let acl = self.acls.remove(&record.id);
-                if let Some(count) = acl.and_then(|acl| all.acls.get_mut(&acl)) {
+                if let Some(count) = acl.and_then(|acl| metadata.acls.get_mut(&acl)) {
                     *count -= 1;
                 }
-                all.acls.retain(|_, count| *count > 0);
+                metadata.acls.retain(|_, count| *count > 0);
             }
             MetadataRecord::ClientQuota(record) => {
                 let parts = record.entity.iter();
                 let entity = parts.map(|part| (part.entity_type.clone(), part.entity_name.clone()));
                 let at = (entity.collect(), record.key.clone());
-                all.quotas.remove(&at);
-                all.quotas
+                metadata.quotas.remove(&at);
+                metadata
+                    .quotas
                     .extend((!record.remove).then_some((at, record.value)));
             }
             MetadataRecord::UserScramCredential(record) => {
-                all.credentials.insert(
+                metadata.credentials.insert(
                     (record.name.clone(), record.mechanism),
                     Credential::of(record),
                 );
             }
             MetadataRecord::RemoveUserScramCredential(record) => {
-                all.credentials
+                metadata
+                    .credentials
                     .remove(&(record.name.clone(), record.mechanism));
             }
             MetadataRecord::ProducerIds(record) => {
-                all.next_producer_id = record.next_producer_id.max(0);
+                metadata.next_producer_id = record.next_producer_id.max(0);
             }
             _ => {}
         }
     }
 
-    fn fence(&mut self, id: i32, is_fenced: bool) {
+    fn set_fenced(&mut self, id: i32, is_fenced: bool) {
         if let Some(broker) = self.metadata.brokers.get_mut(&id) {
             broker.is_fenced = is_fenced;
         }
@@ -201,7 +209,7 @@ impl State {
     /// Fields that the record omits keep their values (KIP-631).
     fn change_partition(&mut self, change: &PartitionChangeRecord) -> Option<()> {
         let at = (
-            self.names.get(&change.topic_id)?.clone(),
+            self.topic_names.get(&change.topic_id)?.clone(),
             change.partition_id,
         );
         let partition = self.metadata.partitions.get_mut(&at)?;
@@ -289,8 +297,8 @@ impl Replay {
         self.before.as_deref().unwrap_or(&self.state)
     }
 
-    /// Calls [`State::apply_change`] and, if `is_whole` is set, [`State::apply_rest`].
-    pub(crate) fn apply(&mut self, record: &MetadataRecord, is_whole: bool) -> Option<AdminChange> {
+    /// Calls [`State::apply_change`] and, if `is_full` is set, [`State::apply_other_record`].
+    pub(crate) fn apply(&mut self, record: &MetadataRecord, is_full: bool) -> Option<AdminChange> {
         match record {
             MetadataRecord::BeginTransaction(_) => self.before = Some(Box::new(self.state.clone())),
             MetadataRecord::EndTransaction(_) => self.before = None,
@@ -304,7 +312,7 @@ impl Replay {
                     };
                 }
             }
-            _ if is_whole => self.state.apply_rest(record),
+            _ if is_full => self.state.apply_other_record(record),
             _ => {}
         }
         self.state.apply_change(record)

@@ -17,7 +17,7 @@ pub(super) struct Session {
     pub(super) last_contact: Option<Range<Time>>,
     /// The metadata offset in the last heartbeat.
     pub(super) offset: Option<i64>,
-    /// The last record of the write that began its controlled shutdown.
+    /// An offset range that contains the last record of the write that began the controlled shutdown.
     pub(super) shutdown: Option<Range<i64>>,
 }
 
@@ -34,7 +34,7 @@ pub(super) struct Step<'a> {
 
 impl Step<'_> {
     /// Returns the expected response, and leaves the expected metadata in `after`.
-    pub(super) fn take(&mut self) -> Outcome {
+    pub(super) fn run(&mut self) -> Outcome {
         use ControllerRequest as Request;
         let outcome = match self.exchange.request {
             Request::RegisterBroker(registration) => self.register(registration),
@@ -75,23 +75,26 @@ impl Step<'_> {
             }
     }
 
+    /// The controller's image before the request.
+    pub(super) fn image(&self) -> &image::MetadataImage {
+        &self.exchange.states[0].image
+    }
+
     /// The rules of the release, without the bugs that the run injects or fixes.
     pub(super) fn rules(&self) -> Rules {
         self.exchange.config.release.rules()
     }
 
-    pub(super) fn can(&self, capability: Capability) -> bool {
+    pub(super) fn supports(&self, capability: Capability) -> bool {
         let table = self.exchange.config.release.features();
-        self.exchange.states[0]
-            .image
+        self.image()
             .features()
             .metadata_version()
             .is_some_and(|version| table.supports(version, capability))
     }
 
     pub(super) fn has_elr(&self) -> bool {
-        self.exchange.states[0]
-            .image
+        self.image()
             .features()
             .level("eligible.leader.replicas.version")
             > 0

@@ -13,8 +13,8 @@ use crate::Symptom;
 
 const ID: Uuid = Uuid::from_bytes([7; 16]);
 
-/// The brokers 1 and 2 are unfenced, and 3 is fenced. The controller writes these records.
-fn checked(
+/// Checks an exchange in which the controller writes `written`. Brokers 1 and 2 are unfenced, and 3 is fenced.
+fn find_breach(
     request: &ControllerRequest,
     response: ControllerResponse,
     written: Vec<MetadataRecord>,
@@ -92,7 +92,7 @@ fn the_response_and_the_effect_must_both_be_right() {
         vec![record.into()]
     };
     let symptom = |outcome, written| {
-        checked(
+        find_breach(
             &request,
             ControllerResponse::AclsCreated(vec![outcome]),
             written,
@@ -118,7 +118,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         partitions: 2,
         replication_factor: 2,
     }]);
-    let placed = |topic_id, all: &[[i32; 2]]| {
+    let placed = |topic_id, assignments: &[[i32; 2]]| {
         let properties = TopicProperties {
             id: topic_id,
             partitions: 2,
@@ -129,7 +129,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
             name: "a".into(),
             outcome: Ok(properties),
         }]);
-        let partitions = (0..).zip(all).map(|(partition_id, replicas)| {
+        let partitions = (0..).zip(assignments).map(|(partition_id, replicas)| {
             let (leader, isr) = (replicas[0], replicas.to_vec());
             PartitionRecord {
                 topic_id,
@@ -149,7 +149,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
             ..Default::default()
         }
         .into();
-        checked(
+        find_breach(
             &request,
             response,
             [topic].into_iter().chain(partitions).collect(),
@@ -157,7 +157,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         .map(|(_, text)| text)
     };
     assert_eq!(placed(ID, &[[1, 2], [2, 1]]), None);
-    for (id, all, words) in [
+    for (id, assignments, words) in [
         (ID, &[[1, 2]][..], "missing"),
         (ID, &[[1, 1], [2, 1]], "different usable"),
         (ID, &[[1, 3], [2, 1]], "fenced"),
@@ -165,7 +165,7 @@ fn the_controller_may_choose_only_a_possible_placement() {
         (Uuid::ZERO, &[[1, 2], [2, 1]], "reserved"),
     ] {
         assert!(
-            placed(id, all).is_some_and(|text| text.contains(words)),
+            placed(id, assignments).is_some_and(|text| text.contains(words)),
             "{words}"
         );
     }

@@ -24,9 +24,9 @@ fn check_placement(
     unfenced: &[i32],
 ) -> Outcome<()> {
     for replicas in placed {
-        let different: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
+        let distinct: BTreeSet<_> = replicas.iter().filter(|id| usable.contains(id)).collect();
         require(
-            replicas.len() == factor && different.len() == factor,
+            replicas.len() == factor && distinct.len() == factor,
             Stop::Forbidden("the replicas are not enough different usable brokers"),
         )?;
         let is_unfenced_first = replicas
@@ -39,12 +39,8 @@ fn check_placement(
         )?;
     }
     let is_striped = |round: &[Vec<i32>]| {
-        round
-            .iter()
-            .map(|replicas| replicas[0])
-            .collect::<BTreeSet<_>>()
-            .len()
-            == round.len()
+        let leaders: BTreeSet<_> = round.iter().map(|replicas| replicas[0]).collect();
+        leaders.len() == round.len()
     };
     require(
         placed.chunks(unfenced.len()).all(is_striped),
@@ -54,7 +50,7 @@ fn check_placement(
 }
 
 impl Step<'_> {
-    fn default_of(&self, key: &str) -> Outcome<i32> {
+    fn configured_default(&self, key: &str) -> Outcome<i32> {
         self.exchange.config.lines.get(key).map_or(Ok(1), |value| {
             value.trim().parse().map_err(|_| Stop::NotModelled)
         })
@@ -64,11 +60,11 @@ impl Step<'_> {
     fn placement(
         &self,
         topic: &str,
-        numbers: std::ops::Range<i32>,
+        indexes: std::ops::Range<i32>,
         factor: usize,
     ) -> Outcome<Assignments> {
-        let has_racks = self.exchange.states[0]
-            .image
+        let has_racks = self
+            .image()
             .cluster()
             .brokers()
             .any(|broker| broker.rack.as_ref().is_some_and(|rack| !rack.is_empty()));
@@ -98,14 +94,14 @@ impl Step<'_> {
             Stop::NotModelled,
         )?;
         if self.is_dry_run() || self.found.is_err() {
-            return Ok(numbers
+            return Ok(indexes
                 .map(|_| unfenced.iter().cycle().take(factor).copied().collect())
                 .collect());
         }
-        let placed = numbers.map(|number| {
+        let placed = indexes.map(|index| {
             self.actual
                 .partitions
-                .get(&(topic.to_owned(), number))
+                .get(&(topic.to_owned(), index))
                 .map(|partition| partition.replicas.clone())
         });
         let placed: Assignments = placed
@@ -132,15 +128,12 @@ impl Step<'_> {
     }
 
     fn add_partitions(&mut self, topic: &str, first: i32, assignments: Assignments) {
-        for (number, replicas) in (first..).zip(assignments) {
-            let isr: Vec<i32> = replicas
-                .iter()
-                .copied()
-                .filter(|id| self.before.is_in_service(*id))
-                .collect();
+        for (index, replicas) in (first..).zip(assignments) {
+            let mut isr = replicas.clone();
+            isr.retain(|id| self.before.is_in_service(*id));
             let directories = replicas
                 .iter()
-                .map(|id| (*id, self.first_directory(*id)))
+                .map(|id| (*id, self.initial_directory(*id)))
                 .collect();
             let partition = Partition {
                 leader: isr[0],
@@ -151,11 +144,11 @@ impl Step<'_> {
             };
             self.after
                 .partitions
-                .insert((topic.to_owned(), number), partition);
+                .insert((topic.to_owned(), index), partition);
         }
     }
 
-    fn first_assignments(&self, request: &ConfiguredTopic, count: i32) -> Outcome<Assignments> {
+    fn initial_assignments(&self, request: &ConfiguredTopic, count: i32) -> Outcome<Assignments> {
         let (name, factor) = (&request.topic.name, request.topic.replication_factor);
         Ok(if request.assignments.is_empty() {
             require(
@@ -164,7 +157,7 @@ impl Step<'_> {
             )?;
             require(count > 0, ErrorCode::InvalidPartitions)?;
             let factor = if factor == -1 {
-                self.default_of("default.replication.factor")?
+                self.configured_default("default.replication.factor")?
             } else {
                 factor
             };
@@ -175,19 +168,9 @@ impl Step<'_> {
                 (request.topic.partitions, factor) == (-1, -1),
                 ErrorCode::InvalidRequest,
             )?;
-            require(
-                request
-                    .assignments
-                    .iter()
-                    .map(|(number, _)| *number)
-                    .eq(0..count),
-                Stop::NotModelled,
-            )?;
-            let assignments: Assignments = request
-                .assignments
-                .iter()
-                .map(|(_, replicas)| replicas.clone())
-                .collect();
+            let (indexes, assignments): (Vec<i32>, Assignments) =
+                request.assignments.iter().cloned().unzip();
+            require(indexes.into_iter().eq(0..count), Stop::NotModelled)?;
             self.check_assignments(&assignments, assignments[0].len())?;
             assignments
         })
@@ -199,7 +182,7 @@ impl Step<'_> {
             _ if !request.assignments.is_empty() => {
                 i32::try_from(request.assignments.len()).unwrap_or(i32::MAX)
             }
-            -1 => self.default_of("num.partitions")?,
+            -1 => self.configured_default("num.partitions")?,
             count => count,
         };
         require(count <= MAX_NEW_PARTITIONS, ErrorCode::PolicyViolation)?;
@@ -207,7 +190,7 @@ impl Step<'_> {
         let own_configs = self
             .before
             .check_new_topic(request, self.exchange.config.release)?;
-        let assignments = self.first_assignments(request, count)?;
+        let assignments = self.initial_assignments(request, count)?;
         let id = if let Ok(Response::Topic { id, .. }) = self.found {
             *id
         } else {
@@ -242,13 +225,13 @@ impl Step<'_> {
             .map(|partition| partition.replicas.len())
             .collect();
         let factor = *factors.first().ok_or(ErrorCode::UnknownTopicOrPartition)?;
-        let numbers = factors.len() as i32..request.count;
-        require(!numbers.is_empty(), ErrorCode::InvalidPartitions)?;
+        let indexes = factors.len() as i32..request.count;
+        require(!indexes.is_empty(), ErrorCode::InvalidPartitions)?;
         require(
             request
                 .assignments
                 .as_ref()
-                .is_none_or(|all| all.len() == numbers.len()),
+                .is_none_or(|requested| requested.len() == indexes.len()),
             ErrorCode::InvalidReplicaAssignment,
         )?;
         // Kafka takes the replication factor from an arbitrary partition.
@@ -257,10 +240,12 @@ impl Step<'_> {
             Stop::NotModelled,
         )?;
         let assignments = match &request.assignments {
-            Some(all) => self.check_assignments(all, factor).map(|()| all.clone())?,
-            None => self.placement(&request.topic, numbers.clone(), factor)?,
+            Some(requested) => self
+                .check_assignments(requested, factor)
+                .map(|()| requested.clone())?,
+            None => self.placement(&request.topic, indexes.clone(), factor)?,
         };
-        self.add_partitions(&request.topic, numbers.start, assignments);
+        self.add_partitions(&request.topic, indexes.start, assignments);
         Ok(Response::Done)
     }
 

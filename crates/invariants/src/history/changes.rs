@@ -10,12 +10,12 @@ use crate::observation::{AdminChange, Answer};
 use crate::{Breach, Compared};
 
 /// The model's state, and the newest image if the model lacks the beginning of the log.
-type Known<'a> = (&'a State, Option<&'a MetadataImage>);
+type CommittedMetadata<'a> = (&'a State, Option<&'a MetadataImage>);
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Changes {
     /// Requests without a response.
-    open: BTreeMap<u32, Open>,
+    pending: BTreeMap<u32, PendingRequest>,
     /// Changes that were confirmed, or whose response was inconclusive.
     possible: BTreeSet<AdminChange>,
     /// Changes that were refused or only validated, with the number of committed changes at the time of the request.
@@ -25,7 +25,7 @@ pub(super) struct Changes {
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct PendingRequest {
     change: AdminChange,
     /// Number of committed changes at the time of the request.
     since: usize,
@@ -33,7 +33,7 @@ struct Open {
 }
 
 /// Whether the committed state is already as requested. Without committed voters, this is unknown and counts as true.
-fn is_in_effect(change: &AdminChange, (state, loaded): Known<'_>) -> bool {
+fn is_in_effect(change: &AdminChange, (state, loaded): CommittedMetadata<'_>) -> bool {
     let voters = state.voters.as_ref();
     match change {
         AdminChange::AddVoter(key) => voters.is_none_or(|voters| voters.contains(key)),
@@ -51,49 +51,54 @@ fn is_in_effect(change: &AdminChange, (state, loaded): Known<'_>) -> bool {
 }
 
 impl Changes {
-    pub(super) fn requested(&mut self, number: u32, change: &AdminChange, known: Known<'_>) {
-        let open = Open {
+    pub(super) fn on_request(
+        &mut self,
+        number: u32,
+        change: &AdminChange,
+        metadata: CommittedMetadata<'_>,
+    ) {
+        let pending = PendingRequest {
             change: change.clone(),
             since: self.committed.len(),
-            was_in_effect: is_in_effect(change, known),
+            was_in_effect: is_in_effect(change, metadata),
         };
-        self.open.insert(number, open);
+        self.pending.insert(number, pending);
     }
 
-    pub(super) fn responded(
+    pub(super) fn on_response(
         &mut self,
         number: u32,
         answer: Answer,
-        known: Known<'_>,
+        metadata: CommittedMetadata<'_>,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
-        let Some(open) = self.open.remove(&number) else {
+        let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
         compared.mark_if(answer != Answer::SaysNothing);
-        let change = open.change;
-        let has_happened = self.committed[open.since..].contains(&change);
+        let change = pending.change;
+        let has_happened = self.committed[pending.since..].contains(&change);
         if answer == Answer::Refused {
-            self.refused.push((change.clone(), open.since));
+            self.refused.push((change.clone(), pending.since));
             return if has_happened {
                 self.check_cause(&change)
             } else {
                 Ok(())
             };
         }
-        let is_right = answer == Answer::SaysNothing
-            || open.was_in_effect
+        let is_valid = answer == Answer::SaysNothing
+            || pending.was_in_effect
             || has_happened
-            || is_in_effect(&change, known);
+            || is_in_effect(&change, metadata);
         self.possible.insert(change.clone());
-        if is_right {
+        if is_valid {
             Ok(())
         } else {
             Err(Breach::ConfirmedNotCommitted { change })
         }
     }
 
-    pub(super) fn committed(&mut self, change: AdminChange) -> Result<(), Breach> {
+    pub(super) fn on_commit(&mut self, change: AdminChange) -> Result<(), Breach> {
         self.committed.push(change);
         self.check_cause(&self.committed[self.committed.len() - 1])
     }
@@ -106,10 +111,10 @@ impl Changes {
             .rposition(|committed| committed == change);
         let mut refused = self.refused.iter();
         let was_refused = refused.any(|(refused, since)| refused == change && Some(*since) <= at);
-        let mut open = self.open.values();
+        let mut pending = self.pending.values();
         if !was_refused
             || self.possible.contains(change)
-            || open.any(|request| request.change == *change)
+            || pending.any(|request| request.change == *change)
         {
             return Ok(());
         }

@@ -8,7 +8,7 @@ use crate::inspection::{ActiveController, Inspection, Reply};
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Effects {
-    open: Option<Open>,
+    pending: Option<PendingRequest>,
     sessions: Sessions,
     /// The epoch of the controller that has these sessions.
     epoch: i32,
@@ -21,7 +21,7 @@ pub(super) struct Effects {
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct PendingRequest {
     number: u32,
     epoch: i32,
     request: ControllerRequest,
@@ -37,7 +37,7 @@ impl Effects {
                 request,
                 idle,
             } => {
-                self.sent(number, request, idle);
+                self.on_sent(number, request, idle);
                 Ok(())
             }
             Inspection::Received {
@@ -45,12 +45,12 @@ impl Effects {
                 reply,
                 is_lost,
                 highest_epoch,
-            } => self.received(number, reply, (is_lost, highest_epoch)),
+            } => self.on_received(number, reply, is_lost, highest_epoch),
             _ => Ok(()),
         }
     }
 
-    fn sent(
+    fn on_sent(
         &mut self,
         number: u32,
         request: Option<&ControllerRequest>,
@@ -58,39 +58,40 @@ impl Effects {
     ) {
         self.sent += u64::from(request.is_some());
         let idle = idle.filter(|idle| idle.epoch > self.unknown_until);
-        let open = request.zip(idle).map(|(request, idle)| Open {
+        let pending = request.zip(idle).map(|(request, idle)| PendingRequest {
             number,
             epoch: idle.epoch,
             request: request.clone(),
             before: idle.state.clone(),
         });
-        if open.is_none() && request.is_some_and(Sessions::depend_on) {
+        if pending.is_none() && request.is_some_and(Sessions::depend_on) {
             self.unchecked.push(number);
         }
-        let overlapped = std::mem::replace(&mut self.open, open);
+        let overlapped = std::mem::replace(&mut self.pending, pending);
         let overlapped = overlapped.filter(|request| Sessions::depend_on(&request.request));
         self.unchecked
             .extend(overlapped.map(|request| request.number));
     }
 
-    fn received(
+    fn on_received(
         &mut self,
         number: u32,
         reply: Option<Reply<'_>>,
-        (is_lost, highest_epoch): (bool, i32),
+        is_lost: bool,
+        highest_epoch: i32,
     ) -> Result<(), Breach> {
-        let open = self.open.take_if(|open| open.number == number);
+        let pending = self.pending.take_if(|pending| pending.number == number);
         let changes_sessions = self
             .unchecked
             .extract_if(.., |other| *other == number)
             .count()
             > 0
-            || open
+            || pending
                 .as_ref()
                 .is_some_and(|request| Sessions::depend_on(&request.request));
-        let verdict = open
+        let verdict = pending
             .zip(reply)
-            .map(|(open, reply)| self.verdict(&open, reply));
+            .map(|(pending, reply)| self.verdict(&pending, reply));
         let verdict = verdict.unwrap_or(Verdict::NotModelled);
         if is_lost || (changes_sessions && verdict != Verdict::Right) {
             self.unknown_until = highest_epoch;
@@ -102,17 +103,20 @@ impl Effects {
         }
     }
 
-    fn verdict(&mut self, open: &Open, reply: Reply<'_>) -> Verdict {
+    fn verdict(&mut self, pending: &PendingRequest, reply: Reply<'_>) -> Verdict {
         let after = reply.controller;
-        let was_idle = after.last_periodic_change < Some(open.before.next_offset);
-        if after.epoch != open.epoch || !was_idle || *reply.outcome == Err(RequestError::TimedOut) {
+        let was_idle = after.last_periodic_change < Some(pending.before.next_offset);
+        if after.epoch != pending.epoch
+            || !was_idle
+            || *reply.outcome == Err(RequestError::TimedOut)
+        {
             return Verdict::NotModelled;
         }
-        if std::mem::replace(&mut self.epoch, open.epoch) != open.epoch {
+        if std::mem::replace(&mut self.epoch, pending.epoch) != pending.epoch {
             self.sessions = Sessions::default();
         }
-        let states = [&open.before, &after.state];
-        let exchange = Exchange::new(after.config, &open.request, reply.outcome, states);
+        let states = [&pending.before, &after.state];
+        let exchange = Exchange::new(after.config, &pending.request, reply.outcome, states);
         self.sessions.judge(exchange, reply.command)
     }
 }

@@ -31,63 +31,55 @@ pub(crate) struct History {
     /// If the log does not begin at offset 0: the newest image and its offset, for the topics that only a snapshot has.
     loaded: Option<(i64, MetadataImage)>,
     changes: Changes,
-    stricter: Option<Box<Stricter>>,
+    strict: Option<Box<StrictChecks>>,
 }
 
 /// The additional checks of strict runs.
 #[derive(Clone, Debug, Default)]
-struct Stricter {
+struct StrictChecks {
     responses: Responses,
     effects: Effects,
-    found: Option<(StrictProperty, Breach)>,
+    violation: Option<(StrictProperty, Breach)>,
 }
 
 impl History {
     pub(crate) fn strict() -> Self {
         History {
-            stricter: Some(Box::default()),
+            strict: Some(Box::default()),
             ..History::default()
         }
     }
 
     /// Takes the violation of LIN-2 or LIN-3 that the last observation caused, if any.
     #[inline]
-    pub(crate) fn take_stricter(&mut self) -> Option<(StrictProperty, Breach)> {
-        self.stricter.as_mut()?.found.take()
+    pub(crate) fn take_strict_violation(&mut self) -> Option<(StrictProperty, Breach)> {
+        self.strict.as_mut()?.violation.take()
     }
 
-    /// Those of LIN-2 and LIN-3 that have compared a response with the model.
-    pub(crate) fn checked_stricter(&self) -> impl Iterator<Item = StrictProperty> {
-        let properties = self.stricter.iter().flat_map(|stricter| {
-            [
-                stricter
-                    .responses
-                    .compared
-                    .is_marked()
-                    .then_some(StrictProperty::ResponsesMatch),
-                (stricter.effects.checked > 0).then_some(StrictProperty::EffectsMatch),
-            ]
-        });
-        properties.flatten()
+    /// Yields LIN-2 and LIN-3, each only if it has compared a response with the model.
+    pub(crate) fn checked_strict_properties(&self) -> impl Iterator<Item = StrictProperty> {
+        let responses = self.strict.iter().map(|strict| &strict.responses);
+        responses
+            .filter(|responses| responses.compared.is_marked())
+            .map(|_| StrictProperty::ResponsesMatch)
+            .chain((self.exact_checks().0 > 0).then_some(StrictProperty::EffectsMatch))
     }
 
     /// How many requests to the controller LIN-3 has checked, and how many there were.
     pub(crate) fn exact_checks(&self) -> (u64, u64) {
-        let stricter = self.stricter.as_ref();
-        stricter.map_or((0, 0), |checks| {
+        let strict = self.strict.as_ref();
+        strict.map_or((0, 0), |checks| {
             (checks.effects.checked, checks.effects.sent)
         })
     }
 
     #[inline]
     pub(crate) fn inspect(&mut self, seen: &Inspection<'_>) {
-        if let Some(stricter) = &mut self.stricter {
-            stricter.responses.inspect(seen);
-        }
-        if let Some(stricter) = &mut self.stricter
-            && let Err(breach) = stricter.effects.inspect(seen)
-        {
-            stricter.found = Some((StrictProperty::EffectsMatch, breach));
+        if let Some(strict) = &mut self.strict {
+            strict.responses.inspect(seen);
+            if let Err(breach) = strict.effects.inspect(seen) {
+                strict.violation = Some((StrictProperty::EffectsMatch, breach));
+            }
         }
     }
 
@@ -99,25 +91,20 @@ impl History {
         seen: &Observation<'_>,
         compared: &mut Compared,
     ) -> Result<(), Breach> {
-        if let Some(stricter) = &mut self.stricter {
-            let result = stricter.responses.observe(logs, &self.model, seen);
-            stricter.keep(logs, result);
+        if let Some(strict) = &mut self.strict {
+            let result = strict.responses.observe(logs, &self.model, seen);
+            strict.record_violation(logs, result);
         }
         let loaded = self.loaded.as_ref().map(|(_, image)| image);
+        let metadata = (&self.model.state, loaded);
         match seen.what {
             Observed::Asked { number, wish } => {
-                self.changes
-                    .requested(number, wish, (&self.model.state, loaded));
+                self.changes.on_request(number, wish, metadata);
             }
             Observed::Answered { number, answer } => {
-                return self.changes.responded(
-                    number,
-                    answer,
-                    (&self.model.state, loaded),
-                    compared,
-                );
+                return self.changes.on_response(number, answer, metadata, compared);
             }
-            Observed::Committed(batch) => return self.committed(logs, batch),
+            Observed::Committed(batch) => return self.on_commit(logs, batch),
             Observed::Image(known)
                 if !logs.begins_at_zero()
                     && self
@@ -132,46 +119,46 @@ impl History {
         Ok(())
     }
 
-    fn committed(&mut self, logs: &Logs, batch: &CommittedBatch) -> Result<(), Breach> {
+    fn on_commit(&mut self, logs: &Logs, batch: &CommittedBatch) -> Result<(), Breach> {
         let mut result = Ok(());
         if batch.is_control() {
             for record in batch.shared_control_records().unwrap_or_default().iter() {
                 for change in self.model.state.apply_control(record) {
-                    result = result.and(self.changes.committed(change));
+                    result = result.and(self.changes.on_commit(change));
                 }
             }
-            if let Some(stricter) = &mut self.stricter {
-                stricter.responses.reached(&self.model.state);
+            if let Some(strict) = &mut self.strict {
+                strict.responses.on_state(&self.model.state);
             }
         }
         for record in batch.metadata().iter().map(|entry| &entry.record) {
             if matches!(record, MetadataRecord::NoOp(_)) {
                 continue;
             }
-            let change = self.model.apply(record, self.stricter.is_some());
-            let change = change.or_else(|| self.deletion_of_loaded(record));
-            if let Some(stricter) = &mut self.stricter {
-                let responses = &mut stricter.responses;
-                let checked = responses.applied(&self.model, record, change.as_ref());
-                stricter.keep(logs, checked);
+            let change = self.model.apply(record, self.strict.is_some());
+            let change = change.or_else(|| self.snapshot_topic_deletion(record));
+            if let Some(strict) = &mut self.strict {
+                let responses = &mut strict.responses;
+                let checked = responses.check_record(&self.model, record, change.as_ref());
+                strict.record_violation(logs, checked);
             }
             // Features that an activation sets have no request, and a response is inconclusive for kraft.version and metadata.version.
-            let is_own = |change: &AdminChange| {
+            let is_exempt = |change: &AdminChange| {
                 matches!(change, AdminChange::SetFeature(name, _)
                     if self.model.is_in_transaction() || [KRAFT_VERSION, METADATA_VERSION].contains(&&**name))
             };
-            if let Some(change) = change.filter(|change| !is_own(change)) {
-                result = result.and(self.changes.committed(change));
+            if let Some(change) = change.filter(|change| !is_exempt(change)) {
+                result = result.and(self.changes.on_commit(change));
             }
         }
-        if let Some(stricter) = &mut self.stricter {
-            let checked = stricter.responses.end_batch(&self.model.state);
-            stricter.keep(logs, checked);
+        if let Some(strict) = &mut self.strict {
+            let checked = strict.responses.end_batch(&self.model.state);
+            strict.record_violation(logs, checked);
         }
         result
     }
 
-    fn deletion_of_loaded(&self, record: &MetadataRecord) -> Option<AdminChange> {
+    fn snapshot_topic_deletion(&self, record: &MetadataRecord) -> Option<AdminChange> {
         let (MetadataRecord::RemoveTopic(record), Some((_, image))) = (record, &self.loaded) else {
             return None;
         };
@@ -180,14 +167,14 @@ impl History {
     }
 }
 
-impl Stricter {
+impl StrictChecks {
     /// Stores a violation of LIN-2, but only if every committed record is known.
     #[inline]
-    fn keep(&mut self, logs: &Logs, result: Result<(), Breach>) {
+    fn record_violation(&mut self, logs: &Logs, result: Result<(), Breach>) {
         if let Err(breach) = result
             && logs.is_complete()
         {
-            self.found = Some((StrictProperty::ResponsesMatch, breach));
+            self.violation = Some((StrictProperty::ResponsesMatch, breach));
         }
     }
 }

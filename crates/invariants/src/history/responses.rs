@@ -7,11 +7,11 @@ use protocol::controller::{ControllerRequest, ResourceKind};
 use raft::message::Errors;
 use raft_log::batch::Batch;
 use records::NodeId;
-use records::control::ControlRecord;
 use records::feature::METADATA_VERSION;
 use records::metadata::MetadataRecord;
 
 use crate::admin_model::{Request, Response, Server};
+use crate::checkpoint_voters::voter_sets;
 use crate::content::CommittedBatch;
 use crate::controller_model::{Replay, State};
 use crate::inspection::Inspection;
@@ -22,22 +22,22 @@ use crate::{Breach, Compared, Observation, Observed};
 const ELR: &str = "eligible.leader.replicas.version";
 const MIN_ISR: &str = "min.insync.replicas";
 
-/// The configs of brokers by their owner and key. Those of the cluster have no owner.
+/// Broker configs by broker id and key. Cluster-wide defaults have an empty id.
 type BrokerConfigs = BTreeMap<(String, String), String>;
 
 /// Compares each response with the model in every committed state between the request and the response.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Responses {
     pub(super) compared: Compared,
-    open: BTreeMap<u32, Open>,
+    pending: BTreeMap<u32, PendingRequest>,
     /// All changes that were ever requested.
     requested: BTreeSet<AdminChange>,
     /// The number of requests to change the registration of each node.
     registrations: BTreeMap<NodeId, u32>,
     /// The broker of each open request that ends a registration.
     replaced_brokers: BTreeMap<u32, NodeId>,
-    /// The records that `write` has given to a controller, until they are committed.
-    given: Vec<MetadataRecord>,
+    /// The records that the scenario command `write` has injected, until they are committed.
+    injected: Vec<MetadataRecord>,
     /// The first epoch with an observed leader. Earlier records were on the disks already, and their requests are unknown.
     first_epoch: Option<i32>,
     /// The static `min.insync.replicas` of the servers that were asked to update features.
@@ -47,23 +47,23 @@ pub(super) struct Responses {
     /// The offset of the committed voter set.
     voters_offset: Option<i64>,
     /// The last epoch that each node led.
-    led: BTreeMap<NodeId, i32>,
+    last_led: BTreeMap<NodeId, i32>,
     /// The epoch of the last committed batch.
     epoch: i32,
-    /// The last committed state of each earlier epoch in `led`. A deposed controller still responds from that state.
-    ended: BTreeMap<i32, State>,
+    /// The last committed state of each earlier epoch in `last_led`. A deposed controller still responds from that state.
+    final_states: BTreeMap<i32, State>,
     /// Whether the current batch has bootstrap records or was on the disks already, so that it has no request.
     needs_no_request: bool,
     /// The configs before the current batch, if it enables eligible leader replicas.
     before_elr: Option<BrokerConfigs>,
     /// The owners and keys of the broker configs that each open request changes.
     open_configs: BTreeMap<u32, Vec<(String, String)>>,
-    /// Those that were changed while the last update of features was open. Raft can put both requests into one batch.
+    /// The broker configs that were changed during the last feature update. Raft can put both requests into one batch.
     concurrent_configs: BTreeSet<(String, String)>,
 }
 
 #[derive(Clone, Debug)]
-struct Open {
+struct PendingRequest {
     request: Request,
     server: Server,
     /// `None` if the model did not know the response at some moment.
@@ -72,10 +72,11 @@ struct Open {
     /// The high watermark and [`Responses::voters_offset`] at the time of the request.
     since: (i64, Option<i64>),
     /// The last epoch that the receiver had led at the time of the request.
-    led: Option<i32>,
+    last_led: Option<i32>,
 }
 
-impl Open {
+impl PendingRequest {
+    /// Adds the responses that `state` allows, and records whether it fulfils the request.
     fn consider(&mut self, state: &State) {
         let more = state.allowed(&self.request, &self.server);
         self.allowed = self.allowed.take().zip(more).map(|(mut all, mut more)| {
@@ -88,20 +89,8 @@ impl Open {
 }
 
 fn voter_set(batch: &Batch) -> Option<BTreeSet<NodeId>> {
-    batch
-        .shared_control_records()
-        .ok()?
-        .iter()
-        .find_map(|record| match record {
-            ControlRecord::KRaftVoters(record) => Some(
-                record
-                    .voters
-                    .iter()
-                    .map(|voter| NodeId(voter.voter_id))
-                    .collect(),
-            ),
-            _ => None,
-        })
+    let (_, members) = voter_sets(batch).into_iter().next()?;
+    Some(members.into_iter().map(|(id, _)| NodeId(id)).collect())
 }
 
 impl Responses {
@@ -119,14 +108,14 @@ impl Responses {
                 request,
                 server,
             } => {
-                self.requested(logs, model, number, (request, server));
+                self.on_request(logs, model, number, request, server);
             }
             // Only the request itself says whether an update of features is a dry run.
             Observed::Asked { wish, .. } if !matches!(wish, AdminChange::SetFeature(..)) => {
                 self.requested.insert(wish.clone());
             }
             Observed::Responded { number, response } => {
-                return self.responded(logs, number, response);
+                return self.on_response(logs, number, response);
             }
             Observed::Committed(batch) => self.begin_batch(model, batch),
             Observed::Appended(batch) if batch.is_control() => {
@@ -134,7 +123,7 @@ impl Responses {
                     .extend(voter_set(batch).map(|voters| (batch.last_offset(), voters)));
             }
             Observed::Leads(epoch) => {
-                self.led.insert(seen.node, epoch);
+                self.last_led.insert(seen.node, epoch);
                 self.first_epoch.get_or_insert(epoch);
             }
             _ => {}
@@ -158,11 +147,11 @@ impl Responses {
                     self.replaced_brokers.insert(number, broker.broker_id);
                 }
                 ControllerRequest::AlterConfigs(request) => {
-                    let of_brokers = request
+                    let broker_resources = request
                         .resources
                         .iter()
                         .filter(|(resource, _)| resource.kind == ResourceKind::Broker);
-                    let keys = of_brokers.flat_map(|(resource, changes)| {
+                    let keys = broker_resources.flat_map(|(resource, changes)| {
                         changes
                             .iter()
                             .map(|change| (resource.name.clone(), change.name.clone()))
@@ -171,8 +160,8 @@ impl Responses {
                     self.open_configs.insert(number, keys.collect());
                 }
                 ControllerRequest::WriteRecords(records) => {
-                    self.given
-                        .extend(records.iter().map(|given| given.record.clone()));
+                    self.injected
+                        .extend(records.iter().map(|injected| injected.record.clone()));
                 }
                 _ => {}
             },
@@ -184,12 +173,13 @@ impl Responses {
         }
     }
 
-    fn requested(
+    fn on_request(
         &mut self,
         logs: &Logs,
         model: &Replay,
         number: u32,
-        (request, server): (&Request, &Server),
+        request: &Request,
+        server: &Server,
     ) {
         match request.clone() {
             Request::UpdateFeatures {
@@ -219,19 +209,22 @@ impl Responses {
         let request = request.general_form().unwrap_or_else(|| request.clone());
         let server = server.clone();
         let since = (logs.committed_end(), self.voters_offset);
-        let mut open = Open {
-            led: self.led.get(&server.id).copied(),
+        let mut pending = PendingRequest {
+            last_led: self.last_led.get(&server.id).copied(),
             request,
             server,
             allowed: Some(Vec::new()),
             was_fulfilled: false,
             since,
         };
-        open.consider(model.stable());
-        if let Some(stale) = open.led.and_then(|epoch| self.ended.get(&epoch)) {
-            open.consider(stale);
+        pending.consider(model.stable());
+        if let Some(stale) = pending
+            .last_led
+            .and_then(|epoch| self.final_states.get(&epoch))
+        {
+            pending.consider(stale);
         }
-        self.open.insert(number, open);
+        self.pending.insert(number, pending);
     }
 
     /// Whether a request explains this change. An edit of a list explains any new value, which only the controller computes.
@@ -241,62 +234,63 @@ impl Responses {
                 if self.requested.contains(&AdminChange::EditTopicConfig(topic.clone(), key.clone())))
     }
 
-    fn responded(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
-        let Some(open) = self.open.remove(&number) else {
+    fn on_response(&mut self, logs: &Logs, number: u32, response: &Response) -> Result<(), Breach> {
+        let Some(pending) = self.pending.remove(&number) else {
             return Ok(());
         };
-        let is_right = match response {
+        let is_valid = match response {
             Response::Missing => return Ok(()),
             Response::Code(code)
                 if Answer::of(*code) == Answer::SaysNothing
-                    || self.may_precede_a_commit(&open.request, *code) =>
+                    || self.may_precede_a_commit(&pending.request, *code) =>
             {
                 return Ok(());
             }
             // A refusal can be based on records that the next leader has truncated.
-            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&open) => {
+            Response::Code(code) if *code != Errors::NONE && self.is_deposed(&pending) => {
                 return Ok(());
             }
-            Response::Code(code) if open.allowed.iter().any(|all| !all.contains(code)) => {
+            Response::Code(code) if pending.allowed.iter().any(|all| !all.contains(code)) => {
                 return Err(Breach::WrongResponse {
-                    request: open.request.to_string(),
+                    request: pending.request.to_string(),
                     found: *code,
-                    expected: open.allowed.unwrap_or_default(),
+                    expected: pending.allowed.unwrap_or_default(),
                 });
             }
-            Response::Code(code) => *code != Errors::NONE || open.was_fulfilled,
+            Response::Code(code) => *code != Errors::NONE || pending.was_fulfilled,
             Response::Quorum {
                 leader,
                 high_watermark,
                 voters,
             } => {
-                let (committed, voters_offset) = open.since;
+                let (committed, voters_offset) = pending.since;
                 let is_logged = |(offset, set): &(i64, BTreeSet<NodeId>)| {
                     Some(*offset) >= voters_offset && set == voters
                 };
                 let is_configured = voters_offset.is_none()
-                    && (open.server.static_voters.is_empty()
-                        || voters.iter().eq(&open.server.static_voters));
-                *leader == open.server.id
+                    && (pending.server.static_voters.is_empty()
+                        || voters.iter().eq(&pending.server.static_voters));
+                *leader == pending.server.id
                     && (*high_watermark == -1
                         || (committed..=logs.committed_end()).contains(high_watermark))
                     && (is_configured || self.voter_sets.iter().any(is_logged))
             }
         };
         self.compared
-            .mark_if(logs.is_complete() && open.allowed.is_some());
-        if is_right {
+            .mark_if(logs.is_complete() && pending.allowed.is_some());
+        if is_valid {
             Ok(())
         } else {
             Err(Breach::WrongResult {
-                request: open.request.to_string(),
+                request: pending.request.to_string(),
             })
         }
     }
 
-    fn is_deposed(&self, open: &Open) -> bool {
-        open.led
-            .is_some_and(|epoch| self.led.values().any(|other| *other > epoch))
+    fn is_deposed(&self, pending: &PendingRequest) -> bool {
+        pending
+            .last_led
+            .is_some_and(|epoch| self.last_led.values().any(|other| *other > epoch))
     }
 
     /// Kafka returns these errors immediately, so they can be based on an uncommitted record of another request.
@@ -304,9 +298,10 @@ impl Responses {
         let is_repeated = |id| self.registrations.get(id).is_some_and(|count| *count > 1);
         match (request, code) {
             (Request::UnregisterController(id), Errors::CONTROLLER_ID_NOT_REGISTERED) => {
-                let is_update =
-                    |open: &Open| matches!(open.request, Request::UpdateFeatures { .. });
-                is_repeated(id) || self.open.values().any(is_update)
+                let is_update = |pending: &PendingRequest| {
+                    matches!(pending.request, Request::UpdateFeatures { .. })
+                };
+                is_repeated(id) || self.pending.values().any(is_update)
             }
             (Request::Heartbeat { id, .. }, Errors::STALE_BROKER_EPOCH) => {
                 is_repeated(id) || self.replaced_brokers.values().any(|broker| broker == id)
@@ -318,9 +313,9 @@ impl Responses {
     fn begin_batch(&mut self, model: &Replay, batch: &CommittedBatch) {
         let before = std::mem::replace(&mut self.epoch, batch.leader_epoch());
         if before != self.epoch {
-            self.ended.insert(before, model.state.clone());
-            self.ended
-                .retain(|epoch, _| self.led.values().any(|led| led == epoch));
+            self.final_states.insert(before, model.state.clone());
+            self.final_states
+                .retain(|epoch, _| self.last_led.values().any(|last_led| last_led == epoch));
         }
         if batch.is_control() && voter_set(batch).is_some() {
             self.voters_offset = Some(batch.last_offset());
@@ -335,20 +330,22 @@ impl Responses {
         self.before_elr = is_upgrade.then(|| model.state.configs_of(BROKER));
     }
 
-    pub(super) fn reached(&mut self, state: &State) {
-        self.open.values_mut().for_each(|open| open.consider(state));
+    pub(super) fn on_state(&mut self, state: &State) {
+        self.pending
+            .values_mut()
+            .for_each(|pending| pending.consider(state));
     }
 
     /// Checks a committed record after the model has applied it.
-    pub(super) fn applied(
+    pub(super) fn check_record(
         &mut self,
         model: &Replay,
         record: &MetadataRecord,
         change: Option<&AdminChange>,
     ) -> Result<(), Breach> {
-        self.reached(&model.state);
-        if let Some(at) = self.given.iter().position(|given| given == record) {
-            self.given.remove(at);
+        self.on_state(&model.state);
+        if let Some(at) = self.injected.iter().position(|injected| injected == record) {
+            self.injected.remove(at);
             self.before_elr = None;
             return Ok(());
         }
@@ -370,7 +367,7 @@ impl Responses {
             (_, Some(AdminChange::SetTopicConfig(topic, key, value))) => {
                 format!(
                     "TopicConfig(\"{topic}\", \"{key}\", \"{}\")",
-                    crate::config_value::shown(key, value)
+                    crate::config_value::redact_if_secret(key, value)
                 )
             }
             _ => return Ok(()),
@@ -384,18 +381,16 @@ impl Responses {
         let Some(mut expected) = self.before_elr.take() else {
             return Ok(());
         };
-        let (found, of_cluster) = (
-            state.configs_of(BROKER),
-            (String::new(), MIN_ISR.to_owned()),
-        );
-        let written = found.get(&of_cluster).filter(|value| {
+        let found = state.configs_of(BROKER);
+        let cluster_key = (String::new(), MIN_ISR.to_owned());
+        let written = found.get(&cluster_key).filter(|value| {
             value
                 .parse()
                 .is_ok_and(|value| self.static_min_isr.contains(&value))
         });
         let written = written.cloned().unwrap_or_default();
         expected.retain(|(owner, key), _| owner.is_empty() || key != MIN_ISR);
-        expected.entry(of_cluster).or_insert(written);
+        expected.entry(cluster_key).or_insert(written);
         let mut places = expected.keys().chain(found.keys());
         match places
             .find(|at| {

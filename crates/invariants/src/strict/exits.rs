@@ -13,7 +13,7 @@ use crate::{Breach, Checker, Compared, ExitExcuse, Observation, Observed};
 pub(crate) struct NoExit;
 
 impl Checker for NoExit {
-    describes!(NoExit);
+    property_constants!(NoExit);
 
     #[inline]
     fn check(
@@ -80,7 +80,7 @@ fn can_cause(damage: Damage, exit: &Exit) -> bool {
 pub(crate) struct NoUnexpectedError;
 
 impl Checker for NoUnexpectedError {
-    describes!(NoUnexpectedError);
+    property_constants!(NoUnexpectedError);
 
     #[inline]
     fn inspect(

@@ -1,7 +1,7 @@
 //! The checkers of the [strict properties](crate::StrictProperty), except LIN-2 and LIN-3.
 
 /// The constants of a `Checker` that describe a strict property.
-macro_rules! describes {
+macro_rules! property_constants {
     ($property:ident) => {
         const ID: &str = $crate::StrictProperty::$property.definition().0;
         const SENTENCE: &str = $crate::StrictProperty::$property.definition().1;

@@ -10,7 +10,7 @@ use crate::{Breach, Checker, Compared};
 pub(crate) struct MemoryMatchesLog;
 
 impl Checker for MemoryMatchesLog {
-    describes!(MemoryMatchesLog);
+    property_constants!(MemoryMatchesLog);
 
     #[inline]
     fn inspect(
@@ -52,7 +52,7 @@ impl Checker for MemoryMatchesLog {
 pub(crate) struct NoBusyLoop;
 
 impl Checker for NoBusyLoop {
-    describes!(NoBusyLoop);
+    property_constants!(NoBusyLoop);
 
     #[inline]
     fn inspect(
@@ -81,7 +81,7 @@ impl Checker for NoBusyLoop {
 pub(crate) struct FormatMatches;
 
 impl Checker for FormatMatches {
-    describes!(FormatMatches);
+    property_constants!(FormatMatches);
 
     #[inline]
     fn inspect(

@@ -11,7 +11,7 @@ use crate::logs::Logs;
 use crate::{Breach, Checker, Compared};
 
 /// The errors that only the rules below can cause.
-const DECIDED: [Errors; 5] = [
+const VALIDATION_ERRORS: [Errors; 5] = [
     Errors::INCONSISTENT_CLUSTER_ID,
     Errors::FENCED_LEADER_EPOCH,
     Errors::UNKNOWN_LEADER_EPOCH,
@@ -19,7 +19,7 @@ const DECIDED: [Errors; 5] = [
     Errors::INVALID_VOTER_KEY,
 ];
 /// Kafka can return these errors before it checks the epoch or the receiver's key.
-const EARLIER: [Errors; 2] = [Errors::INVALID_REQUEST, Errors::INCONSISTENT_VOTER_SET];
+const PRECHECK_ERRORS: [Errors; 2] = [Errors::INVALID_REQUEST, Errors::INCONSISTENT_VOTER_SET];
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RequestsAreValidated;
@@ -35,7 +35,7 @@ struct Receiver {
 }
 
 impl Checker for RequestsAreValidated {
-    describes!(RequestsAreValidated);
+    property_constants!(RequestsAreValidated);
 
     #[inline]
     fn inspect(
@@ -57,7 +57,7 @@ impl Checker for RequestsAreValidated {
         let Some(request) = node.handled_request() else {
             return Ok(());
         };
-        // A voter repeats a stored vote without looking at the logs again, and its own may have grown since.
+        // A voter repeats a stored vote without looking at the logs again, and its own log may have grown since.
         let is_repeated =
             voted.is_some() && voted == request.candidate && request.epoch == Some(epoch);
         let last = logs
@@ -84,11 +84,14 @@ fn check(request: &HandledRequest, receiver: Receiver) -> Result<(), Breach> {
     match refusal(request, receiver) {
         Some((expected, reason))
             if found != expected
-                && (expected == Errors::INCONSISTENT_CLUSTER_ID || !EARLIER.contains(&found)) =>
+                && (expected == Errors::INCONSISTENT_CLUSTER_ID
+                    || !PRECHECK_ERRORS.contains(&found)) =>
         {
             return Err(Breach::RequestNotRefused { api, found, reason });
         }
-        None if DECIDED.contains(&found) => return Err(Breach::RequestRefused { api, found }),
+        None if VALIDATION_ERRORS.contains(&found) => {
+            return Err(Breach::RequestRefused { api, found });
+        }
         _ => {}
     }
     let position = |end: OffsetAndEpoch| (end.epoch, end.offset);
@@ -168,7 +171,7 @@ mod tests {
 
     #[test]
     fn each_refusal_is_required_and_needs_its_reason() {
-        let with = |change: fn(&mut HandledRequest)| {
+        let vote_with = |change: fn(&mut HandledRequest)| {
             let mut vote = request(ApiKey::Vote, 6);
             change(&mut vote);
             vote
@@ -179,25 +182,25 @@ mod tests {
                 .err()
                 .map(|breach| breach.symptom())
         };
-        let valid = with(|request| request.receiver = Some(follower().key));
+        let valid = vote_with(|request| request.receiver = Some(follower().key));
         assert_eq!(symptom(valid, Errors::NONE), None);
         for (request, error) in [
             (
-                with(|request| request.is_of_other_cluster = true),
-                DECIDED[0],
+                vote_with(|request| request.is_of_other_cluster = true),
+                VALIDATION_ERRORS[0],
             ),
-            (request(ApiKey::EndQuorumEpoch, 4), DECIDED[1]),
-            (request(ApiKey::Fetch, 6), DECIDED[2]),
-            (request(ApiKey::FetchSnapshot, 5), DECIDED[3]),
+            (request(ApiKey::EndQuorumEpoch, 4), VALIDATION_ERRORS[1]),
+            (request(ApiKey::Fetch, 6), VALIDATION_ERRORS[2]),
+            (request(ApiKey::FetchSnapshot, 5), VALIDATION_ERRORS[3]),
             (
-                with(|request| request.receiver = Some(ReplicaKey::new(NodeId(2), DIRECTORY))),
-                DECIDED[4],
+                vote_with(|request| request.receiver = Some(ReplicaKey::new(NodeId(2), DIRECTORY))),
+                VALIDATION_ERRORS[4],
             ),
             (
-                with(|request| {
+                vote_with(|request| {
                     request.receiver = Some(ReplicaKey::new(NodeId(1), Uuid::from_bytes([2; 16])));
                 }),
-                DECIDED[4],
+                VALIDATION_ERRORS[4],
             ),
         ] {
             assert_eq!(symptom(request, error), None, "{error}");
@@ -208,20 +211,17 @@ mod tests {
 
     #[test]
     fn a_vote_needs_a_log_that_is_not_behind_and_a_voter_that_does_not_lead() {
-        let is_right = |(offset, epoch), is_leader| {
+        let is_allowed = |(offset, epoch), is_leader| {
             let mut vote = request(ApiKey::Vote, 5);
             (vote.is_granted, vote.error) = (true, Some(Errors::NONE));
             vote.candidate_log = Some(OffsetAndEpoch::new(offset, epoch));
-            check(
-                &vote,
-                Receiver {
-                    is_leader,
-                    ..follower()
-                },
-            )
-            .is_ok()
+            let mut receiver = follower();
+            receiver.is_leader = is_leader;
+            check(&vote, receiver).is_ok()
         };
-        assert!(is_right((10, 4), false) && is_right((2, 5), false));
-        assert!(!is_right((9, 4), false) && !is_right((11, 3), false) && !is_right((10, 4), true));
+        assert!(is_allowed((10, 4), false) && is_allowed((2, 5), false));
+        assert!(
+            !is_allowed((9, 4), false) && !is_allowed((11, 3), false) && !is_allowed((10, 4), true)
+        );
     }
 }

@@ -21,13 +21,13 @@ pub(crate) struct SnapshotsAreUsed(BTreeMap<NodeId, Reader>);
 struct Reader {
     /// The time since which the disk has had a snapshot other than the zero checkpoint.
     snapshot_since: Option<Time>,
-    /// The first event of the process.
+    /// The time of the process's first event.
     started: Option<Time>,
     has_empty_log: bool,
 }
 
 impl Checker for SnapshotsAreUsed {
-    describes!(SnapshotsAreUsed);
+    property_constants!(SnapshotsAreUsed);
 
     #[inline]
     fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
@@ -98,7 +98,7 @@ struct Writer {
 }
 
 impl Checker for SnapshotsContinue {
-    describes!(SnapshotsContinue);
+    property_constants!(SnapshotsContinue);
 
     #[inline]
     fn check(&mut self, _: &Logs, seen: &Observation<'_>, _: &mut Compared) -> Result<(), Breach> {
@@ -120,15 +120,15 @@ impl Checker for SnapshotsContinue {
             return Ok(());
         };
         let writer = self.0.entry(id).or_default();
-        let written = logs
-            .of(id)
-            .map_or(Ok(()), |log| writer.writes(node, files, log, compared));
-        written.and(writer.cleans(node, files))
+        let written = logs.of(id).map_or(Ok(()), |log| {
+            writer.check_snapshotting(node, files, log, compared)
+        });
+        written.and(writer.check_cleaning(node, files))
     }
 }
 
 impl Writer {
-    fn writes(
+    fn check_snapshotting(
         &mut self,
         node: NodeView<'_>,
         files: LogFiles,
@@ -172,7 +172,7 @@ impl Writer {
         Ok(())
     }
 
-    fn cleans(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
+    fn check_cleaning(&mut self, node: NodeView<'_>, files: LogFiles) -> Result<(), Breach> {
         let retention = u64::try_from(node.config().server().metadata_log.max_retention_bytes);
         let is_due = retention.is_ok_and(|max| files.bytes > max)
             && files.earliest_snapshot != files.latest_snapshot
