@@ -8,7 +8,7 @@
 //! 3. That was not a coincidence: the failure does not disappear without the injected mutants. If the fix changes the schedule of
 //!    most runs, the failure is also absent under other schedules.
 //!
-//! The table lists the usual symptoms, whose bugs are tried first. For any other symptom, the reruns must show more.
+//! Bugs whose rows list the symptom are tried first. Blaming any other bug needs stronger evidence from the reruns.
 //!
 //! A finding has no fix. It is the cause if its row matches, its circumstances held at the failure, and the failure needs no injected bug.
 
@@ -56,7 +56,7 @@ pub trait Subject {
     fn loses_unsynced_tail(&self) -> bool;
     /// The names of the injected mutants.
     fn mutants(&self) -> Vec<&'static str>;
-    /// Runs again without these bugs, with the original schedule or the one of this number.
+    /// Runs again without these bugs, with the original schedule or with the numbered alternative. `None` if it cannot run.
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence>;
 
     /// The preconditions of known failures, for a subject that cannot tell when they held.
@@ -91,7 +91,7 @@ pub trait Subject {
     fn is_changed_by(&self, bug: &KnownBug, run: &Evidence) -> bool {
         self.rerun(&[bug.id], None).is_some_and(|fixed| {
             let events = fixed.events.zip(run.events);
-            events.is_some_and(|(fixed, own)| fixed != own)
+            events.is_some_and(|(fixed, original)| fixed != original)
                 || run
                     .failures
                     .iter()
@@ -108,12 +108,14 @@ pub fn attribute(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static Know
     let mut search = Attribution::new(subject, run);
     let failures = run.failures.iter();
     failures
-        .map(|(failure, at)| match search.bugs(failure, *at) {
-            bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
-                search.with_unusual_symptom(failure, *at)
-            }
-            bugs => bugs,
-        })
+        .map(
+            |(failure, at)| match search.causes_of_listed_symptom(failure, *at) {
+                bugs if bugs.is_empty() && search.finding(failure, *at).is_none() => {
+                    search.causes_of_unlisted_symptom(failure, *at)
+                }
+                bugs => bugs,
+            },
+        )
         .collect()
 }
 
@@ -125,12 +127,12 @@ pub fn causes(subject: &dyn Subject, run: &Evidence) -> Vec<Vec<&'static str>> {
     }
     let mut search = Attribution::new(subject, run);
     let causes = run.failures.iter().map(|(failure, at)| {
-        let mut bugs = search.bugs(failure, *at);
+        let mut bugs = search.causes_of_listed_symptom(failure, *at);
         if bugs.is_empty() {
             if let Some(finding) = search.finding(failure, *at) {
                 return [vec![finding], bugs_that_exit_first(subject, run, failure)].concat();
             }
-            bugs = search.with_unusual_symptom(failure, *at);
+            bugs = search.causes_of_unlisted_symptom(failure, *at);
         }
         bugs.iter().map(|bug| bug.id).collect()
     });
@@ -201,11 +203,11 @@ impl<'a> Attribution<'a> {
 
     /// The bugs that cause a failure although their rows do not list it.
     ///
-    /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have done damage earlier in the run, or
+    /// Any fix can make an unrelated failure vanish by changing the schedule. So the bug must have caused an earlier failure in the run, or
     /// the coincidence must be ruled out in another way.
-    fn with_unusual_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
+    fn causes_of_unlisted_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
         // A rerun lacks custom invariants, and the caller may have passed only some of the run's failures.
-        let Some(whole) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
+        let Some(original) = self.rerun(&[]).filter(|run| run.has(failure)).cloned() else {
             return Vec::new();
         };
         if !is_independent_of_mutants(self.subject, failure) {
@@ -217,28 +219,30 @@ impl<'a> Attribution<'a> {
             [] => !changes_most_runs(bug) && !bug.is_pedantic(),
             needs => needs.iter().all(|needed| held.contains(needed)),
         });
-        let earlier = whole
+        let earlier = original
             .failures
             .iter()
             .filter(|(other, then)| *then <= at && other != failure);
-        let damage: Vec<_> = earlier
-            .flat_map(|(other, then)| self.bugs(other, *then))
+        let earlier_causes: Vec<_> = earlier
+            .flat_map(|(other, then)| self.causes_of_listed_symptom(other, *then))
             .map(|bug| bug.id)
             .collect();
-        let (mut shown, silent): (Bugs, Bugs) =
-            suspects.iter().partition(|bug| damage.contains(&bug.id));
+        let (mut active, latent): (Bugs, Bugs) = suspects
+            .iter()
+            .partition(|bug| earlier_causes.contains(&bug.id));
         // If several fixes help, the others have most likely only changed the schedule.
-        shown.sort_by_key(|bug| Reverse(damage.iter().filter(|id| **id == bug.id).count()));
-        let mut found = shown
+        active
+            .sort_by_key(|bug| Reverse(earlier_causes.iter().filter(|id| **id == bug.id).count()));
+        let mut found = active
             .iter()
             .find_map(|bug| self.sufficient_fixes(vec![bug], failure, at))
             .unwrap_or_default();
-        if found.is_empty() && shown.len() > 1 {
-            found = self.minimal_set(shown, failure, at);
+        if found.is_empty() && active.len() > 1 {
+            found = self.minimal_set(active, failure, at);
         }
-        if found.is_empty() && self.rerun(&silent).is_some_and(|fixed| !fixed.has(failure)) {
-            found = self.minimal_set(silent, failure, at);
-            if found.is_empty() || !self.rules_out_coincidence(&found, failure, whole.events) {
+        if found.is_empty() && self.rerun(&latent).is_some_and(|fixed| !fixed.has(failure)) {
+            found = self.minimal_set(latent, failure, at);
+            if found.is_empty() || !self.rules_out_coincidence(&found, failure, original.events) {
                 return Vec::new();
             }
         }
@@ -300,17 +304,17 @@ impl<'a> Attribution<'a> {
         released.is_none_or(|run| run.has(failure)).then_some(name)
     }
 
-    fn bugs(&mut self, failure: &Failure, at: Time) -> Bugs {
+    fn causes_of_listed_symptom(&mut self, failure: &Failure, at: Time) -> Bugs {
         let all = self.candidates(failure, at);
-        let (wide, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
-        let mut found = self.each_needed(&local, failure, at);
+        let (disruptive, local): (Bugs, Bugs) = all.iter().partition(|bug| changes_most_runs(bug));
+        let mut found = self.individual_causes(&local, failure, at);
         if found.is_empty() && local.len() > 1 {
             found = self.minimal_set(local.clone(), failure, at);
         }
         if found.is_empty() {
-            found = self.each_needed(&wide, failure, at);
+            found = self.individual_causes(&disruptive, failure, at);
         }
-        if found.is_empty() && !wide.is_empty() && all.len() > 1 {
+        if found.is_empty() && !disruptive.is_empty() && all.len() > 1 {
             found = self.minimal_set(all, failure, at);
         }
         found.sort_by_key(|bug| KNOWN_BUGS.iter().position(|other| other.id == bug.id));
@@ -322,7 +326,12 @@ impl<'a> Attribution<'a> {
     }
 
     /// The bugs that the failure depends on, and any bugs that they mask.
-    fn each_needed(&mut self, bugs: &[&'static KnownBug], failure: &Failure, at: Time) -> Bugs {
+    fn individual_causes(
+        &mut self,
+        bugs: &[&'static KnownBug],
+        failure: &Failure,
+        at: Time,
+    ) -> Bugs {
         let fixes = bugs
             .iter()
             .filter_map(|bug| self.sufficient_fixes(vec![bug], failure, at));
@@ -335,14 +344,11 @@ impl<'a> Attribution<'a> {
             return Vec::new();
         };
         for bug in minimal_set.clone() {
-            let fewer: Bugs = minimal_set
-                .iter()
-                .copied()
-                .filter(|other| other.id != bug.id)
-                .collect();
+            let mut fewer = minimal_set.clone();
+            fewer.retain(|other| other.id != bug.id);
             if !fewer.is_empty()
                 && self
-                    .remains(&fewer, failure, at)
+                    .remaining_failures(&fewer, failure, at)
                     .is_some_and(|left| left.is_empty())
             {
                 minimal_set = fewer;
@@ -354,22 +360,21 @@ impl<'a> Attribution<'a> {
     /// These bugs and those that they mask, if removing them all makes the invariant hold; otherwise `None`.
     fn sufficient_fixes(&mut self, mut bugs: Bugs, failure: &Failure, at: Time) -> Option<Bugs> {
         // An invariant reports only its first violation, which can hide an unknown one.
-        while let Some(hidden) = self.remains(&bugs, failure, at)?.pop() {
-            let mut more = if hidden == *failure {
+        while let Some(hidden) = self.remaining_failures(&bugs, failure, at)?.pop() {
+            if hidden == *failure {
                 return None;
-            } else {
-                self.candidates(&hidden, at)
-            };
+            }
+            let mut more = self.candidates(&hidden, at);
             more.retain(|bug| bugs.iter().all(|known| known.id != bug.id));
-            let with = |more: &[&'static KnownBug]| [&bugs[..], more].concat();
+            let extended = |more: &[&'static KnownBug]| [&bugs[..], more].concat();
             let is_gone = |left: Vec<Failure>| !left.contains(&hidden);
             let sufficient = more.iter().find(|bug| {
-                self.remains(&with(&[bug]), failure, at)
+                self.remaining_failures(&extended(&[bug]), failure, at)
                     .is_some_and(is_gone)
             });
             bugs = match sufficient {
-                Some(bug) => with(&[bug]),
-                None if more.len() > 1 => with(&more),
+                Some(bug) => extended(&[bug]),
+                None if more.len() > 1 => extended(&more),
                 None => return None,
             };
         }
@@ -377,7 +382,7 @@ impl<'a> Attribution<'a> {
     }
 
     /// The failures of the same invariant without these bugs; `None` if that run is inconclusive.
-    fn remains(
+    fn remaining_failures(
         &mut self,
         bugs: &[&'static KnownBug],
         failure: &Failure,
@@ -388,8 +393,9 @@ impl<'a> Attribution<'a> {
         if fixed.stuck_at.is_some_and(|stuck| stuck < at) {
             return None;
         }
-        // Exits do not mask each other. Those of the original run are attributed separately, and those of findings are ignored.
-        let is_apart = |other: &Failure| {
+        // Exits do not mask each other. An exit of the original run is attributed separately, and an exit that matches
+        // a finding is ignored.
+        let is_unrelated = |other: &Failure| {
             (other.id == StrictProperty::NoExit.definition().0 && run.has(other))
                 || other.exit.is_some()
                     && KNOWN_FAILURES
@@ -398,7 +404,7 @@ impl<'a> Attribution<'a> {
         };
         let others = fixed.failures.iter().map(|(other, _)| other);
         let left = others
-            .filter(|other| other.id == failure.id && (*other == failure || !is_apart(other)));
+            .filter(|other| other.id == failure.id && (*other == failure || !is_unrelated(other)));
         Some(left.cloned().collect())
     }
 
@@ -423,7 +429,7 @@ impl<'a> Attribution<'a> {
         if events.is_some() && self.rerun(bugs).is_some_and(|fixed| fixed.events == events) {
             return false;
         }
-        let controls = || unexplained(self.subject, &self.present);
+        let controls = || control_failures(self.subject, &self.present);
         !is_independent_of_mutants(self.subject, failure)
             || (may_be_coincidence && self.controls.get_or_insert_with(controls).contains(failure))
     }
@@ -439,7 +445,7 @@ pub fn is_independent_of_mutants(subject: &dyn Subject, failure: &Failure) -> bo
 }
 
 /// The failures of other schedules without any known bug.
-fn unexplained(subject: &dyn Subject, present: &[&'static KnownBug]) -> Vec<Failure> {
+fn control_failures(subject: &dyn Subject, present: &[&'static KnownBug]) -> Vec<Failure> {
     let ids: Vec<&str> = present.iter().map(|bug| bug.id).collect();
     let runs = (1..=CONTROL_SCHEDULES).filter_map(|schedule| subject.rerun(&ids, Some(schedule)));
     runs.flat_map(|run| run.failures)

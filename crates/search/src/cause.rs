@@ -11,13 +11,13 @@ use scenario::{Command, parse_command};
 use world::TraceEvent;
 
 /// For each node, the position of its last change in the journal.
-type Known = BTreeMap<NodeId, usize>;
+type VectorClock = BTreeMap<NodeId, usize>;
 
 /// A message in flight: when it arrives, where it was sent in the journal, and what its sender knew.
 struct Message {
     arrives: Time,
     sent: usize,
-    known: Known,
+    known: VectorClock,
 }
 
 /// The positions of the journal entries that led to the first violation, in order; the violation is the last one.
@@ -37,7 +37,7 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
     };
     let informing_arrivals = informing_arrivals(&journal[..violation]);
     // Up to which position each node could influence the violation.
-    let mut until = Known::new();
+    let mut until = VectorClock::new();
     match journal[violation].node {
         Some(node) => drop(until.insert(node, violation)),
         None => until.extend(
@@ -70,15 +70,15 @@ pub fn cause_of_violation(journal: &[JournalEntry]) -> Vec<usize> {
 }
 
 /// The positions of the faults. `until` says up to which position each node could influence the violation.
-fn faults(journal: &[JournalEntry], until: &Known) -> Vec<usize> {
-    let mut losing = BTreeSet::new();
-    let mut counts = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
+fn faults(journal: &[JournalEntry], until: &VectorClock) -> Vec<usize> {
+    let mut lossy_links = BTreeSet::new();
+    let mut is_relevant = |at: usize, entry: &JournalEntry| match (&entry.what, entry.node) {
         (JournalEvent::Saw(TraceEvent::Lost { to, .. }), Some(from)) => {
             let matters = |node| until.get(node).is_some_and(|until| at <= *until);
-            losing.insert((from, *to)) && (matters(&from) || matters(to))
+            lossy_links.insert((from, *to)) && (matters(&from) || matters(to))
         }
         (JournalEvent::Saw(TraceEvent::Sent { to, .. }), Some(from)) => {
-            losing.remove(&(from, *to));
+            lossy_links.remove(&(from, *to));
             false
         }
         // The journal has the commands in the scenario language.
@@ -89,8 +89,10 @@ fn faults(journal: &[JournalEntry], until: &Known) -> Vec<usize> {
         (JournalEvent::BrokerExited(..), _) => true,
         _ => matches!(entry.data, EventData::Exit(_)),
     };
-    let places = 0..journal.len();
-    places.filter(|at| counts(*at, &journal[*at])).collect()
+    let positions = 0..journal.len();
+    positions
+        .filter(|at| is_relevant(*at, &journal[*at]))
+        .collect()
 }
 
 /// The positions of the entries that led directly to the last entry, which is a violation.
@@ -98,10 +100,10 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
     let Some((last, before)) = journal.split_last() else {
         return Vec::new();
     };
-    let latest = |node: Option<NodeId>, is: fn(&JournalEvent) -> bool| {
+    let latest = |node: Option<NodeId>, is_match: fn(&JournalEvent) -> bool| {
         before
             .iter()
-            .rposition(|entry| entry.node == node && is(&entry.what))
+            .rposition(|entry| entry.node == node && is_match(&entry.what))
     };
     let is_role =
         |what: &JournalEvent| matches!(what, JournalEvent::Role(..) | JournalEvent::Leads(_));
@@ -117,7 +119,7 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
         .enumerate()
         .rev()
         .take_while(|(_, entry)| entry.at == last.at);
-    let own = moment.filter(|(_, entry)| {
+    let simultaneous = moment.filter(|(_, entry)| {
         let is_input = matches!(
             entry.what,
             JournalEvent::Saw(TraceEvent::Arrived { .. }) | JournalEvent::Claimed(_)
@@ -125,14 +127,15 @@ fn trigger(journal: &[JournalEntry]) -> Vec<usize> {
         entry.node == last.node && (is_input || is_role(&entry.what))
     });
     let earlier = [arrival, sender, latest(last.node, is_role)];
-    own.map(|(at, _)| at)
+    simultaneous
+        .map(|(at, _)| at)
         .chain(earlier.into_iter().flatten())
         .collect()
 }
 
 /// The arrivals that informed a node of a change that it did not know, each with the position where the message was sent.
 fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
-    let mut known: BTreeMap<NodeId, Known> = BTreeMap::new();
+    let mut known: BTreeMap<NodeId, VectorClock> = BTreeMap::new();
     let mut in_flight: BTreeMap<(NodeId, NodeId, &str), VecDeque<Message>> = BTreeMap::new();
     let mut informing_arrivals = BTreeMap::new();
     for (at, entry) in journal.iter().enumerate() {
@@ -173,7 +176,8 @@ fn informing_arrivals(journal: &[JournalEntry]) -> BTreeMap<usize, usize> {
     informing_arrivals
 }
 
-/// Roles other than the leader's change in every election, and rarely say more than the votes do.
+/// Whether an entry is a significant state change. Role changes other than to leader are omitted, because every
+/// election has them.
 fn is_change(entry: &JournalEntry) -> bool {
     let is_start = matches!(
         entry.what,

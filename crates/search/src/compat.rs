@@ -1,4 +1,4 @@
-//! Names and functions that only earlier releases need.
+//! Compatibility with earlier kraftsim releases.
 
 use std::collections::BTreeSet;
 
@@ -18,17 +18,16 @@ fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
 }
 
 impl Exploration {
-    /// Compares the outcome of a seed with the same seed, in which `baseline` replaces every release of jars. It remains for callers of 0.1.2;
-    /// `explore` compares whole campaigns.
+    /// Reruns a seed with `baseline` on every real node, and compares the failures. Kept for callers of 0.1.2.
     #[doc(hidden)]
     pub fn compare(&self, outcome: &SeedOutcome, baseline: Release) -> Comparison<Failure> {
-        let theirs = self.with_jars(baseline);
-        let under =
+        let on_baseline = self.with_jars(baseline);
+        let rerun =
             |side: &Exploration, schedule| failures(&side.seed_under(outcome.seed, schedule));
         Comparison::of(
-            (failures(outcome), |schedule| under(self, schedule)),
-            (failures(&theirs.seed(outcome.seed)), |schedule| {
-                under(&theirs, schedule)
+            (failures(outcome), |schedule| rerun(self, schedule)),
+            (failures(&on_baseline.seed(outcome.seed)), |schedule| {
+                rerun(&on_baseline, schedule)
             }),
         )
     }

@@ -1,5 +1,5 @@
-//! The bugs that depend on which records share a delta. Most runs with clients would trigger one, so only the profile `limits` has them,
-//! and the seeds of the other profiles keep their runs.
+//! The bugs that depend on which records share a `MetadataDelta`. Most runs with clients would trigger one, so by
+//! default only the profile `limits` has them.
 
 use engine::run::BugOverrides;
 use releases::Rules;

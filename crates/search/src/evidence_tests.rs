@@ -65,7 +65,7 @@ fn a_run_checks_only_what_it_has_input_for() {
 }
 
 #[test]
-fn seeds_check_every_invariant_and_their_scenarios_the_same() {
+fn seeds_cover_every_invariant_and_their_scenarios_agree() {
     let mut unchecked: BTreeSet<_> = Invariants::catalogue()
         .into_iter()
         .map(|(id, ..)| id)
@@ -162,10 +162,8 @@ fn a_dynamic_quorum_a_removal_or_a_restart_on_3_9_is_not_enough_for_a_finding() 
 
 #[test]
 fn a_lost_directory_explains_an_outage_only_while_an_upgrade_has_made_it_a_voter() {
-    let (reformat, upgrade) = (
-        "stop 3; format 3 again; start 3; run 1s",
-        "upgrade-feature kraft.version 1; run 2s",
-    );
+    let reformat = "stop 3; format 3 again; start 3; run 1s";
+    let upgrade = "upgrade-feature kraft.version 1; run 2s";
     let explains = |steps: &[&str], at| {
         let commands = format!(
             "controllers 1 2 3; quorum static; format all; start all; run 12s; {}",

@@ -21,7 +21,7 @@ use world::Down;
 
 use super::fewer_nodes::without_node;
 use super::removable::{Removable, ends_fault};
-use super::script::{Script, action_of, commands_of, only_prints_or_checks};
+use super::script::{Script, action_of, command_count, is_wait, only_prints_or_checks};
 use super::shrink::{FirstOf, files_of};
 
 /// The shortest scenario that was found in which the same expectation fails with the same message.
@@ -34,7 +34,6 @@ pub struct ShrunkExpectation {
     pub failure: String,
     /// The number of commands before shrinking, without those that only print or check.
     pub commands_before: usize,
-    /// The number of commands after shrinking.
     pub commands: usize,
     /// The number of candidates that were run.
     pub runs: u64,
@@ -54,8 +53,12 @@ pub fn shrink_expectation(
     first_of: &FirstOf<'_>,
     effort: u64,
 ) -> Result<Option<ShrunkExpectation>, Problem> {
-    let whole = run(scenario, u64::MAX, given)?;
-    let Some(failure) = whole.failures.first().filter(|_| !is_violated(&whole)) else {
+    let original = run(scenario, u64::MAX, given)?;
+    let Some(failure) = original
+        .failures
+        .first()
+        .filter(|_| !is_violated(&original))
+    else {
         return Ok(None);
     };
     let mut search = Search {
@@ -63,19 +66,19 @@ pub fn shrink_expectation(
         span: failure.span.clone(),
         message: without_time(&failure.message).to_owned(),
         circumstances: None,
-        events: whole.run.world().events(),
+        events: original.run.world().events(),
         given,
         first_of,
         effort,
         runs: 1,
     };
     search.unroll(&scenario.lines);
-    let is_repeated = search.all().is_some();
-    let (shorter, commands_before) = (scenario_of(&search.best), commands_of(scenario));
-    let is_given = !is_repeated || commands_of(&shorter) >= commands_before;
+    let is_reproduced = search.minimize().is_some();
+    let (shorter, commands_before) = (scenario_of(&search.best), command_count(scenario));
+    let is_given = !is_reproduced || command_count(&shorter) >= commands_before;
     let scenario = if is_given { scenario.clone() } else { shorter };
     Ok(Some(ShrunkExpectation {
-        commands: commands_of(&scenario),
+        commands: command_count(&scenario),
         scenario,
         failure: search.message,
         commands_before,
@@ -148,7 +151,7 @@ impl Circumstances {
     }
 
     /// Whether the run of these statements gives the expectation no new reason to fail.
-    fn add_nothing_to(&self, original: &Self, statements: &[Statement]) -> bool {
+    fn adds_no_cause_to(&self, original: &Self, statements: &[Statement]) -> bool {
         let actions = statements
             .iter()
             .filter_map(|statement| action_of(&statement.command.value));
@@ -205,69 +208,70 @@ impl Search<'_> {
         }
     }
 
-    /// `None` if the failure does not occur again, as after Ctrl-C.
-    fn all(&mut self) -> Option<()> {
+    /// Runs all shrinking passes. Returns `None` if the failure does not occur again, as after Ctrl-C.
+    fn minimize(&mut self) -> Option<()> {
         let lengths: Vec<usize> = (0..=self.best.len()).collect();
         let length = lengths.partition_point(|length| {
             self.runs += 1;
-            self.failing(&self.best[..*length]).is_none()
+            self.reproduce(&self.best[..*length]).is_none()
         });
         self.best.truncate(length);
-        let failed = self.failing(&self.best)?;
+        let failed = self.reproduce(&self.best)?;
         self.circumstances = Some(Circumstances::of(&failed));
         // Waits are removed last: which of them give the cluster time to recover depends on the actions that remain.
-        self.remove(false);
+        self.remove_ranges(false);
         loop {
             let before = self.best.len();
-            self.remove(true);
+            self.remove_ranges(true);
             self.remove_ineffective();
             if self.best.len() == before {
                 break;
             }
         }
         self.remove_other_nodes();
-        while self.take(self.best.len(), &|search, at| search.with_waits_joined(at)) {}
+        while self.try_candidates(self.best.len(), &|search, at| search.with_waits_joined(at)) {}
         Some(())
     }
 
     /// The run of these statements, if it fails as the given scenario does.
-    fn failing(&self, statements: &[Statement]) -> Option<Trial> {
+    fn reproduce(&self, statements: &[Statement]) -> Option<Trial> {
         let max_events = self.events * 4 + 10_000;
         let trial = run(&scenario_of(statements), max_events, self.given).ok()?;
         let failure = trial.failures.first()?;
         let is_same = failure.span == self.span && without_time(&failure.message) == self.message;
-        let is_fair = |original| Circumstances::of(&trial).add_nothing_to(original, statements);
-        (is_same && !is_violated(&trial) && self.circumstances.as_ref().is_none_or(is_fair))
+        let is_comparable =
+            |original| Circumstances::of(&trial).adds_no_cause_to(original, statements);
+        (is_same && !is_violated(&trial) && self.circumstances.as_ref().is_none_or(is_comparable))
             .then_some(trial)
     }
 
     /// Accepts the first of `count` candidates that fails in the same way. Returns whether there was one.
-    fn take(&mut self, count: usize, candidate: &Candidate<'_>) -> bool {
+    fn try_candidates(&mut self, count: usize, candidate: &Candidate<'_>) -> bool {
         let cost = self.events + 100;
         let affordable = usize::try_from(self.effort / cost).unwrap_or(usize::MAX);
         let possible = (0..count).filter(|at| candidate(self, *at).is_some());
         let possible: Vec<usize> = possible.take(affordable).collect();
         let fails = |at: usize| {
             candidate(self, possible[at])
-                .is_some_and(|candidate| self.failing(&candidate).is_some())
+                .is_some_and(|candidate| self.reproduce(&candidate).is_some())
         };
-        let taken = (self.first_of)(possible.len(), &fails);
-        let tried = taken.map_or(possible.len(), |at| at + 1) as u64;
+        let accepted = (self.first_of)(possible.len(), &fails);
+        let tried = accepted.map_or(possible.len(), |at| at + 1) as u64;
         self.runs += tried;
         self.effort -= tried * cost;
-        let better = taken.and_then(|at| candidate(self, possible[at]));
+        let better = accepted.and_then(|at| candidate(self, possible[at]));
         better.map(|better| self.best = better).is_some()
     }
 
     /// Removes ranges of decreasing length. The shortest ones overlap, since a crash, a wait and a start can only be removed together.
-    fn remove(&mut self, includes_waits: bool) {
+    fn remove_ranges(&mut self, includes_waits: bool) {
         let mut size = self.best.len();
         while size > 0 {
             let step = if size > 4 { size } else { 1 };
             let without = |search: &Search<'_>, at: usize| {
                 search.without(at * step..at * step + size, includes_waits)
             };
-            while self.take(self.best.len().div_ceil(step), &without) {}
+            while self.try_candidates(self.best.len().div_ceil(step), &without) {}
             size = if size > 4 {
                 (size / 2).max(4)
             } else {
@@ -304,21 +308,21 @@ impl Search<'_> {
     /// Removes the commands that have no effect on the run, such as a `heal` whose `cut` is gone.
     fn remove_ineffective(&mut self) {
         let hash = |search: &Self, statements: &[Statement]| {
-            let trial = search.failing(statements)?;
+            let trial = search.reproduce(statements)?;
             Some((trial.run.world().hash(), trial.run.now()))
         };
         let original = hash(self, &self.best);
         for at in (0..self.best.len()).rev() {
-            let mut less = self.best.clone();
-            if !is_ever_removable(&less.remove(at).command.value) {
+            let mut shorter = self.best.clone();
+            if !is_ever_removable(&shorter.remove(at).command.value) {
                 continue;
             }
             let Some(effort) = self.effort.checked_sub(self.events + 100) else {
                 return;
             };
             (self.effort, self.runs) = (effort, self.runs + 1);
-            if original.is_some() && hash(self, &less) == original {
-                self.best = less;
+            if original.is_some() && hash(self, &shorter) == original {
+                self.best = shorter;
             }
         }
     }
@@ -334,7 +338,7 @@ impl Search<'_> {
                 statement.command.value = without_node(&statement.command.value, id)?;
                 Some(statement)
             };
-            self.take(1, &|search, _| {
+            self.try_candidates(1, &|search, _| {
                 Some(search.best.iter().filter_map(without).collect())
             });
         }
@@ -360,13 +364,6 @@ fn is_ever_removable(command: &Command) -> bool {
             command,
             Command::Declaration(Declaration::Version(_)) | Command::Timing(Timing::MarkLeader)
         )
-}
-
-fn is_wait(command: &Command) -> bool {
-    matches!(
-        command,
-        Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
-    )
 }
 
 /// Whether the expectation may be about the effect of this request. A request that failed and one that was never sent

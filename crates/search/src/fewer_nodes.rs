@@ -23,7 +23,7 @@ pub(super) fn without_node(command: &Command, removed: NodeId) -> Option<Command
 }
 
 fn declaration_without(declaration: &Declaration, removed: NodeId) -> Option<Declaration> {
-    let left = |ids: &[Spanned<NodeId>]| {
+    let remaining = |ids: &[Spanned<NodeId>]| {
         let mut ids = ids.to_vec();
         ids.retain(|id| id.value != removed);
         (!ids.is_empty()).then_some(ids)
@@ -31,9 +31,9 @@ fn declaration_without(declaration: &Declaration, removed: NodeId) -> Option<Dec
     let is_removed =
         |node: &Option<Spanned<NodeId>>| node.as_ref().is_some_and(|id| id.value == removed);
     match declaration {
-        Declaration::Controllers(ids) => left(ids).map(Declaration::Controllers),
-        Declaration::Observers(ids) => left(ids).map(Declaration::Observers),
-        Declaration::Brokers(ids) => left(ids).map(Declaration::Brokers),
+        Declaration::Controllers(ids) => remaining(ids).map(Declaration::Controllers),
+        Declaration::Observers(ids) => remaining(ids).map(Declaration::Observers),
+        Declaration::Brokers(ids) => remaining(ids).map(Declaration::Brokers),
         Declaration::Set { node, .. } | Declaration::Unset { node, .. } if is_removed(node) => None,
         Declaration::Set { node, key, value } => {
             // Lists of servers name every node.
@@ -54,7 +54,7 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
     let is_removed = |node: &Spanned<NodeSelector>| node.value == NodeSelector::Number(removed);
     let touches_removed = |link: &LinkEnds| is_removed(&link.from) || is_removed(&link.to);
     let mut action = action.clone();
-    let is_left = match &mut action {
+    let is_kept = match &mut action {
         Action::Disk(DiskAction::Format(format)) => keep_others(&mut format.nodes, removed),
         Action::Disk(DiskAction::Wipe(nodes)) => keep_others(nodes, removed),
         Action::Process(process) => keep_others(process.nodes_mut(), removed),
@@ -70,8 +70,8 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
                 link: Some(link), ..
             } => !touches_removed(link),
             NetworkAction::Resolve { name, to, on } => {
-                let asks = on.as_mut().is_none_or(|nodes| keep_others(nodes, removed));
-                asks && !is_removed(name) && !to.as_ref().is_some_and(is_removed)
+                let has_resolvers = on.as_mut().is_none_or(|nodes| keep_others(nodes, removed));
+                has_resolvers && !is_removed(name) && !to.as_ref().is_some_and(is_removed)
             }
             NetworkAction::Isolate(nodes) => keep_others(nodes, removed),
             NetworkAction::Split(sides) => {
@@ -89,7 +89,7 @@ fn action_without(action: &Action, removed: NodeId) -> Option<Action> {
         // Other disk actions name one or two nodes. If they name the removed node, the scenario is rejected.
         Action::Disk(_) | Action::Client(_) => true,
     };
-    is_left.then_some(action)
+    is_kept.then_some(action)
 }
 
 /// Removes the node from the list, and returns whether any node is left.

@@ -1,4 +1,4 @@
-//! Completes a [`Judgement`] with the known causes, which only reruns can show.
+//! Adds known causes to a [`Judgement`]. Finding them takes reruns.
 
 use engine::judge::{Judgement, Status};
 use engine::playback::{Given, Options};
@@ -37,7 +37,7 @@ impl<'a> Repeatable<'a> {
         Ok(judgement)
     }
 
-    /// Runs the scenario, and returns the known causes of its first such violation; `None` if it has none.
+    /// Runs the scenario, and returns the known causes of the first violation that matches `end`; `None` if it has none.
     pub fn causes_of(self, end: TrialEnd) -> Option<Vec<&'static str>> {
         let (judgement, events) = self.attempt().ok()?;
         let judged = judgement
@@ -51,14 +51,15 @@ impl<'a> Repeatable<'a> {
         judge_attempt(self.scenario, self.options, &mut files_of(self.given))
     }
 
-    /// Finds the known causes of the failures and of the unexpected exits of its run, which had so many events.
+    /// Finds the known causes of the failures and unexpected exits in `judgement`. `events` is the event count of the
+    /// judged run.
     pub fn attribute(self, judgement: &mut Judgement, events: u64) {
         for status in [Status::Failed, Status::Warning] {
             self.attribute_status(judgement, status, events);
         }
     }
 
-    /// Like [`Self::attribute`], for the violations with this status. A bug cannot be removed from jars, so they get no causes.
+    /// Like [`Self::attribute`], for the violations with this status. A bug cannot be removed from jars, so runs with real nodes get no causes.
     pub fn attribute_status(self, judgement: &mut Judgement, status: Status, events: u64) {
         let has_jars = || {
             self.scenario.has_jars() || self.options.release.is_some_and(releases::Release::is_jars)

@@ -1,4 +1,4 @@
-//! The attribution for scenarios.
+//! Attributes the failures of a scenario to known bugs.
 
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
@@ -231,6 +231,7 @@ impl<'a> Rerun<'a> {
         names.filter_map(|name| Rules::known_bug(name).ok())
     }
 
+    /// Runs the scenario without these bugs. Returns the run, and whether it executed every command.
     fn attempt(&self, without: &[&str], schedule: Option<u64>) -> Option<(Run, bool)> {
         let mut options = Options {
             release: self.options.release,

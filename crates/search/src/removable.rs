@@ -88,14 +88,14 @@ pub(super) fn is_fault(action: &Action) -> bool {
 
 /// Whether at most a minority of the voters loses data on disk.
 pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
-    let mut losers = BTreeSet::new();
+    let mut damaged = BTreeSet::new();
     let mut formatted = BTreeSet::new();
-    let numbers = |nodes: &Nodes| -> Vec<_> {
-        let numbers = nodes.0.iter().map(|node| match node.value {
+    let ids = |nodes: &Nodes| -> Vec<_> {
+        let ids = nodes.0.iter().map(|node| match node.value {
             NodeSelector::Number(id) => Some(id),
             _ => None,
         });
-        numbers.collect()
+        ids.collect()
     };
     for command in script.commands() {
         match action_of(command) {
@@ -104,17 +104,17 @@ pub(super) fn majority_keeps_its_disks(script: &Script) -> bool {
                     ProcessAction::LoseUnsynced(nodes, _) | ProcessAction::Flip { nodes, .. },
                 )
                 | Action::Disk(DiskAction::Wipe(nodes)),
-            ) => losers.extend(numbers(nodes)),
+            ) => damaged.extend(ids(nodes)),
             Some(Action::Disk(DiskAction::Restore { node, .. })) => {
-                losers.insert(Some(node.value));
+                damaged.insert(Some(node.value));
             }
             Some(Action::Disk(DiskAction::Format(format))) => {
-                let again = numbers(&format.nodes).into_iter();
-                losers.extend(again.filter(|id| !formatted.insert(*id)));
+                let targets = ids(&format.nodes).into_iter();
+                damaged.extend(targets.filter(|id| !formatted.insert(*id)));
             }
             _ => {}
         }
     }
-    let is_named = losers.iter().all(Option::is_some);
-    is_named && losers.len() * 2 < script.voters().len().max(1)
+    let are_all_ids_known = damaged.iter().all(Option::is_some);
+    are_all_ids_known && damaged.len() * 2 < script.voters().len().max(1)
 }

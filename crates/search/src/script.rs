@@ -55,7 +55,7 @@ impl Script {
         }
     }
 
-    /// As [`Self::scenario`], in this version of the language. No command has to have its effect.
+    /// Like [`Self::scenario`], in this version of the scenario language. A command without effect does not fail it.
     pub(super) fn scenario_in(&self, version: u32) -> Scenario {
         let mut scenario = self.scenario();
         if version > 1 {
@@ -105,26 +105,20 @@ impl Script {
         }
     }
 
-    /// Each action that follows a wait gets the time at which it `began`, so that the wait is not needed.
-    pub(super) fn with_fixed_times(&self, began: &[Time]) -> Self {
+    /// Schedules each action at its time in `start_times`, so that the waits before it become removable.
+    pub(super) fn with_fixed_times(&self, start_times: &[Time]) -> Self {
         let fixed = |(command, at): (&Command, &Time)| match command {
             Command::Action(_) if *at > Time::ZERO => {
                 Timing::At(*at, Box::new(command.clone())).into()
             }
             _ => command.clone(),
         };
-        let commands = self.commands.iter().zip(began).map(fixed).collect();
+        let commands = self.commands.iter().zip(start_times).map(fixed).collect();
         Script { commands }
     }
 
     /// Replaces all waits with one `run` up to `end`; `None` if an action lies between them.
     pub(super) fn with_one_run(&self, end: Time) -> Option<Self> {
-        let is_wait = |command: &Command| {
-            matches!(
-                command,
-                Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
-            )
-        };
         let mut left = self.commands.clone();
         let first = left.iter().position(is_wait)?;
         if !left[first..]
@@ -182,13 +176,13 @@ impl Script {
         let long = gaps.filter(|(_, gap)| *gap >= SHORT_GAP + SHORT_GAP);
         let shorter = long.flat_map(|(from, gap)| {
             let half = Time::from_secs(gap.as_micros() / 2_000_000);
-            [gap.since(SHORT_GAP), half].map(|by| self.earlier(from, by))
+            [gap.since(SHORT_GAP), half].map(|by| self.shifted_earlier(from, by))
         });
         shorter.collect()
     }
 
     /// Moves every command at or after `from` earlier by `by`.
-    fn earlier(&self, from: Time, by: Time) -> Self {
+    fn shifted_earlier(&self, from: Time, by: Time) -> Self {
         let mut commands = self.commands.clone();
         for command in &mut commands {
             if let Command::Timing(Timing::At(at, _)) = command
@@ -279,7 +273,7 @@ impl Script {
     }
 
     /// Rounds every time to a multiple of `step`, and every duration to at least one step.
-    pub(super) fn with_times_in(&self, step: Time) -> Self {
+    pub(super) fn rounded_to(&self, step: Time) -> Self {
         let step = step.as_micros();
         let nearest = |time: Time| (time.as_micros() + step / 2) / step;
         let mut commands = self.commands.clone();
@@ -313,17 +307,24 @@ impl Script {
             let at = commands.iter().position(is_controllers);
             commands.insert(at.map_or(0, |at| at + 1), declared);
         }
-        let every = self.all_nodes().len();
+        let node_count = self.all_nodes().len();
         for command in &mut commands {
             if let Some(Action::Disk(DiskAction::Format(Format { nodes, .. }))) =
                 action_mut(command)
-                && nodes.0.len() == every
+                && nodes.0.len() == node_count
             {
                 *nodes = Nodes::all();
             }
         }
         Script { commands }
     }
+}
+
+pub(super) fn is_wait(command: &Command) -> bool {
+    matches!(
+        command,
+        Command::Timing(Timing::RunFor(_) | Timing::RunUntil(..) | Timing::RunWhile(..))
+    )
 }
 
 /// The action of a command, whether it is immediate or deferred with `at`.
@@ -417,7 +418,7 @@ pub(super) fn only_prints_or_checks(command: &Command) -> bool {
 }
 
 /// How many commands a scenario has as it is written, without those that only print or check.
-pub(super) fn commands_of(scenario: &Scenario) -> usize {
+pub(super) fn command_count(scenario: &Scenario) -> usize {
     let all = scenario.all_statements().into_iter();
     all.filter(|statement| !only_prints_or_checks(&statement.command.value))
         .count()

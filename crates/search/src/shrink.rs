@@ -4,7 +4,7 @@ use determinism::Time;
 
 use super::failure::Failure;
 use super::removable::{Removable, majority_keeps_its_disks};
-use super::script::{Script, commands_of};
+use super::script::{Script, command_count};
 use engine::playback::{Given, Options, Trial};
 use engine::run::Files;
 use engine::{TrialEnd, trial_until};
@@ -19,7 +19,7 @@ const SEEDS: usize = 100;
 /// The number of seeds for optional changes to the whole scenario, where it does no harm if none reproduces the failure.
 const FEW_SEEDS: usize = 15;
 /// Times are rounded to the first of these steps that preserves the failure.
-const STEPS: [Time; 5] = [
+const ROUNDING_STEPS: [Time; 5] = [
     Time::from_secs(1),
     Time::from_millis(500),
     Time::from_millis(100),
@@ -27,7 +27,7 @@ const STEPS: [Time; 5] = [
     Time::from_millis(1),
 ];
 /// How much longer a candidate may run than the last failing run.
-const LONGER: Time = Time::from_secs(2);
+const EXTRA_TIME: Time = Time::from_secs(2);
 
 /// Finds the first of a number of candidates that reproduces the failure. An implementation may try several in parallel.
 pub type FirstOf<'a> = dyn Fn(usize, &(dyn Fn(usize) -> bool + Sync)) -> Option<usize> + Sync + 'a;
@@ -45,7 +45,6 @@ pub struct Shrunk {
     pub violation: Violation,
     /// The number of commands before shrinking, without those that only print or check.
     pub commands_before: usize,
-    /// The number of commands after shrinking.
     pub commands: usize,
     /// The number of candidates that were run.
     pub runs: u64,
@@ -96,28 +95,27 @@ pub fn shrink_until(
     let script = Script::of(scenario);
     let first = |version| {
         let trial = run(&script, (end, u64::MAX, version), given)?;
-        Ok::<_, Problem>((Found::of(&trial, end), version))
+        Ok::<_, Problem>((FailingRun::of(&trial, end), version))
     };
-    // Version 1 needs no `try`, and has the same runs as version 2. It only reports fewer exits.
-    let own = scenario.version().unwrap_or(1);
+    // Prefer version 1 of the scenario language, which needs no `try`. It runs like version 2, but reports fewer
+    // exits.
+    let declared = scenario.version().unwrap_or(1);
     let lowest = if scenario.has_default(VersionDefault::Strict) {
-        own
+        declared
     } else {
         1
     };
     let (found, version) = match first(lowest)? {
-        (None, _) if own > lowest => first(own)?,
+        (None, _) if declared > lowest => first(declared)?,
         found => found,
     };
     let Some(found) = found else {
         return Ok(None);
     };
     // The script has each `repeat` unrolled, and the search may add a `seed`.
-    let commands_before = commands_of(scenario);
-    let (size_before, violation_before) = (
-        (commands_before, script.last_command_time()),
-        found.violation.clone(),
-    );
+    let commands_before = command_count(scenario);
+    let size_before = (commands_before, script.last_command_time());
+    let violation_before = found.violation.clone();
     let failure = Failure::of(&found.violation);
     let mut search = Search {
         removable: Removable::of(&failure),
@@ -132,7 +130,7 @@ pub fn shrink_until(
         effort,
         runs: 1,
     };
-    search.all();
+    search.minimize();
     let (script, runs) = (search.script, search.runs);
     let is_given = (script.len(), script.last_command_time()) >= size_before;
     let (scenario, violation, commands) = if is_given {
@@ -154,24 +152,23 @@ pub fn shrink_until(
     }))
 }
 
-/// How a run failed.
 #[derive(Debug)]
-struct Found {
+struct FailingRun {
     violation: Violation,
     events: u64,
     hash: u64,
     /// Whether every command before the violation succeeded.
     is_clean: bool,
-    /// Without the line that names its jars, a scenario would run on the model.
+    /// Shrinking must preserve this: without the line that names its jars, a scenario would run on the model.
     has_real_node: bool,
     /// The time at which each command began.
     began: Vec<Time>,
 }
 
-impl Found {
+impl FailingRun {
     fn of(trial: &Trial, end: TrialEnd) -> Option<Self> {
         let mut violations = trial.judgement.violations().map(|judged| &judged.violation);
-        Some(Found {
+        Some(FailingRun {
             violation: violations.find(|violation| end.matches(violation))?.clone(),
             events: trial.run.world().events(),
             hash: trial.run.world().hash(),
@@ -208,7 +205,7 @@ struct Search<'a> {
     keeps_disks: bool,
     /// The smallest script so far. `found` describes its failure.
     script: Script,
-    found: Found,
+    found: FailingRun,
     given: &'a Given,
     first_of: &'a FirstOf<'a>,
     /// The remaining budget, in events.
@@ -217,28 +214,28 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    fn all(&mut self) {
+    fn minimize(&mut self) {
         if self.removable == Removable::Faults {
-            self.remove();
+            self.remove_ranges();
             return self.remove_ineffective();
         }
         self.end_at_failure();
         self.reduce_randomness();
-        self.remove();
+        self.remove_ranges();
         while self.simplify() {
             self.end_at_failure();
-            self.remove();
+            self.remove_ranges();
         }
         self.round();
-        self.remove();
+        self.remove_ranges();
         if let Some(script) = self.script.with_delta_bugs() {
-            self.take(1, &|_, _| Some(script.clone()));
+            self.try_candidates(1, &|_, _| Some(script.clone()));
         }
-        self.take(1, &|script, _| Some(script.abbreviated()));
+        self.try_candidates(1, &|script, _| Some(script.abbreviated()));
     }
 
     /// Accepts the first of `count` candidates that reproduces the failure, and returns its index.
-    fn take(
+    fn try_candidates(
         &mut self,
         count: usize,
         candidate: &(dyn Fn(&Script, usize) -> Option<Script> + Sync),
@@ -250,25 +247,25 @@ impl Search<'_> {
         let fails = |at: usize| {
             let candidate = candidate(&search.script, at);
             let candidate = candidate.filter(|candidate| *candidate != search.script);
-            let found = candidate.and_then(|script| search.failing(&script, max_events));
+            let found = candidate.and_then(|script| search.reproduce(&script, max_events));
             found.is_some()
         };
-        let taken = (self.first_of)(count, &fails);
-        let tried = taken.map_or(count, |at| at + 1) as u64;
+        let accepted = (self.first_of)(count, &fails);
+        let tried = accepted.map_or(count, |at| at + 1) as u64;
         self.runs += tried;
         self.effort = self.effort.saturating_sub(tried * cost);
-        let script = candidate(&self.script, taken?)?;
-        self.found = self.failing(&script, max_events)?;
+        let script = candidate(&self.script, accepted?)?;
+        self.found = self.reproduce(&script, max_events)?;
         self.script = script;
-        taken
+        accepted
     }
 
     /// How a script fails, if it does so in the same way.
-    fn failing(&self, script: &Script, max_events: u64) -> Option<Found> {
+    fn reproduce(&self, script: &Script, max_events: u64) -> Option<FailingRun> {
         if self.keeps_disks && !majority_keeps_its_disks(script) {
             return None;
         }
-        let found = Found::of(
+        let found = FailingRun::of(
             &run(script, (self.end, max_events, self.version), self.given).ok()?,
             self.end,
         )?;
@@ -278,7 +275,7 @@ impl Search<'_> {
     }
 
     /// Tries to remove halves, quarters and so on, down to single commands.
-    fn remove(&mut self) {
+    fn remove_ranges(&mut self) {
         let removable = self.removable;
         let mut size = self.script.len().next_power_of_two() / 2;
         while size > 0 {
@@ -291,7 +288,7 @@ impl Search<'_> {
                 let without = |script: &Script, at| {
                     Some(script.without(portion(at), |command| removable.allows(command)))
                 };
-                match self.take(end.div_ceil(size), &without) {
+                match self.try_candidates(end.div_ceil(size), &without) {
                     Some(at) => end = portion(at).start,
                     None => break,
                 }
@@ -308,21 +305,21 @@ impl Search<'_> {
                 return;
             };
             self.effort = effort;
-            let less = self.script.without(at..at + 1, |_| true);
+            let shorter = self.script.without(at..at + 1, |_| true);
             self.runs += 1;
-            if let Some(found) = self.failing(&less, max_events)
+            if let Some(found) = self.reproduce(&shorter, max_events)
                 && found.hash == self.found.hash
             {
-                self.script = less;
+                self.script = shorter;
             }
         }
     }
 
     /// Ends the scenario in the second in which it fails.
     fn end_at_failure(&mut self) {
-        let end = whole_seconds(self.found.violation.at);
+        let end = next_whole_second(self.found.violation.at);
         let timed = self.script.with_fixed_times(&self.found.began);
-        self.take(1, &|_, _| timed.with_one_run(end));
+        self.try_candidates(1, &|_, _| timed.with_one_run(end));
     }
 
     /// Looks for a failing variant with less randomness. Removing a command then disturbs the rest of the run less.
@@ -330,47 +327,49 @@ impl Search<'_> {
         let script = &self.script;
         let started = script.started_at_once();
         let variants = [
-            started.without_delays().with_times_in(STEPS[0]),
-            script.without_delays().with_times_in(STEPS[0]),
-            started.with_times_in(STEPS[0]),
+            started.without_delays().rounded_to(ROUNDING_STEPS[0]),
+            script.without_delays().rounded_to(ROUNDING_STEPS[0]),
+            started.rounded_to(ROUNDING_STEPS[0]),
             script.without_delays(),
         ];
-        self.under_some_seed(&variants, FEW_SEEDS);
+        self.try_with_seeds(&variants, FEW_SEEDS);
     }
 
     /// Looks for a simpler scenario that fails with any seed.
     fn simplify(&mut self) -> bool {
         let removable = self.removable;
         let simpler = self.script.simpler(|command| removable.allows(command));
-        self.under_some_seed(&simpler, SEEDS)
+        self.try_with_seeds(&simpler, SEEDS)
     }
 
     /// Rounds the times as far as the failure allows.
     fn round(&mut self) {
-        for step in STEPS {
-            let round = self.script.with_times_in(step);
-            if round == self.script || self.under_some_seed(&[round], SEEDS) {
+        for step in ROUNDING_STEPS {
+            let round = self.script.rounded_to(step);
+            if round == self.script || self.try_with_seeds(&[round], SEEDS) {
                 return;
             }
         }
     }
 
     /// Accepts the first of these scripts that fails with any of the seeds.
-    fn under_some_seed(&mut self, scripts: &[Script], seeds: usize) -> bool {
+    fn try_with_seeds(&mut self, scripts: &[Script], seeds: usize) -> bool {
         // After the last command, allow as much time as the failure has needed so far, plus a margin.
         let after = self
             .found
             .violation
             .at
             .since(self.script.last_command_time())
-            + LONGER;
-        let under_a_seed = |_: &Script, at: usize| {
+            + EXTRA_TIME;
+        let candidate = |_: &Script, at: usize| {
             let script = &scripts[at % scripts.len()];
-            let longer = script.with_one_run(whole_seconds(script.last_command_time() + after));
+            let longer = script.with_one_run(next_whole_second(script.last_command_time() + after));
             let seed = (at / scripts.len()) as u64 + 1;
             Some(longer.as_ref().unwrap_or(script).with_seed(seed))
         };
-        let found = self.take(scripts.len() * seeds, &under_a_seed).is_some();
+        let found = self
+            .try_candidates(scripts.len() * seeds, &candidate)
+            .is_some();
         if found {
             self.end_at_failure();
         }
@@ -378,7 +377,6 @@ impl Search<'_> {
     }
 }
 
-/// The first whole second after a moment.
-fn whole_seconds(at: Time) -> Time {
+fn next_whole_second(at: Time) -> Time {
     Time::from_secs(at.as_micros() / 1_000_000 + 1)
 }

@@ -8,7 +8,7 @@ mod tests;
 use determinism::Time;
 
 pub use self::point::SweepPoint;
-use self::point::{DOWN, points};
+use self::point::{DOWNTIME, points};
 use self::recovery::Recovery;
 use super::expectation::without_time;
 use super::failure::Failure;
@@ -210,25 +210,28 @@ impl<'a> Sweep<'a> {
 
     fn trial(&self, point: &SweepPoint, options: &Options) -> SweepTrial {
         let SweepPoint::Crash { node, at, .. } = *point else {
-            return self.continued(point, None, 0, options);
+            return self.run_with_recovery(point, None, 0, options);
         };
-        let trial = self.continued(point, Some(at + DOWN), 0, options);
-        let is_safe = trial
+        let trial = self.run_with_recovery(point, Some(at + DOWNTIME), 0, options);
+        let has_no_safety_violation = trial
             .outcome
             .iter()
             .flat_map(ScenarioOutcome::unexpected_violations)
             .all(|violation| Removable::of(&Failure::of(violation)) == Removable::Faults);
         let fails_while_down = |outcome: &ScenarioOutcome| {
-            outcome.simulated < at + DOWN && !outcome.judgement.passed()
+            outcome.simulated < at + DOWNTIME && !outcome.judgement.passed()
         };
-        let mut missed = trial.overlaps.missed.range((node, at)..=(node, at + DOWN));
+        let mut missed = trial
+            .overlaps
+            .missed
+            .range((node, at)..=(node, at + DOWNTIME));
         if trial.overlaps.in_shutdown.contains(&(node, at)) {
             // The scenario wants this process down, and starts the next one itself.
-            self.continued(point, None, 0, options)
-        } else if is_safe && missed.next().is_some() {
+            self.run_with_recovery(point, None, 0, options)
+        } else if has_no_safety_violation && missed.next().is_some() {
             // A `stop` or a `roll` would skip the node, and the run would test another scenario.
-            self.continued(point, Some(at), 0, options)
-        } else if is_safe && trial.outcome.as_ref().is_some_and(fails_while_down) {
+            self.run_with_recovery(point, Some(at), 0, options)
+        } else if has_no_safety_violation && trial.outcome.as_ref().is_some_and(fails_while_down) {
             // The last expectations are about a cluster that has had time to recover.
             let checks = self
                 .scenario
@@ -242,14 +245,14 @@ impl<'a> Sweep<'a> {
                     ),
                     _ => true,
                 });
-            self.continued(point, Some(at + DOWN), checks.count(), options)
+            self.run_with_recovery(point, Some(at + DOWNTIME), checks.count(), options)
         } else {
             trial
         }
     }
 
     /// Runs the scenario with a fault and its restart. The wait for recovery is inserted before the given number of final lines.
-    fn continued(
+    fn run_with_recovery(
         &self,
         point: &SweepPoint,
         restart: Option<Time>,
@@ -266,7 +269,7 @@ impl<'a> Sweep<'a> {
                 return Ok(());
             }
             self.recovery
-                .await_in(cluster, restart.unwrap_or(point.at()))
+                .await_recovery(cluster, restart.unwrap_or(point.at()))
         };
         let result = run_continued(
             &scenario,
@@ -289,12 +292,7 @@ impl<'a> Sweep<'a> {
             .cloned()
             .map(Statement::made)
             .map(ScenarioLine::Statement);
-        let lines = before
-            .iter()
-            .cloned()
-            .chain(added)
-            .chain(after.iter().cloned())
-            .collect();
+        let lines = [before, &Vec::from_iter(added), after].concat();
         SweepTrial {
             run,
             outcome,

@@ -5,7 +5,7 @@ use determinism::Time;
 use engine::run::Run;
 
 /// Longer than the default timeouts of raft and of a broker's session.
-pub(crate) const NOTICE_TIME: Time = Time::from_secs(20);
+pub(crate) const ALL_TIMEOUTS: Time = Time::from_secs(20);
 
 /// Longer than an election, and than the interval of the controller's check for expired sessions.
 const MARGIN: Time = Time::from_secs(5);

@@ -21,11 +21,11 @@ fn run(symptoms: &[Symptom], events: u64) -> Evidence {
 }
 
 /// The first symptom of a run with these bugs.
-type Shows = fn(&dyn Fn(&str) -> bool) -> Option<Symptom>;
+type SymptomFn = fn(&dyn Fn(&str) -> bool) -> Option<Symptom>;
 
 struct Scripted {
     bugs: Vec<&'static str>,
-    shows: Shows,
+    symptom_of: SymptomFn,
     mutants: Vec<&'static str>,
     stuck_at: Option<Time>,
     control: Option<Symptom>,
@@ -38,10 +38,10 @@ struct Scripted {
 }
 
 impl Scripted {
-    fn new(bugs: &[&'static str], shows: Shows) -> Self {
+    fn new(bugs: &[&'static str], symptom_of: SymptomFn) -> Self {
         Scripted {
             bugs: bugs.to_vec(),
-            shows,
+            symptom_of,
             mutants: Vec::new(),
             stuck_at: None,
             control: None,
@@ -80,7 +80,7 @@ impl Subject for Scripted {
                 .any(|other| *other == id)
                 && !without.contains(&id)
         };
-        let own = (self.shows)(&has);
+        let own = (self.symptom_of)(&has);
         let symptom = if schedule.is_none() || self.recurs {
             own
         } else {
@@ -119,7 +119,7 @@ const C: &str = "ABORTED-RECORDS";
 #[test]
 fn several_bugs_are_named_whether_they_act_together_or_alone() {
     let both = BTreeSet::from([A, B]);
-    let causes = |shows: Shows| Scripted::new(&[A, B, C], shows).causes();
+    let causes = |symptom_of: SymptomFn| Scripted::new(&[A, B, C], symptom_of).causes();
     assert_eq!(causes(|has| has(A).then_some(ImageDiffers)), [A].into());
     assert_eq!(
         causes(|has| (has(A) && has(B)).then_some(ImageDiffers)),
@@ -129,7 +129,7 @@ fn several_bugs_are_named_whether_they_act_together_or_alone() {
         causes(|has| (has(A) || has(B)).then_some(ImageDiffers)),
         both
     );
-    let one_hides_the_other: Shows = |has| {
+    let one_hides_the_other: SymptomFn = |has| {
         has(A)
             .then_some(LogsDiffer)
             .or(has(B).then_some(NodeBehind))
@@ -150,7 +150,7 @@ fn a_failure_is_new_unless_each_condition_holds() {
         is_new(Scripted::new(&[A, B], |_| Some(ImageDiffers))),
         "it stays"
     );
-    let hides: Shows = |has| Some(if has(A) { ImageDiffers } else { TwoLeaders });
+    let hides: SymptomFn = |has| Some(if has(A) { ImageDiffers } else { TwoLeaders });
     assert!(
         is_new(Scripted::new(&[A, B], hides)),
         "it hid an unknown one"
@@ -159,10 +159,10 @@ fn a_failure_is_new_unless_each_condition_holds() {
         stuck_at: Some(Time::from_secs(1)),
         ..known()
     }));
-    let needs_mutant: Shows = |has| (has(A) && has("MUTANT")).then_some(ImageDiffers);
+    let needs_mutant: SymptomFn = |has| (has(A) && has("MUTANT")).then_some(ImageDiffers);
     assert!(is_new(Scripted {
         mutants: vec!["MUTANT"],
-        shows: needs_mutant,
+        symptom_of: needs_mutant,
         ..known()
     }));
     let delay = || {
@@ -233,12 +233,12 @@ fn a_finding_does_not_hide_a_bug_with_the_same_exit() {
 #[test]
 fn reruns_decide_an_unusual_symptom_and_excuse_no_mutant() {
     for (recurs, has_earlier_damage) in [(true, false), (false, true)] {
-        let causes = |shows: Shows| {
+        let causes = |symptom_of: SymptomFn| {
             Scripted {
                 recurs,
                 has_earlier_damage,
                 mutants: vec!["MUTANT"],
-                ..Scripted::new(&[A, B], shows)
+                ..Scripted::new(&[A, B], symptom_of)
             }
             .causes()
         };

@@ -9,7 +9,9 @@ use releases::Release;
 
 use engine::run::Run;
 use scenario::Spanned;
-use scenario::action::{Change, ClientAction, NodeSelector};
+use scenario::action::{Change, ClientAction};
+
+use super::selector;
 
 /// Draws the administrator's next action and its time.
 #[derive(Clone, Debug)]
@@ -32,7 +34,7 @@ pub(crate) enum AdminAction {
 }
 
 impl Administration {
-    pub(crate) fn drawn(mut rng: Rng, min_voters: usize, releases: Vec<Release>) -> Self {
+    pub(crate) fn draw(mut rng: Rng, min_voters: usize, releases: Vec<Release>) -> Self {
         let pause_ms = *rng.pick(&[800, 3_000]).expect("there are two paces");
         Administration {
             rng,
@@ -44,10 +46,10 @@ impl Administration {
 
     /// The action to take now, if there is a possible one, and the time until the next action.
     pub(crate) fn next(&mut self, run: &Run, ids: &[NodeId]) -> (Option<AdminAction>, Time) {
-        let actions = self.possible(run, ids);
+        let actions = self.possible_actions(run, ids);
         let pause = self.rng.range(20, self.pause_ms);
         let action = if self.rng.chance(1, 4) {
-            self.feature(run)
+            self.draw_feature_update(run)
         } else {
             self.rng.pick(&actions).cloned()
         };
@@ -55,18 +57,15 @@ impl Administration {
     }
 
     /// A request for another level of any feature, which the controller may refuse.
-    fn feature(&mut self, run: &Run) -> Option<AdminAction> {
+    fn draw_feature_update(&mut self, run: &Run) -> Option<AdminAction> {
         let leader = run.world().machine(run.leader()?)?;
         let node = leader.process()?;
         let table = leader.rules().features;
         let mut features = table.supported_features(UnstableFeatureVersions::Disabled);
         features.retain(|(name, _)| ![METADATA_VERSION, KRAFT_VERSION].contains(name));
         let (name, range) = *self.rng.pick(&features)?;
-        let levels = (
-            range.min.max(0).unsigned_abs(),
-            range.max.max(0).unsigned_abs(),
-        );
-        let level = self.rng.range(levels.0.into(), levels.1.into()) as i16;
+        let [min, max] = [range.min, range.max].map(|level| level.max(0) as u64);
+        let level = self.rng.range(min, max) as i16;
         let change = if level < node.image().features().level(name) {
             Change::Downgrade
         } else {
@@ -86,7 +85,7 @@ impl Administration {
     }
 
     /// The actions that are possible now from the leader's point of view; empty if there is no leader.
-    fn possible(&self, run: &Run, ids: &[NodeId]) -> Vec<AdminAction> {
+    fn possible_actions(&self, run: &Run, ids: &[NodeId]) -> Vec<AdminAction> {
         let Some((voters, dynamic)) = leader_voters(run) else {
             return Vec::new();
         };
@@ -102,25 +101,21 @@ impl Administration {
                 );
             }
         } else {
-            actions.push(AdminAction::Request(ClientAction::UpdateFeature {
-                feature: Spanned::made(KRAFT_VERSION.to_owned()),
-                level: Spanned::made("1".to_owned()),
-                change: Change::Upgrade,
-                execution: Execution::Apply,
-            }));
+            let request = upgrade_request(KRAFT_VERSION, "1", Execution::Apply);
+            actions.push(AdminAction::Request(request));
         }
         let leader = run.leading_process();
-        let readers = self.releases.iter().copied();
-        let readers: Vec<Release> = readers
+        let compatible = self.releases.iter().copied();
+        let compatible: Vec<Release> = compatible
             .filter(|release| leader.is_some_and(|leader| can_read(*release, leader, run)))
             .collect();
         for id in ids {
-            let own = run
+            let current = run
                 .world()
                 .machine(*id)
                 .map(|machine| machine.rules().release);
-            let mut others = readers.iter().copied();
-            let other = others.find(|other| Some(*other) != own);
+            let mut others = compatible.iter().copied();
+            let other = others.find(|other| Some(*other) != current);
             actions.extend(other.map(|other| AdminAction::ChangeRelease(*id, other)));
         }
         actions
@@ -155,19 +150,28 @@ fn can_read(release: Release, leader: NodeView<'_>, run: &Run) -> bool {
             .all(|(name, level)| supports(release, name, level))
 }
 
+pub(crate) fn upgrade_request(feature: &str, level: &str, execution: Execution) -> ClientAction {
+    ClientAction::UpdateFeature {
+        feature: Spanned::made(feature.to_owned()),
+        level: Spanned::made(level.to_owned()),
+        change: Change::Upgrade,
+        execution,
+    }
+}
+
 pub(crate) fn add(id: NodeId) -> ClientAction {
-    ClientAction::AddVoter(Spanned::made(NodeSelector::Number(id)))
+    ClientAction::AddVoter(selector(id))
 }
 
 /// The removal of a voter, which can be the leader.
 pub(crate) fn remove(id: NodeId) -> ClientAction {
     ClientAction::RemoveVoter {
-        node: Spanned::made(NodeSelector::Number(id)),
+        node: selector(id),
         directory: None,
     }
 }
 
-/// The voters according to the leader, and whether the log contains them.
+/// The voters according to the leader, and whether the quorum is dynamic; `None` if there is no leader.
 pub(crate) fn leader_voters(run: &Run) -> Option<(Vec<ReplicaKey>, bool)> {
     let leader = run.leading_process()?;
     let voters = leader.voters().voter_keys().collect();

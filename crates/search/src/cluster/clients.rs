@@ -6,7 +6,9 @@ use records::NodeId;
 
 use engine::run::Run;
 use scenario::Spanned;
-use scenario::action::{ClientAction, NodeSelector};
+use scenario::action::ClientAction;
+
+use super::selector;
 
 /// The brokers that register. They only send heartbeats.
 const BROKERS: [NodeId; 2] = [NodeId(101), NodeId(102)];
@@ -27,7 +29,7 @@ pub(crate) struct Clients {
 }
 
 impl Clients {
-    pub(crate) fn drawn(mut rng: Rng) -> Self {
+    pub(crate) fn draw(mut rng: Rng) -> Self {
         let pause_ms = *rng.pick(&[300, 2_000]).expect("there are two paces");
         Clients {
             pause_ms,
@@ -44,11 +46,11 @@ impl Clients {
         Clients {
             pause_ms,
             is_unrestricted: true,
-            ..Clients::drawn(rng)
+            ..Clients::draw(rng)
         }
     }
 
-    /// The delay of a fault for the leader, so that a change of the voters stays uncommitted.
+    /// Sometimes returns a delay after which to inject a fault on the leader, so that a voter change stays uncommitted.
     pub(super) fn fault_delay(&mut self, request: Option<&ClientAction>) -> Option<Time> {
         let changes_voters = matches!(
             request,
@@ -67,7 +69,7 @@ impl Clients {
         let broker = BROKERS.into_iter().find(|id| !is_in_service(run, *id));
         let request = match self.rng.below(12) {
             0..=3 => self.rng.pick(ids).map(|id| {
-                let node = Spanned::made(NodeSelector::Number(*id));
+                let node = selector(*id);
                 ClientAction::DescribeFeatures(node)
             }),
             0..=7 if broker.is_some() => broker.map(ClientAction::BrokerHeartbeat),

@@ -9,7 +9,7 @@ use super::director::{Director, Supervision};
 use engine::run::Run;
 use invariants::Skip;
 use scenario::Command;
-use scenario::action::{Action, Declaration, Nodes, ProcessAction};
+use scenario::action::{Action, Declaration, NodeSelector, Nodes, ProcessAction};
 use scenario::verbs::judging::Judging;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Spanned};
@@ -52,6 +52,10 @@ impl Cluster {
         self.run.world().machines().map(Machine::id).collect()
     }
 
+    pub(crate) fn machines(&self) -> impl Iterator<Item = &Machine> {
+        self.run.world().machines()
+    }
+
     /// All nodes except one.
     pub(crate) fn others(&self, excluded: NodeId) -> Vec<NodeId> {
         let mut ids = self.ids();
@@ -75,7 +79,7 @@ impl Cluster {
         is_met.unwrap_or(false)
     }
 
-    /// Waits until a condition holds, and returns the waiting time. If it does not hold in time, the invariant `invariant` is violated.
+    /// Waits until a condition holds, and returns the waiting time. A timeout returns `None` and violates `invariant`.
     pub fn wait(
         &mut self,
         condition: impl Into<Condition>,
@@ -87,28 +91,33 @@ impl Cluster {
             .run
             .wait(&condition, within, invariant, &mut self.director);
         let is_met = waited.is_ok_and(|waited| waited.is_ok());
-        let command = Timing::RunUntil(condition, within, named(invariant));
+        let command = Timing::RunUntil(condition, within, else_clause(invariant));
         self.director.record(command.into());
         is_met.then(|| self.run.now().since(began))
     }
 
-    /// Advances time by a fixed length. If the condition stops holding in this time, the invariant `invariant` is violated.
-    pub(crate) fn stay(&mut self, condition: impl Into<Condition>, length: Time, invariant: &str) {
+    /// Advances time by a fixed length. If the condition stops holding in this time, `invariant` is violated.
+    pub(crate) fn run_while(
+        &mut self,
+        condition: impl Into<Condition>,
+        length: Time,
+        invariant: &str,
+    ) {
         let condition = condition.into();
         // The violations already contain the result.
         let _ = self
             .run
             .stay(&condition, length, Some(invariant), &mut self.director);
-        let command = Timing::RunWhile(condition, length, named(Some(invariant)));
+        let command = Timing::RunWhile(condition, length, else_clause(Some(invariant)));
         self.director.record(command.into());
     }
 
-    /// Checks that a condition holds now. If not, the invariant `invariant` is violated.
+    /// Checks that a condition holds now. If not, `invariant` is violated.
     pub(crate) fn expect(&mut self, condition: impl Into<Condition>, invariant: &str) {
         let condition = condition.into();
         // The violations already contain the result.
         let _ = self.run.expect(&condition, Some(invariant));
-        let command = Judging::Expect(condition, named(Some(invariant)));
+        let command = Judging::Expect(condition, else_clause(Some(invariant)));
         self.director.record(Command::Judging(command));
     }
 
@@ -135,6 +144,10 @@ impl Cluster {
     /// Performs an action after all events of the current moment.
     pub fn act(&mut self, action: impl Into<Action>) {
         self.director.act_at(self.run.now(), action);
+    }
+
+    pub(crate) fn act_at(&mut self, at: Time, action: impl Into<Action>) {
+        self.director.act_at(at, action);
     }
 
     /// Records a declaration. The caller makes the corresponding change.
@@ -195,6 +208,11 @@ impl Cluster {
     }
 }
 
-fn named(id: Option<&str>) -> Else {
+/// Selects one node by its id.
+pub(crate) fn selector(id: NodeId) -> Spanned<NodeSelector> {
+    Spanned::made(NodeSelector::Number(id))
+}
+
+fn else_clause(id: Option<&str>) -> Else {
     id.map(|id| Spanned::made(id.to_owned()))
 }

@@ -18,7 +18,6 @@ use world::Machine;
 /// A planned task of the director.
 #[derive(Clone, Debug)]
 enum Task {
-    /// Perform this action.
     Act(Action),
     /// Start this process, if the supervisor is allowed to.
     Start(NodeId),
@@ -26,9 +25,7 @@ enum Task {
     Fault,
     /// Inject a fault on a node that has just reached a new stage.
     FaultOn(NodeId),
-    /// Let the administrator make a change.
     Administer,
-    /// Let a client send a request.
     ClientRequest,
 }
 
@@ -64,7 +61,7 @@ pub struct Director {
     administration: Option<Administration>,
     clients: Option<Clients>,
     tasks: BTreeMap<(Time, u64), Task>,
-    planned: u64,
+    task_sequence: u64,
     starting: BTreeSet<NodeId>,
     stages: BTreeMap<NodeId, Stage>,
     supervisor: Rng,
@@ -91,7 +88,7 @@ impl Director {
             administration: None,
             clients: None,
             tasks: BTreeMap::new(),
-            planned: 0,
+            task_sequence: 0,
             starting: BTreeSet::new(),
             stages: BTreeMap::new(),
             supervisor,
@@ -106,8 +103,8 @@ impl Director {
     // ── Planning ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     fn plan(&mut self, at: Time, task: Task) {
-        self.planned += 1;
-        self.tasks.insert((at, self.planned), task);
+        self.task_sequence += 1;
+        self.tasks.insert((at, self.task_sequence), task);
     }
 
     /// Plans an action.
@@ -142,7 +139,7 @@ impl Director {
         self.nodes.get(&id).copied()
     }
 
-    /// The number of pauses after which a process was suspended.
+    /// The number of `pause` actions that left a process suspended.
     pub(crate) fn pauses(&self) -> u64 {
         self.pauses
     }
@@ -169,18 +166,15 @@ impl Director {
         self.faults_done += 1;
     }
 
-    /// Number of faults so far.
     pub fn faults_done(&self) -> u64 {
         self.faults_done
     }
 
-    /// Enables changes by an administrator.
     pub(crate) fn begin_administration(&mut self, now: Time, administration: Administration) {
         self.administration = Some(administration);
         self.plan(now, Task::Administer);
     }
 
-    /// Enables requests of clients.
     pub(crate) fn begin_clients(&mut self, now: Time, clients: Clients) {
         self.clients = Some(clients);
         self.plan(now, Task::ClientRequest);
@@ -249,7 +243,7 @@ impl Director {
         })
     }
 
-    /// The run as commands.
+    /// The run as commands, and the number of injected faults.
     pub(crate) fn into_script(self) -> (Vec<Command>, u64) {
         (self.script, self.faults_done)
     }
@@ -278,12 +272,10 @@ impl Director {
         }
     }
 
-    fn fault(&mut self, run: &Run, id: NodeId) {
+    fn inject_fault(&mut self, run: &Run, id: NodeId) {
         let ids: Vec<NodeId> = self.nodes.keys().copied().collect();
-        let Some(faults) = &mut self.faults else {
-            return;
-        };
-        let Some(fault) = faults.draw_fault(run, &ids, id) else {
+        let faults = self.faults.as_mut();
+        let Some(fault) = faults.and_then(|faults| faults.draw_fault(run, &ids, id)) else {
             return;
         };
         self.faults_done += 1;
@@ -405,10 +397,10 @@ impl Agent for Director {
                 let (pause, node) = faults.next(&ids);
                 self.plan(run.now() + pause, Task::Fault);
                 if let Some(node) = node {
-                    self.fault(run, node);
+                    self.inject_fault(run, node);
                 }
             }
-            Task::FaultOn(id) => self.fault(run, id),
+            Task::FaultOn(id) => self.inject_fault(run, id),
             Task::Administer => self.administer(run),
             Task::ClientRequest => self.send_client_request(run),
         }

@@ -87,7 +87,7 @@ pub const FAULT_ALIASES: [(&str, &str); 3] = [
     ("hasty-stops", "early-stops"),
 ];
 
-/// The name of a fault that resume files store, which is the earlier one if it has two.
+/// The name under which resume files store a fault: its old alias, if it has one.
 #[doc(hidden)]
 pub fn stored_fault(fault: &str) -> &str {
     let alias = FAULT_ALIASES.iter().find(|(_, new)| *new == fault);

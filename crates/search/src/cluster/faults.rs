@@ -30,10 +30,10 @@ pub struct Faults {
     pub(super) kinds: Vec<(FaultKind, &'static str)>,
     /// Maximum time between two faults.
     pause_ms: u64,
-    strikes: FaultTiming,
+    timing: FaultTiming,
     /// Nodes that can lose unsynced data; they are a minority. On these nodes, no process crashes between an append to the log and
     /// its sync. The next process would treat the unsynced batch as durable, as Kafka does, and a power loss would then remove it.
-    pub(super) fragile: BTreeSet<NodeId>,
+    pub(super) lossy_nodes: BTreeSet<NodeId>,
     pub(super) contract: FaultContract,
     pub(super) rng: Rng,
 }
@@ -44,7 +44,7 @@ pub struct FaultPlan {
     /// A kind that is listed twice is drawn twice as often.
     kinds: Vec<(FaultKind, &'static str)>,
     pause_ms: u64,
-    strikes: FaultTiming,
+    timing: FaultTiming,
     contract: FaultContract,
 }
 
@@ -53,7 +53,7 @@ impl FaultPlan {
     pub(crate) fn new(
         weights: &BTreeMap<String, u32>,
         pause_ms: u64,
-        strikes: FaultTiming,
+        timing: FaultTiming,
         contract: FaultContract,
     ) -> Result<Self, UnknownFault> {
         let mut kinds = Vec::new();
@@ -65,7 +65,7 @@ impl FaultPlan {
         Ok(FaultPlan {
             kinds,
             pause_ms,
-            strikes,
+            timing,
             contract,
         })
     }
@@ -74,25 +74,29 @@ impl FaultPlan {
 impl Faults {
     /// First draws which kinds of faults are possible at all. A run with only a few kinds explores each of them more
     /// thoroughly.
-    pub(crate) fn drawn(mut rng: Rng, mut ids: Vec<NodeId>, strikes: FaultTiming) -> Self {
+    pub(crate) fn draw(mut rng: Rng, mut ids: Vec<NodeId>, timing: FaultTiming) -> Self {
         let mut kinds = KINDS[..DRAWN_KINDS].to_vec();
         kinds.retain(|_| rng.chance(1, 2));
         rng.shuffle(&mut ids);
-        let power_fails = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
-        let minority = if power_fails { (ids.len() - 1) / 2 } else { 0 };
+        let can_lose_data = kinds.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss);
+        let minority = if can_lose_data {
+            (ids.len() - 1) / 2
+        } else {
+            0
+        };
         ids.truncate(minority);
         let pause_ms = *rng
             .pick(&[300, 1_500, 4_000])
             .expect("there are three paces");
-        let strikes = match strikes {
+        let timing = match timing {
             FaultTiming::AtStages if rng.chance(3, 4) => FaultTiming::AtStages,
             _ => FaultTiming::AtAnyTime,
         };
         Faults {
             kinds,
             pause_ms,
-            strikes,
-            fragile: ids.into_iter().collect(),
+            timing,
+            lossy_nodes: ids.into_iter().collect(),
             contract: FaultContract::Kept,
             rng,
         }
@@ -110,16 +114,16 @@ impl Faults {
         Faults {
             kinds,
             pause_ms: rng.range(100, plan.pause_ms.max(100)),
-            strikes: plan.strikes,
-            fragile: ids.into_iter().collect(),
+            timing: plan.timing,
+            lossy_nodes: ids.into_iter().collect(),
             contract: plan.contract,
             rng,
         }
-        .without_unused_fragile()
+        .without_unused_lossy_nodes()
     }
 
     /// Draws a subset of the kinds with these weights. Faults happen at stages and at random times.
-    pub(crate) fn among(
+    pub(crate) fn weighted(
         rng: Rng,
         ids: Vec<NodeId>,
         weights: &[(&str, u32)],
@@ -143,13 +147,13 @@ impl Faults {
     }
 
     /// Without power losses, every node can crash at any disk operation.
-    fn without_unused_fragile(mut self) -> Self {
+    fn without_unused_lossy_nodes(mut self) -> Self {
         if self
             .kinds
             .iter()
             .all(|(kind, _)| *kind != FaultKind::PowerLoss)
         {
-            self.fragile.clear();
+            self.lossy_nodes.clear();
         }
         self
     }
@@ -159,35 +163,34 @@ impl Faults {
         Faults {
             kinds: vec![(FaultKind::Isolate, "isolation")],
             pause_ms: u64::MAX,
-            strikes: FaultTiming::AtStages,
-            fragile: BTreeSet::new(),
+            timing: FaultTiming::AtStages,
+            lossy_nodes: BTreeSet::new(),
             contract: FaultContract::Kept,
             rng,
         }
     }
 
-    /// Whether unsynced data can be lost.
-    pub(crate) fn power_fails(&self) -> bool {
-        !self.fragile.is_empty()
+    pub(crate) fn can_lose_data(&self) -> bool {
+        !self.lossy_nodes.is_empty()
     }
 
     /// Brokers are not voters, so all of them may lose unsynced data.
-    pub(crate) fn with_fragile(mut self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
-        self.fragile.extend(brokers);
+    pub(crate) fn allow_data_loss_on(mut self, brokers: impl IntoIterator<Item = NodeId>) -> Self {
+        self.lossy_nodes.extend(brokers);
         self
     }
 
     /// Allows at most one node to lose unsynced data, which is a minority of any three voters.
-    pub(crate) fn with_one_fragile(mut self) -> Self {
-        while self.fragile.len() > 1 {
-            self.fragile.pop_last();
+    pub(crate) fn limit_data_loss_to_one_node(mut self) -> Self {
+        while self.lossy_nodes.len() > 1 {
+            self.lossy_nodes.pop_last();
         }
         self
     }
 
     /// Allows no node to lose unsynced data, because a node has lost its whole disk.
-    pub(crate) fn with_none_fragile(mut self) -> Self {
-        self.fragile.clear();
+    pub(crate) fn without_data_loss(mut self) -> Self {
+        self.lossy_nodes.clear();
         self.kinds.retain(|(kind, _)| *kind != FaultKind::PowerLoss);
         self
     }
@@ -200,8 +203,8 @@ impl Faults {
 
     /// A node has just become leader or active. Returns the delay of a fault for it, if there is one.
     pub(crate) fn stage_reached(&mut self) -> Option<Time> {
-        let strikes = self.strikes == FaultTiming::AtStages && self.rng.chance(1, 2);
-        strikes.then(|| Time::from_micros(self.rng.below(40_000)))
+        let has_fault = self.timing == FaultTiming::AtStages && self.rng.chance(1, 2);
+        has_fault.then(|| Time::from_micros(self.rng.below(40_000)))
     }
 }
 
@@ -213,7 +216,7 @@ impl fmt::Display for Faults {
             [] => f.write_str("no faults"),
             names => {
                 write!(f, "faults: {}", names.join(", "))?;
-                if self.strikes == FaultTiming::AtStages {
+                if self.timing == FaultTiming::AtStages {
                     f.write_str("; some come just after an election or an activation")?;
                 }
                 match self.contract {

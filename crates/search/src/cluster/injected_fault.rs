@@ -8,13 +8,15 @@ use releases::raft::VoterRecords;
 use super::fault_kind::FaultKind;
 use super::faults::{FaultContract, Faults};
 use engine::run::Run;
+use scenario::Action;
 use scenario::action::{
     ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
-    NodeSelector, Nodes, PowerLoss, ProcessAction, Which,
+    Nodes, PowerLoss, ProcessAction, Which,
 };
-use scenario::{Action, Spanned};
 use world::DiskState;
 use world::Machine;
+
+use super::selector;
 
 /// A random crash happens within this number of disk operations. The first start of a node makes about forty.
 const OPERATIONS_AHEAD: u64 = 60;
@@ -28,20 +30,19 @@ const MAX_FORWARD_MS: u64 = 60_000;
 pub(crate) struct InjectedFault {
     pub(crate) now: Vec<Action>,
     pub(crate) later: Vec<Action>,
-    /// Duration of the fault.
     pub(crate) length: Time,
 }
 
 /// The parameters of any fault: its target node, a peer, and some random numbers.
-struct Drawn {
+struct FaultParams {
     id: NodeId,
     others: Vec<NodeId>,
     other: Option<NodeId>,
     length: Time,
-    few: u64,
-    many: u64,
+    small_draw: u64,
+    large_draw: u64,
     coin: bool,
-    up: bool,
+    is_up: bool,
     /// Before 3.9, a vote request does not name its receiver, so a wrong host name lets one vote count twice.
     may_misroute: bool,
     risk: UnsyncedRisk,
@@ -73,23 +74,24 @@ impl Faults {
         let others: Vec<NodeId> = ids.iter().copied().filter(|other| *other != id).collect();
         let other = rng.pick(&others).copied();
         let length = Time::from_millis(rng.range(100, 6_000));
-        let (few, many, coin) = (rng.below(6), rng.below(OPERATIONS_AHEAD), rng.chance(1, 2));
-        let drawn = Drawn {
+        let (small_draw, large_draw, coin) =
+            (rng.below(6), rng.below(OPERATIONS_AHEAD), rng.chance(1, 2));
+        let params = FaultParams {
             id,
             others,
             other,
             length,
-            few,
-            many,
+            small_draw,
+            large_draw,
             coin,
-            up: run.is_up(id),
+            is_up: run.is_up(id),
             may_misroute: run
                 .world()
                 .machines()
                 .all(|machine| machine.rules().raft.voter_records != VoterRecords::Unsupported),
             risk: match self.contract {
                 FaultContract::Left => UnsyncedRisk::Both,
-                FaultContract::Kept if self.fragile.contains(&id) => UnsyncedRisk::PowerLoss,
+                FaultContract::Kept if self.lossy_nodes.contains(&id) => UnsyncedRisk::PowerLoss,
                 FaultContract::Kept => UnsyncedRisk::Crash,
             },
         };
@@ -102,32 +104,32 @@ impl Faults {
             | FaultKind::Stop
             | FaultKind::EarlyStop
             | FaultKind::Pause
-            | FaultKind::LongPause => only(drawn.of_process(kind, rng)?),
-            FaultKind::ClockSkew => drawn.of_clock(run.world().machine(id)?, run.now(), rng)?,
-            FaultKind::FullDisk | FaultKind::SlowDisk => drawn.of_disk(kind)?,
+            | FaultKind::LongPause => one_shot(params.process_fault(kind, rng)?),
+            FaultKind::ClockSkew => params.clock_fault(run.world().machine(id)?, run.now(), rng)?,
+            FaultKind::FullDisk | FaultKind::SlowDisk => params.disk_fault(kind)?,
             FaultKind::Cut
             | FaultKind::Isolate
             | FaultKind::Slow
             | FaultKind::BrokenConnections
             | FaultKind::NarrowLink
-            | FaultKind::DnsError => drawn.of_network(kind, rng)?,
+            | FaultKind::DnsError => params.network_fault(kind, rng)?,
             FaultKind::Drop | FaultKind::OfOneKind | FaultKind::Stranded => {
-                only(drawn.of_messages(kind, rng)?)
+                one_shot(params.message_fault(kind, rng)?)
             }
         };
         Some(InjectedFault { now, later, length })
     }
 }
 
-impl Drawn {
-    fn of_process(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
+impl FaultParams {
+    fn process_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<ProcessAction> {
         let node = Nodes::one(self.id);
         let point = |what| DiskPoint {
             what,
-            nth: 1 + self.many as u32,
+            nth: 1 + self.large_draw as u32,
         };
         let action = match kind {
-            FaultKind::Crash if self.up => ProcessAction::Crash(node),
+            FaultKind::Crash if self.is_up => ProcessAction::Crash(node),
             FaultKind::CrashAtDisk if self.risk != UnsyncedRisk::PowerLoss => {
                 ProcessAction::CrashAt(node, point(None))
             }
@@ -144,14 +146,14 @@ impl Drawn {
                 let read = (Operation::Read, "*".to_owned());
                 ProcessAction::FailAt(node, point(Some(read)))
             }
-            FaultKind::Stop if self.up => ProcessAction::Stop(node, None),
-            FaultKind::EarlyStop if self.up => {
-                let limit = Time::from_millis(1 << (self.many % 12));
+            FaultKind::Stop if self.is_up => ProcessAction::Stop(node, None),
+            FaultKind::EarlyStop if self.is_up => {
+                let limit = Time::from_millis(1 << (self.large_draw % 12));
                 ProcessAction::Stop(node, Some(limit))
             }
-            FaultKind::Pause if self.up => ProcessAction::Pause(node, Some(self.length)),
-            FaultKind::LongPause if self.up => {
-                let length = Time::from_secs(60 + 3 * self.many);
+            FaultKind::Pause if self.is_up => ProcessAction::Pause(node, Some(self.length)),
+            FaultKind::LongPause if self.is_up => {
+                let length = Time::from_secs(60 + 3 * self.large_draw);
                 ProcessAction::Pause(node, Some(length))
             }
             _ => return None,
@@ -160,10 +162,10 @@ impl Drawn {
     }
 
     /// An append that fails leaves unsynced batches, as a crash does, so no node that loses power has a full disk.
-    fn of_disk(&self, kind: FaultKind) -> Option<FaultActions> {
+    fn disk_fault(&self, kind: FaultKind) -> Option<FaultActions> {
         let disk = |condition| Action::from(MachineAction::Disk(Nodes::one(self.id), condition));
         let condition = match kind {
-            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.many)),
+            FaultKind::SlowDisk => DiskState::Slow(Time::from_millis(1 + self.large_draw)),
             _ if self.risk == UnsyncedRisk::PowerLoss => return None,
             _ if self.coin => DiskState::Full,
             _ => DiskState::ReadOnly,
@@ -172,22 +174,22 @@ impl Drawn {
     }
 
     /// A clock that is still behind does not jump back again, because the quorum could then not recover in time.
-    fn of_clock(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
+    fn clock_fault(&self, machine: &Machine, now: Time, rng: &mut Rng) -> Option<FaultActions> {
         let clock = |change| Action::from(MachineAction::Clock(Nodes::one(self.id), change));
-        let jump = |max_ms| Time::from_millis(1 + self.many * max_ms / OPERATIONS_AHEAD);
+        let jump = |max_ms| Time::from_millis(1 + self.large_draw * max_ms / OPERATIONS_AHEAD);
         let gain = Time::from_millis(1 + rng.below(50));
-        let (change, ends) = match (self.few, self.coin) {
+        let (change, is_drift) = match (self.small_draw, self.coin) {
             (0..3, true) if machine.clock_behind_until() > now => return None,
             (0..3, true) => (ClockChange::Back(jump(MAX_BACK_MS)), false),
             (0..3, false) => (ClockChange::Forward(jump(MAX_FORWARD_MS)), false),
             (_, true) => (ClockChange::Gains(gain), true),
             (_, false) => (ClockChange::Loses(gain), true),
         };
-        let steady = ends.then(|| clock(ClockChange::Steady));
+        let steady = is_drift.then(|| clock(ClockChange::Steady));
         Some((vec![clock(change)], steady.into_iter().collect()))
     }
 
-    fn of_network(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
+    fn network_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<FaultActions> {
         let (id, other) = (self.id, self.other?);
         let (target, peer) = (|| selector(id), || selector(other));
         let both_directions = |action: &dyn Fn(LinkEnds) -> NetworkAction| {
@@ -197,7 +199,7 @@ impl Drawn {
             (now.to_vec(), vec![restore.into()])
         };
         let actions = match kind {
-            FaultKind::BrokenConnections => only(NetworkAction::Break(target(), peer())),
+            FaultKind::BrokenConnections => one_shot(NetworkAction::Break(target(), peer())),
             FaultKind::Cut if self.coin => (
                 vec![NetworkAction::CutOneWay(link(id, other)).into()],
                 vec![NetworkAction::MendOneWay(link(id, other)).into()],
@@ -226,11 +228,11 @@ impl Drawn {
                 (vec![resolve(wrong)], vec![resolve(Some(peer()))])
             }
             FaultKind::Slow => {
-                let by = Time::from_millis(50 * (1 + self.many));
+                let by = Time::from_millis(50 * (1 + self.large_draw));
                 both_directions(&|direction| NetworkAction::Delay(direction, by))
             }
             FaultKind::NarrowLink => {
-                let bytes_per_second = 500 << (self.many % 8);
+                let bytes_per_second = 500 << (self.large_draw % 8);
                 both_directions(&|direction| NetworkAction::Limit(direction, bytes_per_second))
             }
             _ => return None,
@@ -239,20 +241,20 @@ impl Drawn {
     }
 
     /// Drops, delays or strands a few of the next messages on a link.
-    fn of_messages(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
+    fn message_fault(&self, kind: FaultKind, rng: &mut Rng) -> Option<NetworkAction> {
         let (id, other) = (self.id, self.other?);
         let (dropped, late) = (MessageFate::Dropped, MessageFate::Delayed(self.length));
-        let few = 1 + self.many as u32 % 3;
+        let count = 1 + self.large_draw as u32 % 3;
         let (fate, kind, count) = match kind {
-            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.many as u32 % 8),
+            FaultKind::Drop => (dropped, MessageKind::Any, 1 + self.large_draw as u32 % 8),
             FaultKind::Stranded => {
-                let kind = rng.pick(&OF_ONE_KIND).copied()?;
-                (MessageFate::Stranded(self.length), kind, few)
+                let kind = rng.pick(&TARGETED_KINDS).copied()?;
+                (MessageFate::Stranded(self.length), kind, count)
             }
             _ => {
-                let kind = rng.pick(&OF_ONE_KIND).copied()?;
+                let kind = rng.pick(&TARGETED_KINDS).copied()?;
                 let fate = if rng.chance(1, 2) { dropped } else { late };
-                (fate, kind, few)
+                (fate, kind, count)
             }
         };
         let direction = if self.coin {
@@ -266,14 +268,14 @@ impl Drawn {
             link: Some(direction),
             which: Which::Next {
                 count,
-                after: self.few as u32,
+                after: self.small_draw as u32,
             },
         })
     }
 }
 
 /// The message kinds that a fault can target individually.
-const OF_ONE_KIND: [MessageKind; 12] = [
+const TARGETED_KINDS: [MessageKind; 12] = [
     MessageKind::VoteRequest,
     MessageKind::VoteResponse,
     MessageKind::BeginQuorumEpochRequest,
@@ -288,12 +290,8 @@ const OF_ONE_KIND: [MessageKind; 12] = [
     MessageKind::ControllerRegistrationResponse,
 ];
 
-fn only(action: impl Into<Action>) -> FaultActions {
+fn one_shot(action: impl Into<Action>) -> FaultActions {
     (vec![action.into()], Vec::new())
-}
-
-fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
 }
 
 fn link(from: NodeId, to: NodeId) -> LinkEnds {

@@ -11,7 +11,7 @@ use super::metadata_requests::{BROKERS, MetadataRequests};
 const TIMEOUT: Time = Time::from_secs(30);
 
 impl Cluster {
-    /// Registers the scripted brokers if they are missing, and sends the given number of random requests one by one. Returns early
+    /// Registers the scripted brokers if they are missing, and sends the given number of random requests one by one. Returns `None`
     /// if a request gets no response.
     pub fn change_metadata(&mut self, rng: &mut Rng, requests: u64) -> Option<()> {
         for broker in BROKERS {
@@ -38,13 +38,13 @@ impl Cluster {
             } else {
                 rng.below(MetadataRequests::KINDS)
             };
-            let request = MetadataRequests { rng, image }.drawn(kind);
+            let request = MetadataRequests { rng, image }.draw(kind);
             self.request(request)?;
         }
         Some(())
     }
 
-    /// Sends a request, and waits for its response.
+    /// Sends a request, and waits for its response. Returns `None` after a timeout.
     pub fn request(&mut self, request: ClientAction) -> Option<()> {
         self.act(request);
         self.run_for(Time::ZERO);

@@ -72,14 +72,14 @@ pub(crate) struct MetadataRequests<'a> {
 }
 
 impl<'a> MetadataRequests<'a> {
-    /// The kinds of requests that [`Self::drawn`] knows.
+    /// The number of request kinds that [`Self::draw`] accepts.
     pub(crate) const KINDS: u64 = 16;
     pub(crate) const TOPIC: u64 = 3;
     /// The kinds of requests that admin clients send, as opposed to brokers.
-    pub(crate) const OF_ADMIN_CLIENTS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
+    pub(crate) const ADMIN_KINDS: [u64; 7] = [3, 4, 10, 11, 12, 13, 14];
     pub(crate) const PLAIN_HEARTBEAT: u64 = Self::KINDS - 1;
 
-    pub(crate) fn drawn(&mut self, kind: u64) -> ClientAction {
+    pub(crate) fn draw(&mut self, kind: u64) -> ClientAction {
         ClientAction::Metadata(match kind {
             0 | 1 => return self.heartbeat(),
             2 => self.registration(),
@@ -128,12 +128,12 @@ impl<'a> MetadataRequests<'a> {
         })
     }
 
-    fn pick<T: Copy>(&mut self, all: &[T]) -> T {
-        *self.rng.pick(all).expect("there is a choice")
+    fn pick<T: Copy>(&mut self, choices: &[T]) -> T {
+        *self.rng.pick(choices).expect("there is a choice")
     }
 
-    fn text(&mut self, all: &[&str]) -> String {
-        self.pick(all).to_owned()
+    fn text(&mut self, choices: &[&str]) -> String {
+        self.pick(choices).to_owned()
     }
 
     fn execution(&mut self) -> Execution {
@@ -153,18 +153,18 @@ impl<'a> MetadataRequests<'a> {
     }
 
     fn brokers(&mut self, count: usize) -> Vec<NodeId> {
-        let mut all = BROKERS.to_vec();
-        let mut some: Vec<NodeId> = (0..count.clamp(1, all.len()))
-            .map(|_| all.remove(self.rng.below(all.len() as u64) as usize))
+        let mut choices = BROKERS.to_vec();
+        let mut chosen: Vec<NodeId> = (0..count.clamp(1, choices.len()))
+            .map(|_| choices.remove(self.rng.below(choices.len() as u64) as usize))
             .collect();
         if self.rng.chance(1, 10) {
-            some.push(self.broker());
+            chosen.push(self.broker());
         }
-        some
+        chosen
     }
 
-    fn replica(&mut self, of: Option<&PartitionRecord>) -> NodeId {
-        let replica = of
+    fn replica(&mut self, record: Option<&PartitionRecord>) -> NodeId {
+        let replica = record
             .and_then(|partition| self.rng.pick(&partition.replicas))
             .filter(|_| self.rng.chance(9, 10));
         replica.map_or_else(|| self.broker(), |id| NodeId(*id))
@@ -174,8 +174,9 @@ impl<'a> MetadataRequests<'a> {
         self.partition().0
     }
 
+    /// Draws a topic name and a partition index, with the partition's record if it was taken from the image.
     fn partition(&mut self) -> (String, i32, Option<&'a PartitionRecord>) {
-        let all: Vec<_> = self
+        let choices: Vec<_> = self
             .image
             .topics()
             .iter()
@@ -185,7 +186,7 @@ impl<'a> MetadataRequests<'a> {
                     .map(move |partition| (topic.name(), partition))
             })
             .collect();
-        match self.rng.pick(&all).filter(|_| self.rng.chance(14, 15)) {
+        match self.rng.pick(&choices).filter(|_| self.rng.chance(14, 15)) {
             Some((name, partition)) => {
                 ((*name).to_owned(), partition.partition_id, Some(partition))
             }
@@ -234,24 +235,24 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
-    fn config(&mut self, all: &[(&str, &[&str])]) -> (String, String) {
-        let (key, values) = self.pick(all);
+    fn config(&mut self, choices: &[(&str, &[&str])]) -> (String, String) {
+        let (key, values) = self.pick(choices);
         (key.to_owned(), self.text(values))
     }
 
     fn new_topic(&mut self) -> MetadataRequest {
-        let (is_placed, factor) = (self.rng.chance(2, 3), self.pick(&[1, 2, 2, 3, 3, 3, 4]));
+        let (is_auto_assigned, factor) = (self.rng.chance(2, 3), self.pick(&[1, 2, 2, 3, 3, 3, 4]));
         let variant = self.rng.below(24);
         MetadataRequest::CreateTopic {
             name: self.text(&TOPICS),
-            partitions: (is_placed || variant == 0).then(|| {
+            partitions: (is_auto_assigned || variant == 0).then(|| {
                 if variant == 1 {
                     self.pick(&[0, 10_001])
                 } else {
                     self.pick(&[1, 2, 3, 6])
                 }
             }),
-            replication_factor: is_placed.then(|| {
+            replication_factor: is_auto_assigned.then(|| {
                 if variant == 2 {
                     self.pick(&[-2, 0, 5])
                 } else if variant < 6 {
@@ -260,7 +261,11 @@ impl<'a> MetadataRequests<'a> {
                     factor as i32
                 }
             }),
-            assignments: (0..if is_placed { 0 } else { self.rng.range(1, 2) })
+            assignments: (0..if is_auto_assigned {
+                0
+            } else {
+                self.rng.range(1, 2)
+            })
                 .map(|_| self.brokers(factor))
                 .collect(),
             configs: (0..self.pick(&[0, 0, 1, 2]))
@@ -303,7 +308,7 @@ impl<'a> MetadataRequests<'a> {
                 .broker(NodeId(*id))
                 .is_some_and(|broker| !broker.fenced && !broker.in_controlled_shutdown)
         };
-        let keeps = self.rng.range(1, 4);
+        let keep_odds = self.rng.range(1, 4);
         let members = known.iter().flat_map(|partition| {
             partition
                 .replicas
@@ -311,7 +316,7 @@ impl<'a> MetadataRequests<'a> {
                 .map(move |id| (*id, *id == partition.leader))
         });
         let members = members
-            .filter(|(id, leads)| *leads || (is_in_service(id) && self.rng.chance(keeps, 4)));
+            .filter(|(id, leads)| *leads || (is_in_service(id) && self.rng.chance(keep_odds, 4)));
         let mut isr: Vec<NodeId> = members.map(|(id, _)| NodeId(id)).collect();
         let variant = self.rng.below(16);
         if variant == 0 {
@@ -391,14 +396,14 @@ impl<'a> MetadataRequests<'a> {
         }
     }
 
+    /// The numbers are Kafka's wire codes for resource types, operations, permissions and pattern types. In a filter, 1
+    /// is `ANY`.
     fn acl(&mut self) -> MetadataRequest {
         let name = self.text(&["a", "a", "ab", "ab", "b", "*", ""]);
         let principal = self.text(&["User:alice", "User:alice", "User:alice", "User:bob", "bob"]);
-        let (resource, operation, permission) = (
-            self.pick(&[2, 2, 2, 7]),
-            self.pick(&[2, 3, 3, 15]),
-            self.pick(&[2, 3, 3]),
-        );
+        let resource = self.pick(&[2, 2, 2, 7]);
+        let operation = self.pick(&[2, 3, 3, 15]);
+        let permission = self.pick(&[2, 3, 3]);
         if self.rng.chance(2, 3) {
             return MetadataRequest::CreateAcl(Acl::new(
                 (resource, name, self.pick(&[3, 4])),
@@ -417,8 +422,8 @@ impl<'a> MetadataRequests<'a> {
 
     fn quota(&mut self) -> MetadataRequest {
         let key = self.text(&QUOTAS);
-        let is_of_address = (key == "connection_creation_rate") == self.rng.chance(7, 8);
-        let kinds: &[&str] = if is_of_address {
+        let is_ip_quota = (key == "connection_creation_rate") == self.rng.chance(7, 8);
+        let kinds: &[&str] = if is_ip_quota {
             self.pick(&[&["ip"][..], &["ip"], &["ip"], &["ip", "user"]])
         } else {
             self.pick(&[&["user"][..], &["user", "client-id"], &["client-id"]])

@@ -28,9 +28,12 @@ mod shape;
 
 #[doc(hidden)]
 pub use crate::compat::Strikes;
-pub(crate) use administration::{Administration, add, leader_voters, non_voters, remove, supports};
+pub(crate) use administration::{
+    Administration, add, leader_voters, non_voters, remove, supports, upgrade_request,
+};
 pub(crate) use clients::Clients;
 pub use cluster::Cluster;
+pub(crate) use cluster::selector;
 pub(crate) use director::Director;
 pub use director::Supervision;
 pub use fault_kind::{FAULT_ALIASES, UnknownFault, stored_fault};

@@ -20,7 +20,7 @@ impl ClusterShape {
     /// Creates the cluster with formatted nodes, and starts none of them.
     pub fn cluster(&self, supervision: Supervision) -> Cluster {
         let preamble = self.preamble();
-        self.over(formatted(&preamble), preamble, supervision)
+        self.wrap_run(run_preamble(&preamble), preamble, supervision)
     }
 
     /// Like [`Self::cluster`], but forks a formatted world that all seeds with this shape share. They then have the same directory ids.
@@ -30,17 +30,17 @@ impl ClusterShape {
         preamble.insert(1, Command::Declaration(Declaration::FormatSeed(1)));
         let without_seed = &preamble[1..];
         let key: Vec<String> = without_seed.iter().map(ToString::to_string).collect();
-        // The key has only the names of releases, and the same name can stand for other jars.
+        // Runs with real jars bypass the cache: its key has only release names, and different jars can share a name.
         if self.releases().any(|(_, release)| release.is_jars()) {
-            let run = formatted(without_seed).fork(self.world_seed);
-            return self.over(run, preamble, supervision);
+            let run = run_preamble(without_seed).fork(self.world_seed);
+            return self.wrap_run(run, preamble, supervision);
         }
-        let format = || Ok::<_, Infallible>(Rc::new(formatted(without_seed)));
+        let format = || Ok::<_, Infallible>(Rc::new(run_preamble(without_seed)));
         let Ok(run) = FORMATTED.with(|recent| recent.get_or(key.join("\n").as_bytes(), format));
-        self.over(run.fork(self.world_seed), preamble, supervision)
+        self.wrap_run(run.fork(self.world_seed), preamble, supervision)
     }
 
-    fn over(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
+    fn wrap_run(&self, mut run: Run, preamble: Vec<Command>, supervision: Supervision) -> Cluster {
         run.stop_at(self.horizon);
         if self.releases().any(|(_, release)| release.is_jars()) {
             run.stop_at_endless_loop();
@@ -51,24 +51,24 @@ impl ClusterShape {
 
     /// The commands that describe the world and format every node.
     pub(super) fn preamble(&self) -> Vec<Command> {
-        let made = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
+        let spanned = |ids: &[NodeId]| ids.iter().copied().map(Spanned::made).collect();
         let (voters, observers) = self.members();
         let mut declarations = vec![
             Declaration::Seed(self.world_seed),
-            Declaration::Controllers(made(&voters)),
+            Declaration::Controllers(spanned(&voters)),
         ];
-        // The configurations are written for this release: see `SMALL_SEGMENTS_OF_OLD`.
+        // The configurations are written for this release: see `LEGACY_SMALL_SEGMENTS`.
         declarations.extend(
             self.first_release
                 .or(self.oldest_release())
                 .map(Declaration::Release),
         );
         if !observers.is_empty() {
-            declarations.push(Declaration::Observers(made(&observers)));
+            declarations.push(Declaration::Observers(spanned(&observers)));
         }
         let brokers = self.broker_ids();
         if !brokers.is_empty() {
-            declarations.push(Declaration::Brokers(made(&brokers)));
+            declarations.push(Declaration::Brokers(spanned(&brokers)));
         }
         declarations.push(Declaration::Quorum(self.quorum));
         declarations.push(Declaration::RandomDelays);
@@ -176,7 +176,7 @@ impl Cluster {
     /// The cluster after these declarations and formats. A node is supervised from its first [start](Self::start) on.
     pub(crate) fn prepared_by(preamble: Vec<Command>) -> Self {
         Cluster::over(
-            formatted(&preamble),
+            run_preamble(&preamble),
             preamble,
             [].into(),
             Supervision::OfTheKilled,
@@ -185,7 +185,7 @@ impl Cluster {
 }
 
 /// Performs declarations and disk actions.
-fn formatted(preamble: &[Command]) -> Run {
+fn run_preamble(preamble: &[Command]) -> Run {
     let mut setting = Setting::default();
     for command in preamble {
         if let Command::Declaration(declaration) = command {

@@ -6,9 +6,10 @@ use quorum_controller::request::Execution;
 use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::Spanned;
-use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
+use scenario::action::{Change, ClientAction, RELEASE_VERSION};
 
 use super::administration::{add, remove, supports};
+use super::selector;
 
 /// There are few names, so that requests hit the same topics. Two of them collide in metrics, and two are illegal.
 pub(super) const TOPICS: [&str; 8] = ["a", "a", "b", "b", "c.d", "c_d", "..", "e!"];
@@ -33,12 +34,12 @@ fn one_of(rng: &mut Rng, choices: &[&str]) -> Spanned<String> {
 /// Draws an arbitrary request; `None` while there is no leader.
 pub(crate) fn any_request(rng: &mut Rng, run: &Run) -> Option<ClientAction> {
     let id = *rng.pick(&run.setting().nodes())?;
-    let node = Spanned::made(NodeSelector::Number(id));
+    let node = selector(id);
     let voters = run.leading_process()?.voters().voter_keys().count();
     Some(match rng.below(24) {
         0..4 => add(id),
-        // A sole voter has no elections to lose, so most quorums keep two. Of two, the leader stays:
-        // docs/findings/leader-of-two-removes-itself.md.
+        // A sole voter has no contested elections, so most quorums keep two voters. The leader of two is never
+        // removed: see docs/findings/leader-of-two-removes-itself.md.
         4..7 if voters != 2 || (rng.chance(1, 4) && run.leader() != Some(id)) => remove(id),
         7 => ClientAction::RemoveVoter {
             node,

@@ -35,16 +35,13 @@ impl Cluster {
         self.perform(ProcessAction::Start(Nodes::one(id), Some(release)));
     }
 
-    /// Shuts down those of the nodes that run, and keeps all of them down.
+    /// Shuts down these nodes if they are running, and keeps them down.
     pub(crate) fn stop(&mut self, ids: &[NodeId]) {
         for id in ids {
             self.director.hold(*id);
         }
-        let running: Vec<NodeId> = ids
-            .iter()
-            .copied()
-            .filter(|id| self.run.is_up(*id))
-            .collect();
+        let mut running = ids.to_vec();
+        running.retain(|id| self.run.is_up(*id));
         if !running.is_empty() {
             let stop = ProcessAction::Stop(Nodes::some(running), None).into();
             self.director.apply(&mut self.run, &stop);
@@ -55,8 +52,8 @@ impl Cluster {
         }
     }
 
-    /// Waits until a condition holds, and returns whether it does. A timeout violates `invariant`. The exit of a process ends the wait
-    /// without that, because it is the failure itself.
+    /// Waits until a condition holds, and returns whether it does. A timeout violates `invariant`. A process exit ends
+    /// the wait without violating it, because the exit is already the failure.
     pub(crate) fn wait_unless_exited(
         &mut self,
         condition: Condition,

@@ -59,7 +59,7 @@ const SMALL_SNAPSHOTS: [(&str, &str); 3] = [
 
 /// Settings for small segments: one for releases with a special key for tests, and one for releases without it.
 const SMALL_SEGMENTS: (&str, &str) = ("internal.metadata.log.segment.bytes", "3000");
-const SMALL_SEGMENTS_OF_OLD: [(&str, &str); 2] = [
+const LEGACY_SMALL_SEGMENTS: [(&str, &str); 2] = [
     ("metadata.log.segment.min.bytes", "3000"),
     ("metadata.log.segment.bytes", "3000"),
 ];
@@ -100,9 +100,9 @@ fn has_only_static_voters(rules: &[Rules]) -> bool {
 }
 
 impl ClusterShape {
-    /// Draws a cluster in which each node runs one of `rules`, but not all nodes the same. If they are not given, it
+    /// Draws a cluster in which each node runs one of `rules`, but not all nodes the same. Unless the caller fixes them, it
     /// also draws the kind of quorum and its size.
-    pub(crate) fn drawn(
+    pub(crate) fn draw(
         seed: u64,
         sizes: &[u64],
         (rules, quirks): (&[Rules], &BugOverrides),
@@ -121,16 +121,16 @@ impl ClusterShape {
         };
         let drawn = rng.pick(sizes).copied().unwrap_or(3);
         let size = voters.unwrap_or(drawn);
-        let mut shape = Self::of(seed, quorum, size, |_| {
+        let mut shape = Self::new(seed, quorum, size, |_| {
             rng.pick(rules).cloned().expect("some release is explored")
         });
-        shape.mix(rules, &mut rng);
+        shape.ensure_mixed_releases(rules, &mut rng);
         shape.quirks = quirks.clone();
         shape.is_strict = true;
         shape.with_drawn_directories()
     }
 
-    /// For some seeds, gives the real nodes several directories. Modelled nodes keep one, because their seeds must keep their runs.
+    /// For some seeds, gives the real nodes several directories. Modelled nodes keep one, so that existing seeds stay reproducible.
     #[doc(hidden)]
     #[must_use]
     pub fn with_drawn_directories(mut self) -> Self {
@@ -149,7 +149,7 @@ impl ClusterShape {
     }
 
     /// With several releases, every run mixes at least two of them.
-    fn mix(&mut self, rules: &[Rules], rng: &mut Rng) {
+    fn ensure_mixed_releases(&mut self, rules: &[Rules], rng: &mut Rng) {
         let Some((_, first)) = self.nodes.first() else {
             return;
         };
@@ -158,9 +158,9 @@ impl ClusterShape {
             .iter()
             .filter(|other| other.release != release)
             .collect();
-        let done =
+        let is_mixed =
             self.nodes.len() == 1 || self.nodes.iter().any(|(_, other)| other.release != release);
-        if done {
+        if is_mixed {
             return;
         }
         if let Some(other) = rng.pick(&others) {
@@ -171,10 +171,10 @@ impl ClusterShape {
 
     /// A cluster without random choices: this number of nodes with the same rules.
     pub fn plain(seed: u64, quorum: QuorumKind, size: u64, rules: &Rules) -> Self {
-        Self::of(seed, quorum, size, |_| rules.clone())
+        Self::new(seed, quorum, size, |_| rules.clone())
     }
 
-    fn of(
+    fn new(
         seed: u64,
         quorum: QuorumKind,
         size: u64,
@@ -252,8 +252,8 @@ impl ClusterShape {
         }
         let mut rng = Rng::from_seed(self.seed).fork("observers");
         for _ in 0..count {
-            let own = rng.pick(rules).cloned();
-            self = self.with_observer(own.expect("some release is explored"));
+            let picked = rng.pick(rules).cloned();
+            self = self.with_observer(picked.expect("some release is explored"));
         }
         if rng.chance(1, 2) {
             self.auto_join = AutoJoin::Enabled;
@@ -333,7 +333,7 @@ impl ClusterShape {
         if rules.iter().any(has_segment_key) {
             self.settings.push(SMALL_SEGMENTS);
         } else {
-            self.settings.extend(SMALL_SEGMENTS_OF_OLD);
+            self.settings.extend(LEGACY_SMALL_SEGMENTS);
         }
         self
     }
@@ -369,8 +369,8 @@ impl ClusterShape {
     /// For some seeds, makes an idle leader write only every few seconds. The log of a node that was isolated is then as long as
     /// the others.
     pub(crate) fn with_drawn_idle_interval(mut self) -> Self {
-        let is_silent = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
-        if is_silent && self.settings.is_empty() {
+        let is_long = Rng::from_seed(self.seed).fork("silence").chance(1, 4);
+        if is_long && self.settings.is_empty() {
             self.settings.push(LONG_IDLE_INTERVAL);
         }
         self
@@ -446,7 +446,7 @@ mod tests {
         let (mut layouts, mut seeds) = (BTreeSet::new(), 0);
         for seed in 0..60 {
             let shape =
-                ClusterShape::drawn(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
+                ClusterShape::draw(seed, &[3], (&rules, &BugOverrides::default()), (None, None));
             for (id, directories) in shape.log_dirs() {
                 assert!(
                     shape

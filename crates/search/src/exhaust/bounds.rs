@@ -69,11 +69,11 @@ pub(super) struct Budget {
 }
 
 impl Budget {
-    pub(super) fn of(self, kind: Kind) -> u32 {
+    pub(super) fn remaining(self, kind: Kind) -> u32 {
         self.counts[kind as usize].min(self.total)
     }
 
-    pub(super) fn less(mut self, kind: Kind, cost: u32) -> Self {
+    pub(super) fn spend(mut self, kind: Kind, cost: u32) -> Self {
         self.counts[kind as usize] -= cost;
         self.total -= cost;
         self

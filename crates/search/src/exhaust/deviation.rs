@@ -86,33 +86,28 @@ pub(super) struct Lookahead {
     pub(super) acting: Vec<NodeId>,
 }
 
-/// `acted` are the nodes that wrote or sent in the last instant. A crash or a timeout after any other step of a node would leave
-/// the other nodes and the disk with the same view of it.
+/// Lists the deviations that fit the budget. Only the nodes in `acted`, which wrote or sent in the last instant, can
+/// crash or time out immediately: for any other node, the result would be indistinguishable from an earlier deviation.
 pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) -> Lookahead {
     let mut probe = traced(cluster);
-    let read = probe.run.observer().journal().len();
+    let journal_position = probe.run.observer().journal().len();
     probe.advance(next_instant(cluster).unwrap_or(cluster.run.now()), |_| {
         false
     });
-    let sent = sent_since(&probe.run, read);
+    let sent = sent_since(&probe.run, journal_position);
     let (mut deviations, mut acting) = (Vec::new(), Vec::new());
-    for (before, after) in cluster
-        .run
-        .world()
-        .machines()
-        .zip(probe.run.world().machines())
-    {
+    for (before, after) in cluster.machines().zip(probe.machines()) {
         let node = before.id();
         let operations = after
             .disk()
             .operations()
             .saturating_sub(before.disk().operations()) as u32;
-        let own = || sent.iter().filter(|message| message.from == node);
-        if operations > 0 || own().next().is_some() {
+        let outgoing = || sent.iter().filter(|message| message.from == node);
+        if operations > 0 || outgoing().next().is_some() {
             acting.push(node);
         }
         let mut add = |kind, cost, action| {
-            deviations.extend((budget.of(kind) >= cost).then_some(Deviation {
+            deviations.extend((budget.remaining(kind) >= cost).then_some(Deviation {
                 node,
                 kind,
                 cost,
@@ -135,19 +130,17 @@ pub(super) fn look_ahead(cluster: &Cluster, acted: &[NodeId], budget: Budget) ->
             );
         }
         if has_acted {
-            add(
-                Kind::Timeout,
-                1,
-                MachineAction::Clock(
-                    Nodes::one(node),
-                    ClockChange::Forward(longest_timeout(before)),
-                )
-                .into(),
-            );
+            let jump = ClockChange::Forward(longest_timeout(before));
+            let action = MachineAction::Clock(Nodes::one(node), jump);
+            add(Kind::Timeout, 1, action.into());
         }
-        for message in own() {
+        for message in outgoing() {
             add(Kind::Drop, 1, message.action(MessageFate::Dropped));
-            for (cost, delay) in (1..).zip(delays(cluster, *message, budget.of(Kind::Reordering))) {
+            for (cost, delay) in (1..).zip(delays(
+                cluster,
+                *message,
+                budget.remaining(Kind::Reordering),
+            )) {
                 add(
                     Kind::Reordering,
                     cost,
@@ -167,10 +160,10 @@ fn longest_timeout(machine: &Machine) -> Time {
     Time::from_millis((3 * fetch / 2).max(2 * election) + 1)
 }
 
-fn sent_since(run: &Run, read: usize) -> Vec<Sent> {
+fn sent_since(run: &Run, journal_position: usize) -> Vec<Sent> {
     let mut counts: BTreeMap<(NodeId, NodeId, MessageKind), u32> = BTreeMap::new();
-    let mut all = Vec::new();
-    for entry in &run.observer().journal()[read..] {
+    let mut messages = Vec::new();
+    for entry in &run.observer().journal()[journal_position..] {
         let (
             Some(from),
             JournalEvent::Saw(TraceEvent::Sent { to, kind, .. } | TraceEvent::Lost { to, kind }),
@@ -195,7 +188,7 @@ fn sent_since(run: &Run, read: usize) -> Vec<Sent> {
                 .iter()
                 .all(|id| run.world().machine(*id).is_some())
         {
-            all.push(Sent {
+            messages.push(Sent {
                 from,
                 to: *to,
                 kind,
@@ -204,11 +197,11 @@ fn sent_since(run: &Run, read: usize) -> Vec<Sent> {
             });
         }
     }
-    all
+    messages
 }
 
 /// The delays with which a message arrives just after the next input of its receiver, after the next two, and so on. Its order
-/// among the events of other nodes is not varied: they share no state, so both orders lead to the same one.
+/// among the events of other nodes is not varied: they share no state, so both orders lead to the same result.
 fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
     let mut delays = Vec::new();
     if count == 0 {
@@ -216,14 +209,12 @@ fn delays(cluster: &Cluster, message: Sent, count: u32) -> Vec<Time> {
     }
     let mut probe = traced(cluster);
     probe.act(message.action(MessageFate::Delayed(MAX_DELAY + HANDOFF)));
-    let (mut read, mut events, mut last) = (
-        probe.run.observer().journal().len(),
-        probe.run.world().events(),
-        Time::ZERO,
-    );
+    let mut journal_position = probe.run.observer().journal().len();
+    let mut events = probe.run.world().events();
+    let mut last = Time::ZERO;
     probe.advance(message.arrives + MAX_DELAY, |run| {
         let journal = run.observer().journal();
-        let has_arrived = journal[std::mem::replace(&mut read, journal.len())..]
+        let has_arrived = journal[std::mem::replace(&mut journal_position, journal.len())..]
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Saw(TraceEvent::Arrived { .. })));
         let is_event = std::mem::replace(&mut events, run.world().events()) != run.world().events();

@@ -13,7 +13,7 @@ use super::walk::{Reductions, Searched, State, Walk};
 use crate::Given;
 use crate::cluster::{Cluster, Supervision};
 use crate::shrink::files_of;
-use crate::timeouts::NOTICE_TIME;
+use crate::timeouts::ALL_TIMEOUTS;
 
 /// Why a search cannot begin at the end of a scenario.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -60,17 +60,18 @@ impl Exhaustion {
         bounds: Bounds,
     ) -> Result<Self, NoStart> {
         let (before, expectations) = without_last_expectations(scenario);
-        let mut search = Self::after(&before, options, expectations, given, bounds)?;
+        let mut search = Self::from_end_of(&before, options, expectations, given, bounds)?;
         if !scenario.demands_effects() && !search.expectations.is_empty() {
             search.drop_preconditions();
         }
         Ok(search)
     }
 
-    /// In version 1, an expectation that is true before the search and false after the path without faults describes the start.
+    /// In version 1 scenarios, an expectation that holds before the search but not after the fault-free path is a
+    /// precondition. This replaces it with a warning.
     fn drop_preconditions(&mut self) {
-        let plain = self.search(0, self.tasks - 1, &|| false).outcomes;
-        let unmet = plain.keys().flat_map(|end| end.unmet.iter().copied());
+        let fault_free = self.search(0, self.tasks - 1, &|| false).outcomes;
+        let unmet = fault_free.keys().flat_map(|end| end.unmet.iter().copied());
         let start = &self.trunk[0].cluster.run;
         let true_at_start = self
             .expectations
@@ -88,7 +89,7 @@ impl Exhaustion {
         );
     }
 
-    fn after(
+    fn from_end_of(
         scenario: &Scenario,
         options: &Options,
         expectations: Vec<Spanned<Condition>>,
@@ -134,8 +135,8 @@ impl Exhaustion {
             budget,
             acted,
             deviations: Vec::new(),
-            since: began,
-            began,
+            last_deviation: began,
+            recorded_until: began,
         };
         let mut search = Exhaustion {
             reductions: Reductions::On,
@@ -167,7 +168,7 @@ impl Exhaustion {
 
     /// Requires that the commands have their effects on the path without deviations, which ends in this state.
     fn check_effects(&mut self, mut state: State) -> Result<(), NoStart> {
-        state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
+        state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
         let unfired = state.cluster.run.unfired_faults();
         state
             .lines
@@ -189,16 +190,10 @@ impl Exhaustion {
         expectations: &'a [Spanned<Condition>],
         must_stop: &'a dyn Fn() -> bool,
     ) -> Walk<'a> {
-        let Exhaustion {
-            reductions,
-            keeps_ends,
-            window_end,
-            ..
-        } = *self;
         Walk {
-            reductions,
-            keeps_ends,
-            window_end,
+            reductions: self.reductions,
+            keeps_ends: self.keeps_ends,
+            window_end: self.window_end,
             settled: super::walk::settled(),
             expectations,
             must_stop,
@@ -243,7 +238,7 @@ fn step(state: &mut State) {
 
 /// Splits the `expect` lines off the end of a scenario. Commands that only print may appear between them.
 fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Condition>>) {
-    let is_last = |line: &&ScenarioLine| match line {
+    let is_trailing = |line: &&ScenarioLine| match line {
         ScenarioLine::Statement(statement) => matches!(
             statement.command.value,
             Command::Judging(Judging::Expect(_, None)) | Command::Looking(_)
@@ -251,7 +246,7 @@ fn without_last_expectations(scenario: &Scenario) -> (Scenario, Vec<Spanned<Cond
         _ => true,
     };
     let mut lines = scenario.lines.clone();
-    let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_last).count());
+    let last = lines.split_off(lines.len() - lines.iter().rev().take_while(is_trailing).count());
     let expectations =
         scenario::document::statements(&last).filter_map(|statement| {
             match &statement.command.value {

@@ -17,40 +17,37 @@ fn bounds(crashes: u32, drops: u32) -> Bounds {
     }
 }
 
-fn search(text: &str, bounds: Bounds) -> Exhaustion {
-    Exhaustion::of(
-        &parse(text).unwrap(),
-        &Options::default(),
-        &Given::new(),
-        bounds,
-    )
-    .unwrap()
+fn drops_within(drops: u32, window: determinism::Time) -> Bounds {
+    Bounds {
+        window,
+        ..bounds(0, drops)
+    }
 }
 
-fn searched(search: &Exhaustion, depth: u32, tasks: std::ops::Range<usize>) -> Searched {
+fn try_search(text: &str, bounds: Bounds) -> Result<Exhaustion, NoStart> {
+    let scenario = parse(text).unwrap();
+    Exhaustion::of(&scenario, &Options::default(), &Given::new(), bounds)
+}
+
+fn search(text: &str, bounds: Bounds) -> Exhaustion {
+    try_search(text, bounds).unwrap()
+}
+
+fn search_tasks(search: &Exhaustion, depth: u32, tasks: std::ops::Range<usize>) -> Searched {
     let mut all = Searched::default();
     tasks.for_each(|task| all.merge(search.search(depth, task, &|| false)));
     all
 }
 
 #[test]
-fn the_reductions_leave_out_paths_and_no_end_state() {
+fn reductions_prune_paths_but_keep_every_end_state() {
     let window = determinism::Time::from_millis(2);
-    for (text, bounds) in [
-        (ONE, bounds(2, 0)),
-        (
-            THREE,
-            Bounds {
-                window,
-                ..bounds(0, 2)
-            },
-        ),
-    ] {
+    for (text, bounds) in [(ONE, bounds(2, 0)), (THREE, drops_within(2, window))] {
         let mut search = search(text, bounds);
         search.keeps_ends = true;
-        let reduced = searched(&search, 2, 0..1);
+        let reduced = search_tasks(&search, 2, 0..1);
         search.reductions = Reductions::Off;
-        let full = searched(&search, 2, 0..1);
+        let full = search_tasks(&search, 2, 0..1);
         assert!(
             reduced.paths < full.paths && full.ends.len() > 1,
             "{text}: {} of {} paths",
@@ -72,8 +69,11 @@ fn a_counterexample_is_a_scenario_with_the_same_hash() {
             ..bounds(0, 0)
         },
     );
-    assert_eq!(searched(&search, 0, 0..search.tasks()).counterexample, None);
-    let found = searched(&search, 1, 0..search.tasks())
+    assert_eq!(
+        search_tasks(&search, 0, 0..search.tasks()).counterexample,
+        None
+    );
+    let found = search_tasks(&search, 1, 0..search.tasks())
         .counterexample
         .unwrap();
     let text = found
@@ -100,12 +100,9 @@ fn a_fault_that_stays_in_force_is_a_counterexample_by_itself() {
         ("drop fetch-response 1 to 3", "LIVE-3"),
         ("isolate 3\ncreate-acl allow User:a read topic t", "LIVE-3"),
     ] {
-        let bounds = Bounds {
-            window,
-            ..bounds(0, 0)
-        };
+        let bounds = drops_within(0, window);
         let search = search(&format!("{THREE}{fault}\n"), bounds);
-        let found = searched(&search, 0, 0..search.tasks()).counterexample;
+        let found = search_tasks(&search, 0, 0..search.tasks()).counterexample;
         let found = found.map(|found| (found.violation.id, found.deviations.len()));
         assert_eq!(found, Some((invariant, 0)), "{fault}");
     }
@@ -118,14 +115,8 @@ fn a_node_that_is_stuck_in_a_cluster_at_rest_is_a_counterexample() {
             "controllers 1 2 3\n{first}\nformat all\nstart all\nrun until quiet within 20s\n{last}\n"
         );
         let window = determinism::Time::from_millis(600);
-        let search = search(
-            &text,
-            Bounds {
-                window,
-                ..bounds(0, drops)
-            },
-        );
-        let found = searched(&search, drops, 0..search.tasks()).counterexample;
+        let search = search(&text, drops_within(drops, window));
+        let found = search_tasks(&search, drops, 0..search.tasks()).counterexample;
         found.map(|found| found.violation.id)
     };
     let without_no_ops = "set metadata.max.idle.interval.ms 0";
@@ -160,16 +151,8 @@ fn a_search_that_is_stopped_says_so() {
 }
 
 #[test]
-fn a_scenario_that_gives_no_start_is_refused() {
-    let refusal = |rest: &str| {
-        Exhaustion::of(
-            &parse(&format!("{ONE}{rest}")).unwrap(),
-            &Options::default(),
-            &Given::new(),
-            Bounds::default(),
-        )
-        .err()
-    };
+fn an_invalid_start_state_is_refused() {
+    let refusal = |rest: &str| try_search(&format!("{ONE}{rest}"), Bounds::default()).err();
     assert_eq!(refusal("start 1\nrun 200ms\n"), Some(NoStart::Settled));
     for rest in ["at 5s crash 1\n", "expect active\nrun 1ms\n"] {
         assert!(
@@ -181,7 +164,7 @@ fn a_scenario_that_gives_no_start_is_refused() {
 
 #[test]
 fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
-    let of = |rest: &str| {
+    let fingerprint_after = |rest: &str| {
         let run = engine::playback::finished(
             &parse(&format!("{THREE}{rest}")).unwrap(),
             &Options::default(),
@@ -191,13 +174,13 @@ fn a_fingerprint_covers_disk_content_and_messages_in_flight() {
         run.unwrap().fingerprint(&mut fingerprint);
         fingerprint.value()
     };
-    assert_eq!(of(""), of("quorum\n"));
+    assert_eq!(fingerprint_after(""), fingerprint_after("quorum\n"));
     assert_ne!(
-        of("crash 3\ncorrupt 3:meta.properties at byte 3\n"),
-        of("crash 3\ncorrupt 3:meta.properties at byte 4\n")
+        fingerprint_after("crash 3\ncorrupt 3:meta.properties at byte 3\n"),
+        fingerprint_after("crash 3\ncorrupt 3:meta.properties at byte 4\n")
     );
     assert_ne!(
-        of("delay any 2 to 1 by 1ms next 1\nrun 2ms\n"),
-        of("run 2ms\n")
+        fingerprint_after("delay any 2 to 1 by 1ms next 1\nrun 2ms\n"),
+        fingerprint_after("run 2ms\n")
     );
 }

@@ -18,7 +18,9 @@ use super::bounds::Budget;
 use super::deviation::{Deviation, look_ahead, next_instant};
 use crate::cluster::Cluster;
 use crate::explore::LIVENESS_BOUND;
-use crate::timeouts::{NOTICE_TIME, detection_time};
+use crate::timeouts::{ALL_TIMEOUTS, detection_time};
+
+const FIRST_PROBE_BROKER: i32 = 1_000;
 
 /// Whether the search leaves out paths that lead to the same states as others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -116,9 +118,9 @@ pub(super) struct State {
     pub(super) acted: Vec<NodeId>,
     pub(super) deviations: Vec<Command>,
     /// The time of the last deviation.
-    pub(super) since: Time,
+    pub(super) last_deviation: Time,
     /// The time that the recorded commands have reached; at first the end of the given scenario.
-    pub(super) began: Time,
+    pub(super) recorded_until: Time,
 }
 
 impl State {
@@ -177,7 +179,7 @@ impl Walk<'_> {
         state.is_violated()
             || is_late
             || state.cluster.run.is_stopped()
-            || (now >= self.window_end && now > state.since && self.has_settled(state))
+            || (now >= self.window_end && now > state.last_deviation && self.has_settled(state))
     }
 
     pub(super) fn has_settled(&self, state: &State) -> bool {
@@ -185,7 +187,7 @@ impl Walk<'_> {
     }
 
     fn deadline(&self, state: &State) -> Time {
-        state.since.max(self.window_end) + LIVENESS_BOUND
+        state.last_deviation.max(self.window_end) + LIVENESS_BOUND
     }
 
     /// Runs the next instant. `acting` are the nodes that write or send in it.
@@ -196,7 +198,7 @@ impl Walk<'_> {
     }
 
     /// Searches the paths from this state that use up the budget. The others belong to a smaller depth.
-    pub(super) fn follow(&mut self, mut state: State, mut asleep: Vec<Deviation>) {
+    pub(super) fn follow(&mut self, mut state: State, mut sleep_set: Vec<Deviation>) {
         // Paths that differ in a crash often converge after disk recovery, so the states around a restart are compared.
         let mut may_converge = false;
         while !self.is_end(&state) {
@@ -215,26 +217,24 @@ impl Walk<'_> {
                 self.searched.pruned += 1;
                 return;
             }
-            let acting = self.branch(&state, &std::mem::take(&mut asleep));
-            let (starts, is_first) = (
-                starts_of(&state.cluster),
-                state.cluster.run.now() == state.since,
-            );
+            let acting = self.branch(&state, &std::mem::take(&mut sleep_set));
+            let starts = total_starts(&state.cluster);
+            let is_first = state.cluster.run.now() == state.last_deviation;
             Self::step(&mut state, acting);
-            may_converge = is_first || starts != starts_of(&state.cluster);
+            may_converge = is_first || starts != total_starts(&state.cluster);
         }
         self.finish(state);
     }
 
     /// Follows each deviation that is possible here, and returns the nodes that write or send without one.
     ///
-    /// Deviations at different nodes commute, so of two orders only one is followed: `asleep` is the sleep set, the deviations that
+    /// Deviations at different nodes commute, so of two orders only one is followed: `sleep_set` holds the deviations that
     /// were already explored.
-    pub(super) fn branch(&mut self, state: &State, asleep: &[Deviation]) -> Vec<NodeId> {
+    pub(super) fn branch(&mut self, state: &State, sleep_set: &[Deviation]) -> Vec<NodeId> {
         let ahead = look_ahead(&state.cluster, &state.acted, state.budget);
-        let mut done = asleep.to_vec();
+        let mut explored = sleep_set.to_vec();
         for deviation in ahead.deviations {
-            if self.reductions == Reductions::On && asleep.contains(&deviation) {
+            if self.reductions == Reductions::On && sleep_set.contains(&deviation) {
                 self.searched.pruned += 1;
                 continue;
             }
@@ -242,18 +242,19 @@ impl Walk<'_> {
             let now = next.cluster.run.now();
             next.cluster.act(deviation.action.clone());
             next.advance(now, |_| false);
-            (next.budget, next.since) = (next.budget.less(deviation.kind, deviation.cost), now);
+            (next.budget, next.last_deviation) =
+                (next.budget.spend(deviation.kind, deviation.cost), now);
             next.deviations
                 .push(Timing::At(now, Box::new(Command::Action(deviation.action.clone()))).into());
             // An action that is not tied to a point in the next instant takes effect now, and can change that instant on every node.
-            let is_armed = next.cluster.run.world().hash() == state.cluster.run.world().hash();
-            let commuting = done
+            let is_deferred = next.cluster.run.world().hash() == state.cluster.run.world().hash();
+            let commuting = explored
                 .iter()
-                .filter(|other| is_armed && other.node != deviation.node)
+                .filter(|other| is_deferred && other.node != deviation.node)
                 .cloned()
                 .collect();
             self.follow(next, commuting);
-            done.extend(is_armed.then_some(deviation));
+            explored.extend(is_deferred.then_some(deviation));
         }
         ahead.acting
     }
@@ -266,7 +267,7 @@ impl Walk<'_> {
         state
             .lines
             .fingerprint(&state.cluster.run, &mut fingerprint);
-        fingerprint.add(&(state.budget, &state.acted, state.since));
+        fingerprint.add(&(state.budget, &state.acted, state.last_deviation));
         !self.visited.insert(fingerprint.value())
     }
 
@@ -279,8 +280,8 @@ impl Walk<'_> {
         deadline
     }
 
-    /// `settled_after` is the number of commands before the search wrote its own record.
-    fn count(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
+    /// Adds a finished path to the results. `settled_after` is the number of commands before the search wrote its own record.
+    fn record_path(&mut self, cluster: &Cluster, judgement: &Judgement, settled_after: usize) {
         let violated = judgement.first_failure().map(|judged| judged.violation.id);
         // A violation ends the path before its expectations are due.
         let failed: Vec<_> = judgement
@@ -327,7 +328,7 @@ impl Walk<'_> {
             state.advance(deadline, |_| false);
         }
         let now = state.cluster.run.now();
-        let length = now.since(std::mem::replace(&mut state.began, now));
+        let length = now.since(std::mem::replace(&mut state.recorded_until, now));
         state.cluster.director.record(Timing::RunFor(length).into());
         state.require(Fact::Working.into(), "LIVE-1");
         state.require(settled(), "LIVE-3");
@@ -354,7 +355,7 @@ impl Walk<'_> {
         let mut deadline = self.deadline(&state);
         if state.deviations.is_empty() && !state.is_violated() && self.has_settled(&state) {
             // The scenario may leave a fault in force that no timer has noticed yet.
-            state.advance(state.cluster.run.now() + NOTICE_TIME, |_| false);
+            state.advance(state.cluster.run.now() + ALL_TIMEOUTS, |_| false);
             deadline = self.settle(&mut state);
         }
         let brokers = state.cluster.run.setting().brokers.clone();
@@ -392,7 +393,7 @@ impl Walk<'_> {
         }
         let judgement = lines.judge(&cluster.run, AddedFaults::MayLoseRequests);
         if budget.total == 0 {
-            self.count(&cluster, &judgement, settled_after);
+            self.record_path(&cluster, &judgement, settled_after);
         }
         if let Some(violation) = judgement
             .first_failure()
@@ -417,30 +418,20 @@ impl Walk<'_> {
 ///
 /// Returns the condition that the log has grown.
 fn write_a_record(cluster: &mut Cluster) -> Condition {
-    let end = cluster
-        .run
-        .active_process()
-        .map_or(0, node::NodeView::log_end_offset);
-    let brokers = cluster
-        .run
-        .active_process()
-        .map(|node| node.image().cluster());
+    let active = cluster.run.active_process();
+    let end = active.map_or(0, node::NodeView::log_end_offset);
+    let brokers = active.map(|node| node.image().cluster());
     let is_free = |id: &NodeId| {
         brokers.is_none_or(|all| all.broker(*id).is_none())
             && cluster.run.world().machine(*id).is_none()
     };
-    if let Some(id) = (1_000..i32::MAX).map(NodeId).find(is_free) {
+    if let Some(id) = (FIRST_PROBE_BROKER..i32::MAX).map(NodeId).find(is_free) {
         cluster.act(ClientAction::BrokerHeartbeat(id));
         cluster.advance(cluster.run.now(), |_| false);
     }
     Fact::LogEnd(Count::AtLeast(end + 1), None).into()
 }
 
-fn starts_of(cluster: &Cluster) -> u32 {
-    cluster
-        .run
-        .world()
-        .machines()
-        .map(world::Machine::starts)
-        .sum()
+fn total_starts(cluster: &Cluster) -> u32 {
+    cluster.machines().map(world::Machine::starts).sum()
 }

@@ -7,7 +7,7 @@ use scenario::Spanned;
 use scenario::action::{ClientAction, Declaration};
 use scenario::condition::Fact;
 
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::liveness::{self, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Clients, Cluster, ClusterShape, Faults, Supervision, any_request};
 
@@ -21,16 +21,16 @@ const FAULTS: [(&str, u32); 7] = [
     ("lost-messages", 1),
     ("messages-of-one-kind", 2),
 ];
-/// Without no-op records, a log ends with the record that matters.
-const IDLE: [&str; 4] = ["0", "0", "500", "5000"];
+/// An interval of 0 disables no-op records, so that a log ends with the record of the last request.
+const IDLE_INTERVALS_MS: [&str; 4] = ["0", "0", "500", "5000"];
 const SERVERS: &str = "controller.quorum.bootstrap.servers";
 const SNAPSHOT_BYTES: [&str; 4] = ["1", "150", "1000", "20971520"];
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("admin");
     let mut pick = |values: &[&'static str]| rng.pick(values).copied().unwrap_or_default();
     let settings = [
-        ("metadata.max.idle.interval.ms", pick(&IDLE)),
+        ("metadata.max.idle.interval.ms", pick(&IDLE_INTERVALS_MS)),
         (
             "metadata.log.max.record.bytes.between.snapshots",
             pick(&SNAPSHOT_BYTES),
@@ -47,9 +47,9 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
         shape = shape.formatted_by(oldest, version);
     }
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
-    bootstrap_servers(&mut cluster, &mut rng);
+    set_bootstrap_servers(&mut cluster, &mut rng);
     cluster.start_all(|| Time::from_millis(rng.below(500)));
-    let faults = Faults::among(
+    let faults = Faults::weighted(
         cluster.run.world().stream("faults"),
         cluster.ids(),
         &FAULTS,
@@ -64,7 +64,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     cluster.director.begin_faults(Time::ZERO, faults);
     cluster.run_for(Time::from_millis(rng.range(10_000, 40_000)));
     cluster.director.end_faults(&cluster.run);
-    let recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+    let recovered_in = cluster.await_controller();
     let checked = recovered_in.and_then(|_| check_without_faults(&mut cluster, &mut rng));
     liveness::outcome(
         cluster,
@@ -74,23 +74,23 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     )
 }
 
-/// The requests may replace all initial voters, so these must know the other nodes. For some seeds, an observer is configured with
+/// The requests may replace all initial voters, so they need every node as a bootstrap server. For some seeds, an observer is configured with
 /// only one of the voters.
-pub(super) fn bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
-    let all: Vec<String> = cluster.ids().into_iter().map(address).collect();
+pub(super) fn set_bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
+    let servers_of = |id, value| Declaration::Set {
+        node: Some(Spanned::made(id)),
+        key: Spanned::made(SERVERS.to_owned()),
+        value,
+    };
+    let addresses: Vec<String> = cluster.ids().into_iter().map(address).collect();
     let setting = cluster.run.setting();
-    let first = if setting.observers.is_empty() {
+    let initial_voters = if setting.observers.is_empty() {
         Vec::new()
     } else {
         setting.controllers.clone()
     };
-    for id in first {
-        let (node, value) = (Some(Spanned::made(id)), all.join(","));
-        cluster.declare(Declaration::Set {
-            node,
-            key: Spanned::made(SERVERS.to_owned()),
-            value,
-        });
+    for id in initial_voters {
+        cluster.declare(servers_of(id, addresses.join(",")));
     }
     let setting = cluster.run.setting();
     if let (Some(observer), Some(voter), true) = (
@@ -98,32 +98,23 @@ pub(super) fn bootstrap_servers(cluster: &mut Cluster, rng: &mut Rng) {
         rng.pick(&setting.controllers),
         rng.chance(1, 3),
     ) {
-        let (node, value) = (Some(Spanned::made(*observer)), address(*voter));
-        cluster.declare(Declaration::Set {
-            node,
-            key: Spanned::made(SERVERS.to_owned()),
-            value,
-        });
+        cluster.declare(servers_of(*observer, address(*voter)));
     }
 }
 
 /// Sends one request at a time, so that the model allows only one response, and then a change that must take effect.
 fn check_without_faults(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
-    liveness::all_catch_up(cluster)?;
+    liveness::await_catch_up(cluster)?;
     for _ in 0..rng.below(12) {
         if let Some(request) = any_request(rng, &cluster.run) {
             liveness::send_and_wait(cluster, request)?;
         }
-        cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+        cluster.await_controller()?;
     }
-    liveness::handover_is_prompt(cluster)?;
-    liveness::all_catch_up(cluster)?;
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+    liveness::check_prompt_handover(cluster)?;
+    liveness::await_catch_up(cluster)?;
+    cluster.await_controller()?;
     let more = liveness::beyond(cluster.run.high_watermark());
     cluster.act(ClientAction::BrokerHeartbeat(records::NodeId(109)));
-    cluster.wait(
-        Fact::Committed(more, None),
-        LIVENESS_BOUND,
-        Some(CLUSTER_RECOVERS),
-    )
+    cluster.eventually(Fact::Committed(more, None), CLUSTER_RECOVERS)
 }

@@ -17,12 +17,13 @@ pub struct Comparison<F> {
 }
 
 impl<F: Ord + Clone> Comparison<F> {
-    /// Each function returns the failures of its side in another schedule, and is called only while that can change the result.
+    /// Each argument is a build's failures, with a function that returns its failures under another schedule. That
+    /// function is called only while it can change the result.
     pub fn of(
-        (own, mut candidate): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
-        (theirs, mut baseline): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
+        (of_candidate, mut candidate): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
+        (of_baseline, mut baseline): (BTreeSet<F>, impl FnMut(u64) -> BTreeSet<F>),
     ) -> Self {
-        let only = |mut failures: BTreeSet<F>, other: &mut dyn FnMut(u64) -> BTreeSet<F>| {
+        let absent_from = |mut failures: BTreeSet<F>, other: &mut dyn FnMut(u64) -> BTreeSet<F>| {
             for schedule in 1..=OTHER_SCHEDULES {
                 if !failures.is_empty() {
                     failures = &failures - &other(schedule);
@@ -30,9 +31,9 @@ impl<F: Ord + Clone> Comparison<F> {
             }
             failures
         };
-        let introduced = only(&own - &theirs, &mut baseline);
-        let fixed = only(&theirs - &own, &mut candidate);
-        let shared = &(&(&own | &theirs) - &introduced) - &fixed;
+        let introduced = absent_from(&of_candidate - &of_baseline, &mut baseline);
+        let fixed = absent_from(&of_baseline - &of_candidate, &mut candidate);
+        let shared = &(&(&of_candidate | &of_baseline) - &introduced) - &fixed;
         Comparison {
             introduced,
             fixed,

@@ -10,7 +10,7 @@ use scenario::action::{Change, ClientAction, FileRef, NodeSelector, Nodes, Proce
 use scenario::condition::{Clause, Count, Fact, PartitionState, Sense};
 use scenario::{Condition, Spanned};
 
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND, PROMPTNESS};
+use super::liveness::{self, CLUSTER_RECOVERS, PROMPTNESS};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, FaultTiming, Faults, Supervision, has_segment_key};
 
@@ -37,9 +37,9 @@ const TOPIC_CONFIGS: [(&str, &str); 2] = [
 ];
 
 /// Starts a cluster, runs faults, topic changes and upgrades for a while, and then checks that it recovers.
-pub(super) fn seed(
+pub(super) fn run_seed(
     seed: u64,
-    shape: ClusterShape,
+    mut shape: ClusterShape,
     rules: &[Rules],
     is_combined: bool,
 ) -> SeedOutcome {
@@ -55,11 +55,9 @@ pub(super) fn seed(
         .collect();
     // A replica exits if it fetches more than its own segments hold, so all nodes need the same size.
     let is_uniform = rules.iter().all(has_segment_key) || !rules.iter().any(has_segment_key);
-    let shape = if is_uniform {
-        shape.with_drawn_snapshots(rules)
-    } else {
-        shape
-    };
+    if is_uniform {
+        shape = shape.with_drawn_snapshots(rules);
+    }
     let shape = shape
         .with_brokers(&brokers, is_combined)
         .with_settings(&SETTINGS);
@@ -69,19 +67,19 @@ pub(super) fn seed(
         .ids()
         .into_iter()
         .partition(|id| cluster.run.has_role(*id, ProcessRole::Controller));
-    let faults = Faults::drawn(
+    let faults = Faults::draw(
         cluster.run.world().stream("faults"),
         voters,
         FaultTiming::AtStages,
     )
-    .with_fragile(others);
+    .allow_data_loss_on(others);
     let drawn = format!("{shape}; {faults}");
     let mut recovered_in = cluster
-        .wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
-        .and_then(|_| serve(&mut cluster));
+        .await_controller()
+        .and_then(|_| await_brokers(&mut cluster));
     if recovered_in.is_some() {
         // Every node is registered, so the controller refuses a feature level that one of them lacks.
-        cluster.wait(Fact::Quiet, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+        cluster.eventually(Fact::Quiet, CLUSTER_RECOVERS);
         let [topic, key, value] = ["t0", "min.insync.replicas", &rng.range(1, 4).to_string()]
             .map(|text| Spanned::made(text.to_owned()));
         cluster.act(ClientAction::CreateTopic {
@@ -94,40 +92,36 @@ pub(super) fn seed(
         let end = cluster.run.now() + Time::from_millis(rng.range(10_000, 30_000));
         cluster.director.begin_faults(cluster.run.now(), faults);
         while cluster.run.now() < end {
-            change(&mut cluster, &mut rng, &releases);
+            random_change(&mut cluster, &mut rng, &releases);
             cluster.run_for(Time::from_millis(rng.range(50, 2_000)));
         }
-        recovered_in =
-            liveness::phase(&mut cluster).and_then(|quorum| Some(quorum + serve(&mut cluster)?));
+        recovered_in = liveness::check_recovery(&mut cluster)
+            .and_then(|quorum| Some(quorum + await_brokers(&mut cluster)?));
         if recovered_in.is_some() {
-            sessions_are_kept(&mut cluster, &mut rng);
+            check_sessions(&mut cluster, &mut rng);
         }
     }
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
-fn serve(cluster: &mut Cluster) -> Option<Time> {
+fn await_brokers(cluster: &mut Cluster) -> Option<Time> {
     let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
     let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
-    cluster.wait(
+    cluster.eventually(
         Condition::all([Fact::Unfenced(brokers), in_sync]),
-        LIVENESS_BOUND,
-        Some(BROKERS_SERVE),
+        BROKERS_SERVE,
     )
 }
 
 /// Without faults, a broker is fenced only when its session has expired, and a controlled shutdown does not wait for that.
-fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
+fn check_sessions(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     // Requests that were lost before the faults ended still have to time out.
     cluster.run_for(SESSION + SESSION);
-    serve(cluster)?;
+    await_brokers(cluster)?;
     no_broker_is_fenced(cluster);
-    folders_follow_replicas(cluster)?;
-    let separate: Vec<NodeId> = cluster
-        .ids()
-        .into_iter()
-        .filter(|id| !cluster.run.has_role(*id, ProcessRole::Controller))
-        .collect();
+    check_replica_dirs(cluster)?;
+    let mut separate = cluster.ids();
+    separate.retain(|id| !cluster.run.has_role(*id, ProcessRole::Controller));
     let id = *rng.pick(&separate)?;
     cluster.director.hold(id);
     if rng.chance(1, 2) {
@@ -137,15 +131,15 @@ fn sessions_are_kept(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     }
     cluster.allow_restart(id, Time::ZERO);
     cluster.run_for(HEARTBEAT);
-    // Modelled seeds must keep their hashes.
+    // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
     if cluster.run.has_real_node() {
-        serve(cluster)?;
+        await_brokers(cluster)?;
         cluster.director.hold(id);
         session_expires_after_a_failover(cluster, id);
         cluster.allow_restart(id, Time::ZERO);
         cluster.run_for(HEARTBEAT);
     }
-    serve(cluster)
+    await_brokers(cluster)
 }
 
 /// The next controller never hears from the broker, and must start its session itself.
@@ -154,16 +148,12 @@ fn session_expires_after_a_failover(cluster: &mut Cluster, id: NodeId) -> Option
         id,
         cluster.run.leader()?,
     ])));
-    cluster.wait(
-        Fact::Fenced(Nodes::one(id)),
-        LIVENESS_BOUND,
-        Some(BROKERS_SERVE),
-    )
+    cluster.eventually(Fact::Fenced(Nodes::one(id)), BROKERS_SERVE)
 }
 
 fn no_broker_is_fenced(cluster: &mut Cluster) {
     let brokers = Nodes(vec![Spanned::made(NodeSelector::Brokers)]);
-    cluster.stay(Fact::Unfenced(brokers), SESSION + HEARTBEAT, BROKERS_SERVE);
+    cluster.run_while(Fact::Unfenced(brokers), SESSION + HEARTBEAT, BROKERS_SERVE);
 }
 
 fn session_expires(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
@@ -182,7 +172,7 @@ fn shutdown_is_prompt(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
 }
 
 /// Checks that each broker has the directories of its replicas, and none of a deleted partition.
-fn folders_follow_replicas(cluster: &mut Cluster) -> Option<Time> {
+fn check_replica_dirs(cluster: &mut Cluster) -> Option<Time> {
     let topics = cluster.run.active_process()?.image().topics();
     let mut clauses = Vec::new();
     for id in &cluster.run.setting().brokers {
@@ -217,9 +207,9 @@ fn folders_follow_replicas(cluster: &mut Cluster) -> Option<Time> {
     }
 }
 
-fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
-    let made = |text: &str| Spanned::made(text.to_owned());
-    let topic = made(&format!("t{}", rng.below(TOPICS)));
+fn random_change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
+    let spanned = |text: &str| Spanned::made(text.to_owned());
+    let topic = spanned(&format!("t{}", rng.below(TOPICS)));
     let release = *rng.pick(releases).expect("some release is explored");
     match rng.below(10) {
         0..5 => cluster.act(ClientAction::CreateTopic {
@@ -231,25 +221,21 @@ fn change(cluster: &mut Cluster, rng: &mut Rng, releases: &[Release]) {
             let (key, value) = rng.pick(&TOPIC_CONFIGS).expect("there are some");
             cluster.act(ClientAction::SetTopicConfig {
                 topic,
-                key: made(key),
-                value: made(value),
+                key: spanned(key),
+                value: spanned(value),
             });
         }
         8 => cluster.act(ClientAction::UpdateFeature {
-            feature: made(METADATA_VERSION),
-            level: made(&release.rules().features.latest_production.0.to_string()),
+            feature: spanned(METADATA_VERSION),
+            level: spanned(&release.rules().features.latest_production.0.to_string()),
             change: Change::Upgrade,
             execution: Execution::Apply,
         }),
         // Upgrades to the newest release, so that no node is ever downgraded.
         _ => {
-            let id = rng
-                .pick(&cluster.ids())
-                .copied()
-                .expect("a cluster has nodes");
-            cluster
-                .director
-                .next_runs(id, releases.iter().copied().fold(release, Release::max));
+            let id = *rng.pick(&cluster.ids()).expect("a cluster has nodes");
+            let newest = releases.iter().copied().fold(release, Release::max);
+            cluster.director.next_runs(id, newest);
         }
     }
 }
@@ -270,7 +256,7 @@ mod tests {
             .with_settings(&SETTINGS);
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
-        serve(&mut cluster).unwrap();
+        await_brokers(&mut cluster).unwrap();
         cluster.director.hold(BROKER);
         for line in commands.replace('B', &BROKER.to_string()).lines() {
             match parse_command(line) {
@@ -306,7 +292,7 @@ mod tests {
                 PROMPTNESS,
             ),
             (
-                |cluster| _ = folders_follow_replicas(cluster),
+                |cluster| _ = check_replica_dirs(cluster),
                 "pause B",
                 BROKERS_SERVE,
             ),

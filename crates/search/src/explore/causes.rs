@@ -1,4 +1,5 @@
-//! The attribution for seeds. The scenario of a seed waits for the epochs and offsets of its own run, so the seed itself runs again.
+//! Attributes the failures of a seed. Reruns use the seed, because its recorded scenario waits for the epochs and
+//! offsets of the original run.
 
 use std::collections::BTreeSet;
 
@@ -16,10 +17,17 @@ use crate::known_bugs::evidence;
 const MARGIN: Time = Time::from_secs(3);
 
 impl Exploration {
+    fn subject<'a>(&'a self, outcome: &'a SeedOutcome) -> Seed<'a> {
+        Seed {
+            runs: self,
+            outcome,
+        }
+    }
+
     /// For each violation of one of its seeds, the known bugs that cause it. [`Self::causes`] also names findings.
     pub fn known_causes(&self, outcome: &SeedOutcome) -> Vec<Vec<&'static KnownBug>> {
         attribute(
-            &Seed(self, outcome),
+            &self.subject(outcome),
             &evidence(&outcome.violations, outcome.events),
         )
     }
@@ -30,17 +38,20 @@ impl Exploration {
             return Vec::new();
         }
         causes(
-            &Seed(self, outcome),
+            &self.subject(outcome),
             &evidence(outcome.all_violations(), outcome.events),
         )
     }
 }
 
-struct Seed<'a>(&'a Exploration, &'a SeedOutcome);
+struct Seed<'a> {
+    runs: &'a Exploration,
+    outcome: &'a SeedOutcome,
+}
 
 impl Seed<'_> {
     fn injected(&self) -> impl Iterator<Item = &'static str> {
-        self.0
+        self.runs
             .quirks()
             .with
             .iter()
@@ -50,18 +61,18 @@ impl Seed<'_> {
     /// The time at which a rerun can stop. There is no limit after a wait, whose length varies between runs, or with an injected
     /// bug, which can show at any time.
     fn horizon(&self, without: &[&str]) -> Time {
-        let is_wide = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
+        let is_disruptive = |id: &&str| KnownBug::named(id).is_ok_and(changes_most_runs);
         let has_wait = self
-            .1
+            .outcome
             .violations
             .iter()
             .any(|violation| violation.node.is_none());
-        let last = self.1.remarks.last_symptom.values().max();
+        let last = self.outcome.remarks.last_symptom.values().max();
         match last {
             Some(last)
                 if !has_wait
                     && self.injected().next().is_none()
-                    && !without.iter().any(is_wide) =>
+                    && !without.iter().any(is_disruptive) =>
             {
                 *last + MARGIN
             }
@@ -72,18 +83,18 @@ impl Seed<'_> {
 
 impl Subject for Seed<'_> {
     fn has_jars(&self) -> bool {
-        self.0.releases().any(releases::Release::is_jars)
+        self.runs.releases().any(releases::Release::is_jars)
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
         let is_removed = |id: &String| Rules::known_bug(id) == Ok(bug.id);
-        let is_present = self.0.releases().any(|release| bug.is_in(release))
+        let is_present = self.runs.releases().any(|release| bug.is_in(release))
             || self.injected().any(|id| id == bug.id);
-        is_present && !self.0.quirks().without.iter().any(is_removed)
+        is_present && !self.runs.quirks().without.iter().any(is_removed)
     }
 
     fn loses_unsynced_tail(&self) -> bool {
-        self.1
+        self.outcome
             .remarks
             .circumstances
             .contains(&Circumstance::LostUnsyncedTail)
@@ -97,7 +108,10 @@ impl Subject for Seed<'_> {
 
     fn rerun(&self, without: &[&str], schedule: Option<u64>) -> Option<Evidence> {
         let horizon = schedule.map_or(self.horizon(without), |_| Time::MAX);
-        let run = self.0.rerun(without, horizon, schedule).seed(self.1.seed);
+        let run = self
+            .runs
+            .rerun(without, horizon, schedule)
+            .seed(self.outcome.seed);
         let mut found = evidence(
             run.all_violations()
                 .filter(|violation| violation.at < horizon),
@@ -108,11 +122,11 @@ impl Subject for Seed<'_> {
     }
 
     fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
-        self.1.remarks.circumstances_at(at, failure.exit)
+        self.outcome.remarks.circumstances_at(at, failure.exit)
     }
 
     fn additions(&self) -> Vec<&'static str> {
-        let changes = self.0.releases().flat_map(releases::Release::changes);
+        let changes = self.runs.releases().flat_map(releases::Release::changes);
         self.injected()
             .chain(changes.map(|change| change.id()))
             .collect()

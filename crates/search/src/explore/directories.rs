@@ -9,12 +9,14 @@ use scenario::{Command, parse_command};
 
 use crate::cluster::{Cluster, ClusterShape};
 
-const ZERO: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+const ZERO_CHECKPOINT: &str = "__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 const VERSIONS: [&str; 5] = ["3.7-IV4", "3.9-IV0", "4.0-IV3", "4.1-IV1", "4.3-IV0"];
 
 /// The state and the format options of one directory.
 #[derive(Clone)]
 struct Directory {
+    /// 0: no bootstrap file. 1: only the legacy file. 2: the legacy file, and a zero checkpoint with only control
+    /// records. 3: only a full zero checkpoint. 4: the legacy file and a full zero checkpoint.
     state: u64,
     /// The options of the format that wrote the legacy file, and of the one that wrote the zero checkpoint.
     formats: [Format; 2],
@@ -24,22 +26,16 @@ struct Directory {
 pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) -> String {
     let mut rng = Rng::from_seed(seed).fork("directories");
     let (states_differ, options_differ) = (rng.chance(1, 2), rng.chance(1, 2));
-    let first = drawn(shape, &mut rng);
+    let first = draw(shape, &mut rng);
     let descriptions = shape.releases().map(|(id, _)| {
-        let own = drawn(shape, &mut rng);
-        let directory = Directory {
-            state: if states_differ {
-                own.state
-            } else {
-                first.state
-            },
-            formats: if options_differ {
-                own.formats
-            } else {
-                first.formats.clone()
-            },
-        };
-        bring_into(cluster, id, &directory);
+        let mut directory = draw(shape, &mut rng);
+        if !states_differ {
+            directory.state = first.state;
+        }
+        if !options_differ {
+            directory.formats.clone_from(&first.formats);
+        }
+        set_up_directory(cluster, id, &directory);
         directory.state.to_string()
     });
     let states = descriptions.collect::<Vec<_>>().join(" ");
@@ -52,7 +48,7 @@ pub(super) fn prepare(cluster: &mut Cluster, shape: &ClusterShape, seed: u64) ->
     format!("directories in states {states}, formatted with {options} options")
 }
 
-fn drawn(shape: &ClusterShape, rng: &mut Rng) -> Directory {
+fn draw(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     let is_dynamic = shape.quorum() == QuorumKind::Dynamic;
     let newest = shape.releases().map(|(_, release)| release).max();
     let new_tool = newest
@@ -95,7 +91,7 @@ fn drawn(shape: &ClusterShape, rng: &mut Rng) -> Directory {
     Directory { state, formats }
 }
 
-fn bring_into(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
+fn set_up_directory(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &Directory) {
     let format = |cluster: &mut Cluster, at: usize| {
         let nodes = scenario::action::Nodes::one(id);
         cluster.act(DiskAction::Format(Format {
@@ -115,8 +111,11 @@ fn bring_into(cluster: &mut Cluster, id: NodeId, Directory { state, formats }: &
     }
     format(cluster, 1);
     match state {
-        0 | 1 => edit(cluster, format!("remove {id}:{ZERO}")),
-        2 => edit(cluster, format!("truncate {id}:{ZERO} to control batches")),
+        0 | 1 => edit(cluster, format!("remove {id}:{ZERO_CHECKPOINT}")),
+        2 => edit(
+            cluster,
+            format!("truncate {id}:{ZERO_CHECKPOINT} to control batches"),
+        ),
         _ => {}
     }
     if has_legacy {
@@ -145,15 +144,17 @@ mod tests {
             let mut cluster = shape.cluster(Supervision::OfAll);
             prepare(&mut cluster, &shape, seed);
             let state = |machine: &world::Machine| {
-                let has_zero = machine.disk().has_entry(&format!("/data/{ZERO}"));
+                let has_zero = machine
+                    .disk()
+                    .has_entry(&format!("/data/{ZERO_CHECKPOINT}"));
                 let has_records = !checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID)
                     .1
                     .is_empty();
                 (!legacy_records(machine).is_empty(), has_zero, has_records)
             };
-            let own: BTreeSet<_> = cluster.run.world().machines().map(state).collect();
-            mixed += usize::from(own.len() > 1);
-            states.extend(own);
+            let drawn: BTreeSet<_> = cluster.machines().map(state).collect();
+            mixed += usize::from(drawn.len() > 1);
+            states.extend(drawn);
         }
         assert_eq!(states.len(), 5);
         assert!((3..17).contains(&mixed), "{mixed}");

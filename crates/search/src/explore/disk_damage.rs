@@ -4,13 +4,12 @@ use determinism::{Rng, Time};
 use disk::Operation;
 use records::NodeId;
 
-use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND, beyond};
+use super::liveness::{CLUSTER_RECOVERS, beyond};
 use super::staging::{lose_disk, new_disk};
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, selector};
 use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
-use world::Machine;
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;
@@ -70,7 +69,7 @@ pub(super) struct PlannedDamage {
 
 impl PlannedDamage {
     /// Draws damage for this percentage of clusters; always `None` if there are too few voters.
-    pub(super) fn drawn(cluster: &Cluster, percentage: u64) -> Option<Self> {
+    pub(super) fn draw(cluster: &Cluster, percentage: u64) -> Option<Self> {
         let mut rng = cluster.run.world().stream("mishap");
         let voters = &cluster.run.setting().controllers;
         if !rng.chance(percentage, 100) || voters.len() < MIN_VOTERS {
@@ -95,7 +94,7 @@ impl PlannedDamage {
 
     /// Waits until all nodes have the same log, and injects the damage. Returns the time until the node has caught up.
     pub(super) fn inject(mut self, cluster: &mut Cluster) -> Option<Time> {
-        cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+        cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
         let (victim, committed) = (self.victim, cluster.run.high_watermark());
         match self.kind {
             DiskDamage::Lost => lose_disk(cluster, victim),
@@ -161,13 +160,13 @@ impl PlannedDamage {
             }
         }
         cluster.allow_restart(victim, Time::from_millis(self.rng.range(200, 5_000)));
-        let node = Spanned::made(NodeSelector::Number(victim));
+        let node = selector(victim);
         let caught_up = Condition::all([
             Fact::Working,
             Fact::Running(Nodes::one(victim)),
             Fact::LogEnd(beyond(committed), Some(node)),
         ]);
-        cluster.wait(caught_up, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+        cluster.eventually(caught_up, CLUSTER_RECOVERS)
     }
 }
 
@@ -196,13 +195,9 @@ pub(super) fn run_for_a_while(cluster: &mut Cluster, ids: &[NodeId], length: Tim
         cluster.act(ProcessAction::Start(Nodes::one(*id), Some(release)));
     }
     cluster.run_for(length);
-    let is_up = |id: &&NodeId| cluster.run.world().machine(**id).is_some_and(is_running);
+    let is_up = |id: &&NodeId| cluster.machine(**id).process().is_some();
     let up: Vec<NodeId> = ids.iter().filter(is_up).copied().collect();
     for id in up {
         cluster.hold_down(id);
     }
-}
-
-fn is_running(machine: &Machine) -> bool {
-    machine.process().is_some()
 }

@@ -3,7 +3,7 @@ use std::collections::BTreeSet;
 use determinism::{Rng, Time};
 use releases::{Release, RuleInForce, Rules, UnknownBug};
 
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::liveness;
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
 use super::reached::{self, Reached};
@@ -17,19 +17,18 @@ use crate::cluster::{
 use crate::delta_bugs;
 use engine::run::BugOverrides;
 use scenario::action::QuorumKind;
-use scenario::condition::Fact;
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;
 /// How long faults are injected after a situation.
 const FAULTS_AFTER: Time = Time::from_secs(5);
 /// The quorum sizes that are drawn for a first start.
-const FIRST_STARTS: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
+const FIRST_START_SIZES: &[u64] = &[1, 2, 3, 3, 3, 4, 5];
 /// The initial quorum sizes that are drawn for profile `membership`.
-const CHANGED: &[u64] = &[3, 4, 5];
+const MEMBERSHIP_SIZES: &[u64] = &[3, 4, 5];
 
 /// The quorum sizes that are drawn for a cluster with brokers.
-const WITH_BROKERS: &[u64] = &[1, 3, 3];
+const BROKER_PROFILE_SIZES: &[u64] = &[1, 3, 3];
 
 /// The selected situation does not support this number of voters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
@@ -165,33 +164,35 @@ impl Exploration {
             }
             SeedKind::Profile(Profile::Quorum) => self.quorum(seed),
             SeedKind::Profile(Profile::Membership) => self.membership(seed),
-            SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => brokers::seed(
-                seed,
-                self.shape(seed, WITH_BROKERS),
-                &self.rules,
-                *profile == Profile::Combined,
-            ),
+            SeedKind::Profile(profile @ (Profile::Brokers | Profile::Combined)) => {
+                brokers::run_seed(
+                    seed,
+                    self.shape(seed, BROKER_PROFILE_SIZES),
+                    &self.rules,
+                    *profile == Profile::Combined,
+                )
+            }
             SeedKind::Profile(Profile::Setup) => {
-                setup::seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.quirks)
+                setup::run_seed(seed, self.shape(seed, &[1, 1, 2, 2, 3]), &self.quirks)
             }
             SeedKind::Profile(Profile::Admin) => {
-                admin::seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
+                admin::run_seed(seed, self.shape(seed, &[1, 3, 3, 3, 4]), &self.rules)
             }
             SeedKind::Profile(Profile::Metadata) => {
-                metadata::seed(seed, self.shape(seed, &[1, 1, 1, 3]), &self.rules)
+                metadata::run_seed(seed, self.shape(seed, &[1, 1, 1, 3]), &self.rules)
             }
             SeedKind::Profile(Profile::Limits) => {
-                limits::seed(seed, self.shape(seed, &[1, 1, 3, 3, 5]), &self.rules)
+                limits::run_seed(seed, self.shape(seed, &[1, 1, 3, 3, 5]), &self.rules)
             }
             SeedKind::Profile(Profile::Voters) => {
-                let shape = self.shape_of(seed, &[3, 3, 4], Some(QuorumKind::Dynamic));
-                voters::seed(seed, shape, &self.rules)
+                let shape = self.shape_with_quorum(seed, &[3, 3, 4], Some(QuorumKind::Dynamic));
+                voters::run_seed(seed, shape, &self.rules)
             }
             SeedKind::Profile(Profile::Storage) => {
-                storage::seed(seed, self.shape(seed, &[1, 3, 3]), &self.rules)
+                storage::run_seed(seed, self.shape(seed, &[1, 3, 3]), &self.rules)
             }
             SeedKind::Recipe(recipe, plan) => {
-                let shape = self.shape_of(seed, &recipe.voters, recipe.quorum);
+                let shape = self.shape_with_quorum(seed, &recipe.voters, recipe.quorum);
                 recipe.seed(seed, plan, shape, &self.rules)
             }
         }
@@ -224,15 +225,13 @@ impl Exploration {
         fixed
     }
 
-    /// The same runs with `jars` in the place of every release of jars.
+    /// The same exploration, with `jars` on every real node.
     pub(crate) fn with_jars(&self, jars: Release) -> Self {
         let mut other = self.clone();
-        for rules in other
-            .rules
-            .iter_mut()
-            .filter(|rules| rules.release.is_jars())
-        {
-            *rules = jars.rules();
+        for rules in &mut other.rules {
+            if rules.release.is_jars() {
+                *rules = jars.rules();
+            }
         }
         other
     }
@@ -244,24 +243,27 @@ impl Exploration {
     }
 
     fn shape(&self, seed: u64, sizes: &[u64]) -> ClusterShape {
-        self.shape_of(seed, sizes, None)
+        self.shape_with_quorum(seed, sizes, None)
     }
 
-    fn shape_of(&self, seed: u64, sizes: &[u64], quorum: Option<QuorumKind>) -> ClusterShape {
+    fn shape_with_quorum(
+        &self,
+        seed: u64,
+        sizes: &[u64],
+        quorum: Option<QuorumKind>,
+    ) -> ClusterShape {
         let chosen = (self.selection.quorum.or(quorum), self.selection.voters);
         let mut quirks = self.quirks.clone();
         quirks.without.extend(self.removed_delta_bugs());
-        let mut shape = ClusterShape::drawn(seed, sizes, (&self.rules, &quirks), chosen);
-        (shape.horizon, shape.world_seed) = (
-            self.horizon,
-            seed.wrapping_add(self.schedule.unwrap_or(0) << 32),
-        );
+        let mut shape = ClusterShape::draw(seed, sizes, (&self.rules, &quirks), chosen);
+        shape.horizon = self.horizon;
+        shape.world_seed = seed.wrapping_add(self.schedule.unwrap_or(0) << 32);
         shape
     }
 
     /// Staggers the starts, injects faults from the beginning, and then checks recovery.
     fn first_start(&self, seed: u64, profile: Profile) -> SeedOutcome {
-        let mut shape = self.shape(seed, FIRST_STARTS);
+        let mut shape = self.shape(seed, FIRST_START_SIZES);
         if profile == Profile::Directories && Rng::from_seed(seed).fork("checkpoints").chance(1, 3)
         {
             shape = shape.with_small_checkpoints();
@@ -277,13 +279,13 @@ impl Exploration {
         let mut draw = cluster.run.world().stream("length of the faults");
         let length = Time::from_millis(draw.range(2_000, 20_000));
         run_with_faults(&mut cluster, faults, length);
-        let recovered_in = liveness::phase(&mut cluster);
+        let recovered_in = liveness::check_recovery(&mut cluster);
         liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 
     /// Brings a working quorum into one situation, injects random faults, and then checks recovery.
     fn quorum(&self, seed: u64) -> SeedOutcome {
-        let situation = Situation::drawn(seed, &self.selection.possible());
+        let situation = Situation::draw(seed, &self.selection.possible());
         let shape = self.shape(seed, situation.drawn_sizes());
         let shape = shape
             .with_drawn_snapshots(&self.rules)
@@ -293,19 +295,19 @@ impl Exploration {
         let mut recovered_in = situation.run(&mut cluster);
         let mut faults = faults(&cluster, FaultTiming::AtAnyTime);
         if situation == Situation::DiskLost {
-            faults = faults.with_none_fragile();
+            faults = faults.without_data_loss();
         }
         let drawn = format!("{shape}; {situation}; {faults}");
         if recovered_in.is_some() {
             run_with_faults(&mut cluster, faults, FAULTS_AFTER);
-            recovered_in = liveness::phase(&mut cluster);
+            recovered_in = liveness::check_recovery(&mut cluster);
         }
         liveness::outcome(cluster, seed, drawn, recovered_in)
     }
 
     /// Changes the voters of a working quorum while faults are injected, and then checks recovery.
     fn membership(&self, seed: u64) -> SeedOutcome {
-        let shape = self.shape(seed, CHANGED);
+        let shape = self.shape(seed, MEMBERSHIP_SIZES);
         let mut draw = Rng::from_seed(seed).fork("membership");
         let shape = shape
             .with_observers(draw.range(1, 2), &self.rules)
@@ -313,18 +315,18 @@ impl Exploration {
             .with_drawn_chunk_sizes(&self.rules);
         let mut cluster = shape.cluster(Supervision::OfAll);
         cluster.start_all(|| Time::ZERO);
-        let faults = faults(&cluster, FaultTiming::AtStages).with_one_fragile();
+        let faults = faults(&cluster, FaultTiming::AtStages).limit_data_loss_to_one_node();
         let mut drawn = format!("{shape}; {faults}");
-        let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+        let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
             let moved = membership::move_a_voter(&mut cluster);
             if let Some(id) = moved {
                 drawn = format!("{drawn}; node {id} moves");
             }
-            let min_voters = if faults.power_fails() { 3 } else { 2 };
+            let min_voters = if faults.can_lose_data() { 3 } else { 2 };
             let releases = self.rules.iter().map(|rules| rules.release).collect();
             let rng = cluster.run.world().stream("administration");
-            let administration = Administration::drawn(rng, min_voters, releases);
+            let administration = Administration::draw(rng, min_voters, releases);
             let length = *draw.pick(&[15, 15, 70]).expect("there are lengths");
             let length = Time::from_secs(length);
             let now = cluster.run.now();
@@ -345,9 +347,9 @@ impl Exploration {
                     }
                 }
             }
-            recovered_in = liveness::phase(&mut cluster);
+            recovered_in = liveness::check_recovery(&mut cluster);
             if let Some(id) = awaited.filter(|_| recovered_in.is_some()) {
-                recovered_in = membership::address_arrives(&mut cluster, id).and(recovered_in);
+                recovered_in = membership::check_address_update(&mut cluster, id).and(recovered_in);
             }
             if recovered_in.is_some() {
                 membership::check_voter_change(&mut cluster, moved);
@@ -357,9 +359,9 @@ impl Exploration {
     }
 }
 
-fn faults(cluster: &Cluster, strikes: FaultTiming) -> Faults {
+fn faults(cluster: &Cluster, timing: FaultTiming) -> Faults {
     let rng = cluster.run.world().stream("faults");
-    Faults::drawn(rng, cluster.ids(), strikes)
+    Faults::draw(rng, cluster.ids(), timing)
 }
 
 /// Injects `faults` for `length`.

@@ -1,14 +1,13 @@
 //! Profile `limits`: requests at the limits, and entities that are deleted and recreated. Nodes then read the same records one at a
-//! time, all together, and from snapshots. Some seeds are pedantic.
+//! time, all together, and from snapshots. Some seeds also enable the `pedantic` checks.
 
 use determinism::{Rng, Time};
 use invariants::Symptom;
 use releases::Rules;
 use scenario::action::{ClientAction, NetworkAction, Nodes, ProcessAction};
-use scenario::condition::Fact;
 
 use super::limit_requests::{EPISODES, LIFE_CYCLES, LIMITS, draw};
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND, send_and_wait};
+use super::liveness::{self, send_and_wait};
 use super::metadata::{CLEANING_INTERVAL, register_brokers};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
@@ -16,7 +15,7 @@ use crate::cluster::{Cluster, ClusterShape, SCRIPTED_BROKERS, Supervision};
 /// Longer than the fetch timeout.
 const OUTAGE: Time = Time::from_secs(4);
 
-pub(super) fn seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("limits");
     let has_short_logs = rng.chance(1, 4);
     // A batch of 10,000 records does not fit into a small segment.
@@ -51,7 +50,7 @@ pub(super) fn seed(seed: u64, mut shape: ClusterShape, rules: &[Rules]) -> SeedO
     };
     let served = workload.run(episode);
     let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
-    let recovered_in = served.and_then(|()| liveness::phase(&mut cluster));
+    let recovered_in = served.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
@@ -73,9 +72,9 @@ impl Workload<'_> {
             self.send("delete-topic c")?;
         }
         for _ in 0..self.rng.range(2, 4) {
-            self.requests()?;
-            self.disturb()?;
-            self.wait_for_controller()?;
+            self.send_requests()?;
+            self.inject_fault()?;
+            self.cluster.await_controller()?;
             // LIN-3 starts from the node's image, so it cannot be checked once that is wrong.
             if self
                 .cluster
@@ -85,7 +84,7 @@ impl Workload<'_> {
             {
                 return None;
             }
-            liveness::all_catch_up(self.cluster)?;
+            liveness::await_catch_up(self.cluster)?;
             for broker in SCRIPTED_BROKERS {
                 send_and_wait(self.cluster, ClientAction::BrokerHeartbeat(broker))?;
             }
@@ -94,18 +93,12 @@ impl Workload<'_> {
         Some(())
     }
 
-    fn wait_for_controller(&mut self) -> Option<()> {
-        self.cluster
-            .wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
-            .map(drop)
-    }
-
     fn send(&mut self, template: &str) -> Option<()> {
         send_and_wait(self.cluster, draw(template, &mut self.rng))?;
-        self.wait_for_controller()
+        self.cluster.await_controller().map(drop)
     }
 
-    fn requests(&mut self) -> Option<()> {
+    fn send_requests(&mut self) -> Option<()> {
         for _ in 0..self.rng.range(5, 30) {
             let template = *self.rng.pick(&self.templates)?;
             self.send(template)?;
@@ -114,7 +107,7 @@ impl Workload<'_> {
     }
 
     /// Makes a node replay or fetch many records at once, or changes the leader.
-    fn disturb(&mut self) -> Option<()> {
+    fn inject_fault(&mut self) -> Option<()> {
         let leader = self.cluster.run.leader()?;
         let others = self.cluster.others(leader);
         let follower = self.rng.pick(&others).filter(|_| others.len() > 1).copied();
@@ -122,7 +115,7 @@ impl Workload<'_> {
         match (self.rng.below(5), follower.map(Nodes::one)) {
             (0, Some(follower)) => {
                 self.cluster.act(NetworkAction::Isolate(follower));
-                self.requests()?;
+                self.send_requests()?;
                 if self.has_short_logs {
                     self.cluster.run_for(CLEANING_INTERVAL);
                 }

@@ -31,8 +31,23 @@ const MAX_FETCH_WAIT: Time = Time::from_millis(500);
 /// that exited is restarted after one second. Most recoveries take less than ten seconds.
 pub const LIVENESS_BOUND: Time = Time::from_secs(60);
 
+impl Cluster {
+    /// [`Self::wait`] for at most [`LIVENESS_BOUND`].
+    pub(super) fn eventually(
+        &mut self,
+        goal: impl Into<Condition>,
+        invariant: &str,
+    ) -> Option<Time> {
+        self.wait(goal, LIVENESS_BOUND, Some(invariant))
+    }
+
+    pub(super) fn await_controller(&mut self) -> Option<Time> {
+        self.eventually(Fact::Working, CLUSTER_RECOVERS)
+    }
+}
+
 /// Ends all faults, and returns the time until the cluster has recovered. A timeout violates LIVE-1.
-pub(super) fn phase(cluster: &mut Cluster) -> Option<Time> {
+pub(super) fn check_recovery(cluster: &mut Cluster) -> Option<Time> {
     recovery(cluster, Some(CLUSTER_RECOVERS))
 }
 
@@ -53,7 +68,7 @@ pub(super) fn send_and_wait(
 ) -> Option<Time> {
     cluster.act(request);
     cluster.run_for(Time::ZERO);
-    cluster.wait(Fact::Answered, LIVENESS_BOUND, Some(ALL_CATCH_UP))
+    cluster.eventually(Fact::Answered, ALL_CATCH_UP)
 }
 
 /// Matches any offset greater than this one.
@@ -61,12 +76,8 @@ pub(super) fn beyond(offset: i64) -> Count {
     Count::AtLeast(offset + 1)
 }
 
-fn all() -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::All)
-}
-
-/// A node may miss the leader in one round of timeouts and again in the next. Its registration backs off at most as long as it has
-/// failed, which is at most the age of the run.
+/// The time limit for catching up. A node may miss the leader in two rounds of timeouts, and its registration backoff
+/// is at most the age of the run.
 fn catch_up_bound(cluster: &Cluster) -> Time {
     let round = |machine: &world::Machine| {
         let quorum = &machine.config().server().quorum;
@@ -81,7 +92,7 @@ fn catch_up_bound(cluster: &Cluster) -> Time {
             .map(|ms| u64::from(ms.unsigned_abs()))
             .sum::<u64>()
     };
-    let round = cluster.run.world().machines().map(round).max().unwrap_or(0);
+    let round = cluster.machines().map(round).max().unwrap_or(0);
     Time::from_millis(3 * round)
         + ADMIN_TIMEOUT
         + REGISTRATION_TIMEOUT
@@ -115,7 +126,7 @@ fn knows_a_voter(cluster: &Cluster, id: NodeId) -> bool {
         || voters.voter_keys().any(|voter| voter.id == id)
 }
 
-/// A rollback can race with the upgrade of a feature.
+/// Whether the node's release lacks a committed feature level. That happens if a rollback races with a feature upgrade.
 fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
     let release = cluster.machine(id).rules().release;
     let is_older = |machine: &world::Machine| release.base() < machine.rules().release.base();
@@ -123,7 +134,7 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
     let mut records = committed
         .iter()
         .flat_map(invariants::CommittedBatch::metadata);
-    cluster.run.world().machines().any(is_older)
+    cluster.machines().any(is_older)
         && records.any(|entry| {
             matches!(&entry.record, MetadataRecord::FeatureLevel(feature)
             if !supports(release, &feature.name, feature.feature_level))
@@ -131,91 +142,74 @@ fn is_too_old(cluster: &Cluster, id: NodeId) -> bool {
 }
 
 /// Waits until every node has all records that are committed now.
-pub(super) fn all_catch_up(cluster: &mut Cluster) -> Option<Time> {
-    let (able, lost): (Vec<_>, Vec<_>) = cluster
+pub(super) fn await_catch_up(cluster: &mut Cluster) -> Option<Time> {
+    let (awaited, stranded): (Vec<_>, Vec<_>) = cluster
         .ids()
         .into_iter()
         .partition(|id| knows_a_voter(cluster, *id) && !is_too_old(cluster, *id));
-    let able = if lost.is_empty() {
+    let awaited = if stranded.is_empty() {
         Nodes::all()
     } else {
         cluster.skip(Skip::StrandedNode);
-        Nodes::some(able)
+        Nodes::some(awaited)
     };
     let offset = Count::AtLeast(cluster.run.high_watermark());
-    let committed = able
+    let committed = awaited
         .0
         .iter()
         .map(|node| Fact::Committed(offset, Some(node.clone())));
-    let facts = std::iter::once(Fact::CaughtUp(able.clone())).chain(committed);
+    let facts = std::iter::once(Fact::CaughtUp(awaited.clone())).chain(committed);
     let caught_up = Condition::all(facts.chain([Fact::Answered]));
     cluster.wait(caught_up, catch_up_bound(cluster), Some(ALL_CATCH_UP))
 }
 
-/// The outcome of a run, after checking that every node catches up. If they do, that wait is not part of the run: a seed of a
-/// stored profile must keep its hash.
+/// Checks that every node catches up, and returns the outcome. A successful wait is excluded from the run, so that
+/// existing seeds keep their hashes.
 pub(super) fn outcome(
     mut cluster: Cluster,
     seed: u64,
     drawn: String,
     recovered_in: Option<Time>,
 ) -> SeedOutcome {
-    let (world, known) = (cluster.run.world(), cluster.violations().len());
-    let before = (
-        cluster.run.hash(),
-        world.events(),
-        world.messages_sent(),
-        world.now(),
-        cluster.commands(),
-    );
+    let (world, violations_before) = (cluster.run.world(), cluster.violations().len());
+    let (hash, commands) = (cluster.run.hash(), cluster.commands());
+    let counters = (world.events(), world.messages_sent(), world.now());
     if recovered_in.is_some() {
-        all_catch_up(&mut cluster);
+        await_catch_up(&mut cluster);
     }
     let mut outcome = SeedOutcome::of(cluster, seed, drawn, recovered_in);
-    if outcome.violations.len() == known {
-        let commands;
-        (
-            outcome.hash,
-            outcome.events,
-            outcome.messages,
-            outcome.simulated,
-            commands,
-        ) = before;
+    if outcome.violations.len() == violations_before {
+        outcome.hash = hash;
+        (outcome.events, outcome.messages, outcome.simulated) = counters;
         outcome.tail = outcome.script.split_off(commands);
     }
     outcome
 }
 
-/// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers are in step with it.
+/// Lets fetches that were lost before the faults ended time out. Returns the leader if its followers have caught up with it.
 fn settled_leader(cluster: &mut Cluster) -> Option<NodeId> {
     cluster.run_for(Time::from_secs(5));
-    cluster.wait(
-        Condition::all([Fact::Working, Fact::InStep]),
-        LIVENESS_BOUND,
-        Some(ALL_CATCH_UP),
-    )?;
+    cluster.eventually(Condition::all([Fact::Working, Fact::InStep]), ALL_CATCH_UP)?;
     cluster.run.leader()
 }
 
 /// Checks that the followers of an idle quorum learn of a commit sooner than their fetches expire.
-pub(super) fn commit_is_prompt(cluster: &mut Cluster) -> Option<Time> {
+pub(super) fn check_prompt_commit(cluster: &mut Cluster) -> Option<Time> {
     // Older releases have no high watermark in their fetches, even if a run changes their rules.
     let is_old = |machine: &world::Machine| {
-        machine
-            .rules()
-            .release
-            .base()
-            .rules()
-            .raft
-            .high_watermark_news
-            == HighWatermarkNews::WithNextData
+        let published = machine.rules().release.base().rules();
+        published.raft.high_watermark_news == HighWatermarkNews::WithNextData
     };
-    if cluster.run.world().machines().any(is_old) {
+    if cluster.machines().any(is_old) {
         cluster.skip(Skip::Promptness);
         return Some(Time::ZERO);
     }
     settled_leader(cluster)?;
-    let committed = Fact::Committed(Count::AtLeast(cluster.run.high_watermark()), Some(all()));
+    let all_nodes = Spanned::made(NodeSelector::All);
+    let committed = Fact::Committed(
+        Count::AtLeast(cluster.run.high_watermark()),
+        Some(all_nodes),
+    );
     cluster.wait(
         committed,
         Time::from_micros(MAX_FETCH_WAIT.as_micros() / 2),
@@ -224,23 +218,15 @@ pub(super) fn commit_is_prompt(cluster: &mut Cluster) -> Option<Time> {
 }
 
 /// Checks that a leader that shuts down is replaced before the fetch timeout of any follower can expire.
-pub(super) fn handover_is_prompt(cluster: &mut Cluster) -> Option<Time> {
+pub(super) fn check_prompt_handover(cluster: &mut Cluster) -> Option<Time> {
     let leader = settled_leader(cluster)?;
     let voters = leader_voters(&cluster.run)?.0;
     if voters.len() < 3 || voters.iter().all(|voter| voter.id != leader) {
         cluster.skip(Skip::Promptness);
         return Some(Time::ZERO);
     }
-    let fetch_timeout = Time::from_millis(
-        cluster
-            .machine(leader)
-            .config()
-            .server()
-            .quorum
-            .fetch_timeout_ms
-            .unsigned_abs()
-            .into(),
-    );
+    let quorum = &cluster.machine(leader).config().server().quorum;
+    let fetch_timeout = Time::from_millis(quorum.fetch_timeout_ms.unsigned_abs().into());
     let moved_on = Fact::MovedOn(
         Nodes::some(cluster.others(leader)),
         cluster.run.high_watermark(),
@@ -275,7 +261,7 @@ mod tests {
                 panic!("it is an action");
             };
             cluster.act(fault);
-            handover_is_prompt(&mut cluster);
+            check_prompt_handover(&mut cluster);
             assert_eq!(
                 cluster.violations().first().map(|violation| violation.id),
                 expected

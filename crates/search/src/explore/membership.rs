@@ -30,17 +30,22 @@ pub(super) fn check_voter_change(cluster: &mut Cluster, moved: Option<NodeId>) {
             continue;
         };
         // The configurations have the old address of a voter that moved. The other nodes need one more voter that they can ask.
-        let is_found =
+        let is_reachable_voter =
             |id: &NodeId| Some(*id) != moved && voters.iter().any(|voter| voter.id == *id);
-        let finds_none = !cluster.run.setting().controllers.iter().any(is_found);
+        let has_no_reachable_voter = !cluster
+            .run
+            .setting()
+            .controllers
+            .iter()
+            .any(is_reachable_voter);
         if !dynamic {
             return;
         }
-        if is_leader_undiscoverable(cluster) || (moved.is_some() && finds_none) {
+        if is_leader_undiscoverable(cluster) || (moved.is_some() && has_no_reachable_voter) {
             return cluster.skip(Skip::VoterChange);
         }
         let (request, done) = wanted
-            .get_or_insert_with(|| change(cluster, &voters))
+            .get_or_insert_with(|| next_voter_change(cluster, &voters))
             .clone();
         cluster.act(request);
         if cluster.wait(done, RETRY_INTERVAL, None).is_some() {
@@ -59,7 +64,7 @@ pub(super) fn move_a_voter(cluster: &mut Cluster) -> Option<NodeId> {
     let mut rng = cluster.run.world().stream("a new address");
     let (voters, dynamic) = leader_voters(&cluster.run)?;
     let asks = |machine: &Machine| asks_bootstrap_servers(machine.rules());
-    if !dynamic || cluster.run.world().machines().any(asks) || !rng.chance(1, 3) {
+    if !dynamic || cluster.machines().any(asks) || !rng.chance(1, 3) {
         return None;
     }
     let id = rng.pick(&voters)?.id;
@@ -88,17 +93,12 @@ pub(super) fn wait_for_address(cluster: &mut Cluster, id: NodeId, length: Time) 
 
 /// After the faults, the new address must arrive. Up to 4.0 that is not guaranteed: a follower sends it only if no fetch is in
 /// flight at the end of a period, and an idle leader holds nearly every fetch.
-pub(super) fn address_arrives(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
-    let rule = cluster
-        .run
-        .world()
-        .machine(id)
-        .map(|machine| machine.rules().raft.update_voter);
-    if rule == Some(UpdateVoter::WhenOutOfDate) {
+pub(super) fn check_address_update(cluster: &mut Cluster, id: NodeId) -> Option<Time> {
+    if cluster.machine(id).rules().raft.update_voter == UpdateVoter::WhenOutOfDate {
         cluster.skip(Skip::VoterChange);
         return Some(Time::ZERO);
     }
-    cluster.wait(has_new_address(id), LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+    cluster.eventually(has_new_address(id), CLUSTER_RECOVERS)
 }
 
 fn asks_bootstrap_servers(rules: &Rules) -> bool {
@@ -109,14 +109,14 @@ fn asks_bootstrap_servers(rules: &Rules) -> bool {
 /// finds it again. This only affects a static quorum, whose configurations do not list all nodes.
 fn is_leader_undiscoverable(cluster: &Cluster) -> bool {
     let (leader, setting) = (cluster.run.leader(), cluster.run.setting());
-    let mut machines = cluster.run.world().machines();
+    let mut machines = cluster.machines();
     setting.quorum == QuorumKind::Static
         && leader.is_some_and(|id| !setting.controllers.contains(&id))
         && machines.any(|machine| asks_bootstrap_servers(machine.rules()))
 }
 
 /// The voter change to request after the faults, and the fact that holds once it is done.
-fn change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction, Fact) {
+fn next_voter_change(cluster: &Cluster, voters: &[ReplicaKey]) -> (ClientAction, Fact) {
     // As in Kafka, a leader whose own removal was committed too late remains leader, and never counts as caught up with itself.
     let leader = cluster.run.leader();
     let mut non_voters = non_voters(&cluster.ids(), voters).into_iter();

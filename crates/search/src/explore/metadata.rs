@@ -8,9 +8,8 @@ use scenario::Spanned;
 use scenario::action::{
     Change, ClientAction, Incarnation, MetadataRequest, NetworkAction, Nodes, ProcessAction,
 };
-use scenario::condition::Fact;
 
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND, send_and_wait};
+use super::liveness::{self, send_and_wait};
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, MetadataRequests, SCRIPTED_BROKERS, Supervision};
 
@@ -31,7 +30,7 @@ const OLD_VERSIONS: [&str; 3] = ["3.4-IV0", "3.6-IV2", "3.9-IV0"];
 /// Raft deletes old segments once a minute.
 pub(super) const CLEANING_INTERVAL: Time = Time::from_secs(61);
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("metadata");
     let settings =
         SETTINGS.map(|(key, values)| (key, rng.pick(values).copied().unwrap_or_default()));
@@ -50,16 +49,16 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
     }
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
-    let served = serve(&mut cluster, &mut rng);
+    let served = run_workload(&mut cluster, &mut rng);
     let drawn = format!("{shape}; {} requests judged", cluster.run.judged_requests());
-    let recovered_in = served.and_then(|()| liveness::phase(&mut cluster));
+    let recovered_in = served.and_then(|()| liveness::check_recovery(&mut cluster));
     liveness::outcome(cluster, seed, drawn, recovered_in)
 }
 
 /// Waits for the quorum, and then registers and unfences the scripted brokers.
 pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
-    liveness::all_catch_up(cluster)?;
+    cluster.await_controller()?;
+    liveness::await_catch_up(cluster)?;
     for broker in SCRIPTED_BROKERS {
         let directories = rng.range(1, 2) as u32;
         send_and_wait(
@@ -75,7 +74,7 @@ pub(super) fn register_brokers(cluster: &mut Cluster, rng: &mut Rng) -> Option<(
     Some(())
 }
 
-fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+fn run_workload(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     register_brokers(cluster, rng)?;
     // Each seed omits some kinds, so that the others interact more often. Heartbeats bring brokers back, and topics are needed.
     let mut kinds: Vec<u64> = (0..MetadataRequests::KINDS)
@@ -83,29 +82,29 @@ fn serve(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
         .collect();
     kinds.extend([MetadataRequests::TOPIC, MetadataRequests::PLAIN_HEARTBEAT]);
     for _ in 0..rng.range(60, 200) {
-        let request = drawn_request(cluster, rng, &kinds)?;
+        let request = draw_request(cluster, rng, &kinds)?;
         match rng.below(80) {
             0 | 1 => failover(cluster, rng, request)?,
             2 => send_and_wait(cluster, feature_update(rng))?,
             _ => send_and_wait(cluster, request)?,
         };
-        cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+        cluster.await_controller()?;
     }
-    // Modelled seeds must keep their hashes, and mutants cover this path of the model.
+    // Only with real nodes, because further steps would change the hashes of existing modelled seeds.
     if cluster.run.has_real_node() && cluster.ids().len() >= 3 {
         follower_loads_a_snapshot(cluster, rng, &kinds)?;
     }
     Some(())
 }
 
-fn drawn_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
+fn draw_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<ClientAction> {
     let image = cluster.run.leading_process()?.image();
     let kind = if image.topics().is_empty() && rng.chance(1, 2) {
         MetadataRequests::TOPIC
     } else {
         *rng.pick(kinds)?
     };
-    Some(MetadataRequests { rng, image }.drawn(kind))
+    Some(MetadataRequests { rng, image }.draw(kind))
 }
 
 /// A running follower misses changes that the leader then removes from its log, so a snapshot replaces the metadata that it has.
@@ -113,8 +112,8 @@ fn drawn_request(cluster: &Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<Clie
 fn follower_loads_a_snapshot(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]) -> Option<()> {
     let mut requests = |cluster: &mut Cluster| {
         (0..40).try_for_each(|_| {
-            cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
-            let request = drawn_request(cluster, rng, kinds)?;
+            cluster.await_controller()?;
+            let request = draw_request(cluster, rng, kinds)?;
             send_and_wait(cluster, request).map(drop)
         })
     };
@@ -123,8 +122,8 @@ fn follower_loads_a_snapshot(cluster: &mut Cluster, rng: &mut Rng, kinds: &[u64]
     requests(cluster)?;
     cluster.run_for(CLEANING_INTERVAL);
     cluster.act(NetworkAction::Heal);
-    liveness::all_catch_up(cluster)?;
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+    liveness::await_catch_up(cluster)?;
+    cluster.await_controller()?;
     cluster.act(ProcessAction::Crash(Nodes::one(cluster.run.leader()?)));
     cluster.run_for(Time::from_secs(4));
     requests(cluster)
@@ -159,6 +158,6 @@ fn failover(cluster: &mut Cluster, rng: &mut Rng, request: ClientAction) -> Opti
     }
     cluster.run_for(Time::from_secs(4));
     cluster.act(NetworkAction::Heal);
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
-    liveness::all_catch_up(cluster)
+    cluster.await_controller()?;
+    liveness::await_catch_up(cluster)
 }

@@ -49,7 +49,7 @@ impl SeedOutcome {
         let violations = run.observer().invariants().violations().to_vec();
         let (hash, events, messages) = (run.hash(), world.events(), world.messages_sent());
         let (simulated, remarks) = (world.now(), run.remarks());
-        let reached = reached::of(&cluster);
+        let reached = reached::points_of(&cluster);
         let (script, faults) = cluster.into_script();
         SeedOutcome {
             seed,

@@ -46,7 +46,7 @@ impl Profile {
         Profile::Voters,
     ];
 
-    /// [`Self::ALL`] and the later profiles. That list does not grow, because a seed of `all` must keep its profile.
+    /// Every profile. [`Self::ALL`] cannot grow, because that would change which profile a seed of `all` selects.
     pub fn all() -> impl Iterator<Item = Profile> {
         Self::ALL
             .into_iter()

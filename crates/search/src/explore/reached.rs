@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use raft::Role;
+use raft::Role::{Candidate, Follower, Leader, Prospective, Resigned, Unattached};
 use records::NodeId;
 use releases::raft::PreVote;
 use releases::{RuleInForce, Rules};
@@ -38,49 +39,22 @@ const ROLE: &str = "role";
 const LOST: &str = "lost message";
 
 /// The role transitions from 4.0 on: `4.4:raft/src/main/java/org/apache/kafka/raft/QuorumState.java`.
-const ROLES: &[(Role, &[Role])] = &[
-    (Role::Resigned, &[Role::Unattached, Role::Follower]),
-    (
-        Role::Unattached,
-        &[Role::Unattached, Role::Prospective, Role::Follower],
-    ),
-    (
-        Role::Prospective,
-        &[Role::Unattached, Role::Candidate, Role::Follower],
-    ),
-    (
-        Role::Candidate,
-        &[Role::Unattached, Role::Prospective, Role::Leader],
-    ),
-    (
-        Role::Leader,
-        &[Role::Unattached, Role::Resigned, Role::Follower],
-    ),
-    (
-        Role::Follower,
-        &[Role::Unattached, Role::Prospective, Role::Follower],
-    ),
+const TRANSITIONS: &[(Role, &[Role])] = &[
+    (Resigned, &[Unattached, Follower]),
+    (Unattached, &[Unattached, Prospective, Follower]),
+    (Prospective, &[Unattached, Candidate, Follower]),
+    (Candidate, &[Unattached, Prospective, Leader]),
+    (Leader, &[Unattached, Resigned, Follower]),
+    (Follower, &[Unattached, Prospective, Follower]),
 ];
 
 /// The role transitions without pre-vote: `3.9:raft/src/main/java/org/apache/kafka/raft/QuorumState.java`.
-const OLD_ROLES: &[(Role, &[Role])] = &[
-    (
-        Role::Resigned,
-        &[Role::Unattached, Role::Candidate, Role::Follower],
-    ),
-    (
-        Role::Unattached,
-        &[Role::Unattached, Role::Candidate, Role::Follower],
-    ),
-    (
-        Role::Candidate,
-        &[Role::Unattached, Role::Candidate, Role::Leader],
-    ),
-    (Role::Leader, &[Role::Unattached, Role::Resigned]),
-    (
-        Role::Follower,
-        &[Role::Unattached, Role::Candidate, Role::Follower],
-    ),
+const TRANSITIONS_WITHOUT_PRE_VOTE: &[(Role, &[Role])] = &[
+    (Resigned, &[Unattached, Candidate, Follower]),
+    (Unattached, &[Unattached, Candidate, Follower]),
+    (Candidate, &[Unattached, Candidate, Leader]),
+    (Leader, &[Unattached, Resigned]),
+    (Follower, &[Unattached, Candidate, Follower]),
 ];
 
 fn reached(kind: &'static str, what: impl Into<String>) -> Reached {
@@ -95,50 +69,50 @@ fn role(from: &str, to: &str) -> Reached {
 /// The coverage points that runs on these releases must eventually reach: each role transition that Kafka documents, and the loss
 /// of each kind of message.
 pub(super) fn to_reach(rules: &[Rules]) -> BTreeSet<Reached> {
-    let mut all = BTreeSet::new();
+    let mut points = BTreeSet::new();
     for release in rules {
         let changes = if release.raft.pre_vote == PreVote::Absent {
-            OLD_ROLES
+            TRANSITIONS_WITHOUT_PRE_VOTE
         } else {
-            ROLES
+            TRANSITIONS
         };
         for (from, to) in changes {
-            all.extend(to.iter().map(|to| role(from.name(), to.name())));
+            points.extend(to.iter().map(|to| role(from.name(), to.name())));
         }
     }
     let kinds = MESSAGE_KINDS.iter().map(|(name, _)| *name);
     let kinds = kinds.filter(|name| !["any", "data-fetch-response"].contains(name));
-    all.extend(kinds.map(|kind| reached(LOST, kind)));
-    all
+    points.extend(kinds.map(|kind| reached(LOST, kind)));
+    points
 }
 
 /// The coverage points that the run of a cluster reached.
-pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
-    let (run, mut all) = (&cluster.run, BTreeSet::new());
+pub(super) fn points_of(cluster: &Cluster) -> BTreeSet<Reached> {
+    let (run, mut points) = (&cluster.run, BTreeSet::new());
     let mut roles: BTreeMap<NodeId, &str> = BTreeMap::new();
     for entry in run.observer().journal() {
         let Some(node) = entry.node else { continue };
-        let now = match &entry.what {
+        let new_role = match &entry.what {
             JournalEvent::Started(_) => {
                 roles.remove(&node);
                 continue;
             }
             JournalEvent::Role(name, _) => name.as_str(),
-            JournalEvent::Leads(_) => Role::Leader.name(),
+            JournalEvent::Leads(_) => Leader.name(),
             JournalEvent::Active(_, how) => {
-                all.insert(reached("activation", without_numbers(how)));
+                points.insert(reached("activation", without_numbers(how)));
                 continue;
             }
             JournalEvent::LegacyFileDeleted => {
-                all.insert(reached("legacy file", "deleted by the node"));
+                points.insert(reached("legacy file", "deleted by the node"));
                 continue;
             }
             JournalEvent::Refused(why) => {
-                all.insert(reached("refused start", without_numbers(why)));
+                points.insert(reached("refused start", without_numbers(why)));
                 continue;
             }
             JournalEvent::Ended(why) => {
-                all.insert(reached("end of a process", without_numbers(why)));
+                points.insert(reached("end of a process", without_numbers(why)));
                 continue;
             }
             JournalEvent::Answered { command, .. } => {
@@ -147,18 +121,18 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
                 };
                 let error = code.name;
                 let what = format!("{}: {error}", without_numbers(command));
-                all.insert(reached("answer", what));
+                points.insert(reached("answer", what));
                 continue;
             }
             _ => continue,
         };
-        if let Some(before) = roles.insert(node, now) {
-            all.insert(role(before, now));
+        if let Some(before) = roles.insert(node, new_role) {
+            points.insert(role(before, new_role));
         }
     }
     for machine in run.world().machines() {
         let faults = machine.disk().faults_that_happened().iter();
-        all.extend(
+        points.extend(
             faults.map(|(kind, at)| reached("disk fault", format!("{}: {kind}", at.name()))),
         );
     }
@@ -171,15 +145,15 @@ pub(super) fn of(cluster: &Cluster) -> BTreeSet<Reached> {
         let source = bootstrap
             .source
             .map_or("none", invariants::SourceKind::name);
-        all.insert(reached(NOT_AS_FORMATTED, format!("source {source}")));
+        points.insert(reached(NOT_AS_FORMATTED, format!("source {source}")));
     }
     let lost = run.world().network().lost_kinds().iter();
-    all.extend(lost.map(|kind| reached(LOST, *kind)));
+    points.extend(lost.map(|kind| reached(LOST, *kind)));
     for (listener, before, after) in run.observer().callback_orders() {
         let what = format!("{}: {before}, {after}", listener.name());
-        all.insert(reached("callbacks", what));
+        points.insert(reached("callbacks", what));
     }
     let actions = cluster.director.actions();
-    all.extend(actions.map(|action| reached("action", without_numbers(&action.to_string()))));
-    all
+    points.extend(actions.map(|action| reached("action", without_numbers(&action.to_string()))));
+    points
 }

@@ -5,7 +5,7 @@ use invariants::Skip;
 use releases::{Rules, UnknownBug};
 
 use super::disk_damage::PlannedDamage;
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::liveness;
 use super::outcome::SeedOutcome;
 use super::rejoin;
 use crate::cluster::{
@@ -13,7 +13,6 @@ use crate::cluster::{
     Supervision, UnknownFault,
 };
 use scenario::action::QuorumKind;
-use scenario::condition::Fact;
 
 /// The parameters of a profile. Each seed starts a cluster, injects faults for some time, and then checks recovery.
 ///
@@ -79,88 +78,50 @@ impl Recipe {
     fn check_numbers(&self) -> Result<(), RecipeError> {
         let (min_ms, max_ms) = self.faults_for_ms;
         let weights = self.faults.values().map(|weight| u64::from(*weight));
-        let voters = self
-            .voters
-            .iter()
-            .map(|voters| ("voters", "a number of voters", *voters, 1, MAX_VOTERS));
-        let others = [
-            (
-                "voters",
-                "the number of voter counts",
-                self.voters.len() as u64,
-                1,
-                100,
-            ),
-            (
-                "max-observers",
-                "the largest number of observers",
-                self.most_observers,
-                0,
-                MAX_VOTERS,
-            ),
-            (
-                "small-checkpoints",
-                "the percentage of small snapshots",
-                self.small_checkpoints,
-                0,
-                100,
-            ),
-            (
-                "disk-mishaps",
-                "the percentage of disk faults",
-                self.disk_mishaps,
-                0,
-                100,
-            ),
-            (
-                "faults-for",
-                "the shortest time with faults, in ms,",
-                min_ms,
-                0,
-                max_ms,
-            ),
-            (
-                "faults-for",
-                "the longest time with faults, in ms,",
-                max_ms,
-                0,
-                MAX_MS,
-            ),
-            (
-                "max-pause",
-                "the longest pause between faults, in ms,",
-                self.longest_pause_ms,
-                100,
-                MAX_MS,
-            ),
-            ("faults", "the sum of all weights", weights.sum(), 0, 1_000),
-        ];
-        let mut numbers = voters.chain(others);
-        match numbers.find(|(_, _, found, least, most)| !(least..=most).contains(&found)) {
-            None => Ok(()),
-            Some((key, what, found, least, most)) => Err(RecipeError::Number {
+        let check = |key, what, found, least, most| {
+            if (least..=most).contains(&found) {
+                return Ok(());
+            }
+            Err(RecipeError::Number {
                 key,
                 what,
                 found,
                 least,
                 most,
-            }),
+            })
+        };
+        for voters in &self.voters {
+            check("voters", "a number of voters", *voters, 1, MAX_VOTERS)?;
         }
+        let what = "the number of voter counts";
+        check("voters", what, self.voters.len() as u64, 1, 100)?;
+        let what = "the largest number of observers";
+        check("max-observers", what, self.most_observers, 0, MAX_VOTERS)?;
+        let what = "the percentage of small snapshots";
+        check("small-checkpoints", what, self.small_checkpoints, 0, 100)?;
+        let what = "the percentage of disk faults";
+        check("disk-mishaps", what, self.disk_mishaps, 0, 100)?;
+        let what = "the shortest time with faults, in ms,";
+        check("faults-for", what, min_ms, 0, max_ms)?;
+        let what = "the longest time with faults, in ms,";
+        check("faults-for", what, max_ms, 0, MAX_MS)?;
+        let what = "the longest pause between faults, in ms,";
+        check("max-pause", what, self.longest_pause_ms, 100, MAX_MS)?;
+        check("faults", "the sum of all weights", weights.sum(), 0, 1_000)
     }
 
     pub(super) fn plan(&self) -> Result<FaultPlan, RecipeError> {
         self.check_numbers()?;
-        let strikes = if self.at_activations {
+        let timing = if self.at_activations {
             FaultTiming::AtStages
         } else {
             FaultTiming::AtAnyTime
         };
         let pause_ms = self.longest_pause_ms;
-        let plan = FaultPlan::new(&self.faults, pause_ms, strikes, self.contract);
+        let plan = FaultPlan::new(&self.faults, pause_ms, timing, self.contract);
         Ok(plan?)
     }
 
-    /// Runs one seed.
     pub(super) fn seed(
         &self,
         seed: u64,
@@ -183,49 +144,49 @@ impl Recipe {
         let mut faults = Faults::planned(rng, cluster.ids(), plan);
         if self.changes {
             // The voter set may shrink, and the voters that can lose data must stay a minority.
-            faults = faults.with_one_fragile();
+            faults = faults.limit_data_loss_to_one_node();
         }
-        let damage = PlannedDamage::drawn(&cluster, self.disk_mishaps)
+        let damage = PlannedDamage::draw(&cluster, self.disk_mishaps)
             .filter(|_| self.contract == FaultContract::Kept);
         let mut drawn = format!("{shape}; {faults}");
         if let Some(damage) = &damage {
             drawn = format!("{drawn}; at the end {}", damage.description);
         }
-        let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+        let mut recovered_in = cluster.await_controller();
         if recovered_in.is_some() {
             let now = cluster.run.now();
             if self.changes {
-                let least = if faults.power_fails() { 3 } else { 2 };
+                let min_voters = if faults.can_lose_data() { 3 } else { 2 };
                 let releases = rules.iter().map(|rules| rules.release).collect();
                 let rng = cluster.run.world().stream("administration");
-                let administration = Administration::drawn(rng, least, releases);
+                let administration = Administration::draw(rng, min_voters, releases);
                 cluster.director.begin_administration(now, administration);
             }
             if let Some(damage) = &damage {
                 damage.prepare(&mut cluster);
             }
             if self.clients {
-                let clients = Clients::drawn(cluster.run.world().stream("clients"));
+                let clients = Clients::draw(cluster.run.world().stream("clients"));
                 cluster.director.begin_clients(now, clients);
             }
-            let (least, most) = self.faults_for_ms;
+            let (min_ms, max_ms) = self.faults_for_ms;
             cluster.director.begin_faults(now, faults);
-            cluster.run_for(Time::from_millis(draw.range(least, most + 1)));
+            cluster.run_for(Time::from_millis(draw.range(min_ms, max_ms + 1)));
             if self.contract == FaultContract::Left {
                 cluster.skip(Skip::Liveness);
                 recovered_in = liveness::recovery(&mut cluster, None);
                 return SeedOutcome::of(cluster, seed, drawn, recovered_in);
             }
-            recovered_in = liveness::phase(&mut cluster);
+            recovered_in = liveness::check_recovery(&mut cluster);
             let had_damage = damage.is_some();
             if let Some(damage) = damage.filter(|_| recovered_in.is_some()) {
                 recovered_in = damage.inject(&mut cluster);
             }
             // While the voters change, the leader may be removed. After disk damage, a voter may be missing: then the leader needs
             // all others.
-            let is_whole = !self.changes && !had_damage;
-            if recovered_in.is_some() && is_whole && draw.chance(1, 2) {
-                rejoin::minority_returns(&mut cluster);
+            let has_all_voters = !self.changes && !had_damage;
+            if recovered_in.is_some() && has_all_voters && draw.chance(1, 2) {
+                rejoin::check_minority_rejoin(&mut cluster);
             }
         }
         liveness::outcome(cluster, seed, drawn, recovered_in)

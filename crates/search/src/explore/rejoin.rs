@@ -5,7 +5,7 @@ use invariants::Skip;
 use node::NodeView;
 use releases::raft::PreVote;
 
-use super::liveness::{ALL_CATCH_UP, LIVENESS_BOUND};
+use super::liveness::ALL_CATCH_UP;
 use crate::cluster::{Cluster, leader_voters};
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
@@ -17,22 +17,19 @@ const STABLE_LEADER: &str = "LDR-3";
 const MIN_CUT_MS: u64 = 2_500;
 const MAX_CUT_MS: u64 = 7_000;
 /// A fetch that was lost before the faults ended keeps a follower silent until its timeouts have passed.
-const UNTIL_ALL_FETCH: Time = Time::from_secs(5);
+const SETTLE_TIME: Time = Time::from_secs(5);
 /// How long the leader must remain leader after the followers rejoin.
-const AFTER_THE_RETURN: Time = Time::from_secs(5);
+const STABLE_FOR: Time = Time::from_secs(5);
 
 /// Partitions the largest minority from a working quorum, and heals the partition. The partitioned followers still reach each
 /// other, so they get some pre-votes. Releases without pre-vote give no guarantee here.
-pub(super) fn minority_returns(cluster: &mut Cluster) {
+pub(super) fn check_minority_rejoin(cluster: &mut Cluster) {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    if !cluster.run.world().machines().all(has_pre_vote) {
+    if !cluster.machines().all(has_pre_vote) {
         return cluster.skip(Skip::StableLeader);
     }
-    cluster.run_for(UNTIL_ALL_FETCH);
-    if cluster
-        .wait(Fact::InStep, LIVENESS_BOUND, Some(ALL_CATCH_UP))
-        .is_none()
-    {
+    cluster.run_for(SETTLE_TIME);
+    if cluster.eventually(Fact::InStep, ALL_CATCH_UP).is_none() {
         return;
     }
     let Some(leader) = cluster.run.leader() else {
@@ -49,7 +46,7 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
     let leads = || Fact::Leads(Spanned::made(leader), epoch);
     if others.is_empty() {
         // The only voter is its own majority.
-        return cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);
+        return cluster.run_while(leads(), STABLE_FOR, STABLE_LEADER);
     }
     if others.len() < 2 || others.len() == voters.len() {
         return;
@@ -66,7 +63,7 @@ pub(super) fn minority_returns(cluster: &mut Cluster) {
         [alone] => NetworkAction::Isolate(Nodes::one(alone)),
         _ => NetworkAction::Split(vec![Nodes::some(minority), Nodes::some(rest)]),
     });
-    cluster.stay(leads(), cut, STABLE_LEADER);
+    cluster.run_while(leads(), cut, STABLE_LEADER);
     cluster.act(NetworkAction::Heal);
-    cluster.stay(leads(), AFTER_THE_RETURN, STABLE_LEADER);
+    cluster.run_while(leads(), STABLE_FOR, STABLE_LEADER);
 }

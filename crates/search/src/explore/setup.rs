@@ -5,18 +5,17 @@ use engine::run::BugOverrides;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::Release;
-use scenario::Spanned;
 use scenario::action::{
-    Change, ClientAction, DiskAction, Format, FormatVoters, Formatted, LinkEnds, NetworkAction,
-    NodeSelector, Nodes, ProcessAction, QuorumKind,
+    DiskAction, Format, FormatVoters, Formatted, LinkEnds, NetworkAction, Nodes, ProcessAction,
+    QuorumKind,
 };
 use scenario::condition::Fact;
 
-use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS};
 use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Supervision, supports};
+use crate::cluster::{Cluster, ClusterShape, Supervision, selector, supports, upgrade_request};
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("setup");
     let oldest = shape
         .releases()
@@ -27,7 +26,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> See
     let drawn = shape.to_string();
     let (mut cluster, what) = match rng.below(12) {
         0 | 1 if may_predate_release => (
-            on_every_address(shape, quirks, &mut rng),
+            with_wildcard_listener(shape, quirks, &mut rng),
             "listeners on every address, formatted by 3.8.1",
         ),
         2 if may_predate_release && oldest.base() > Release::V3_9_2 => {
@@ -38,35 +37,33 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> See
             "short timeouts and slow links",
         ),
         _ => (
-            formatted(&shape, oldest, &mut rng),
+            with_random_format(&shape, oldest, &mut rng),
             "drawn options of the storage tool",
         ),
     };
     cluster.start_all(|| Time::ZERO);
     if cluster
-        .wait(Fact::Leader(None), ELECTIONS, Some(CLUSTER_RECOVERS))
+        .wait(Fact::Leader(None), ELECTION_BOUND, Some(CLUSTER_RECOVERS))
         .is_some()
         && rng.chance(1, 2)
     {
         // The activation happens within this time, and must precede all of these requests.
-        let (now, level) = (cluster.run.now(), Spanned::made("0".to_owned()));
+        let now = cluster.run.now();
         for _ in 0..40 {
-            let request = feature_update(KRAFT_VERSION, level.clone(), Execution::ValidateOnly);
-            cluster
-                .director
-                .act_at(now + Time::from_micros(rng.below(12_000)), request);
+            let request = upgrade_request(KRAFT_VERSION, "0", Execution::ValidateOnly);
+            cluster.act_at(now + Time::from_micros(rng.below(12_000)), request);
         }
         cluster.run_for(Time::from_millis(12));
     }
     let recovered_in = cluster
         .violations()
         .is_empty()
-        .then(|| cluster.wait(Fact::Working, ELECTIONS, Some(CLUSTER_RECOVERS)))
+        .then(|| cluster.wait(Fact::Working, ELECTION_BOUND, Some(CLUSTER_RECOVERS)))
         .flatten();
     let is_prompt = recovered_in.and_then(|_| {
         cluster.director.end_faults(&cluster.run);
-        liveness::all_catch_up(&mut cluster)?;
-        liveness::commit_is_prompt(&mut cluster)
+        liveness::await_catch_up(&mut cluster)?;
+        liveness::check_prompt_commit(&mut cluster)
     });
     liveness::outcome(
         cluster,
@@ -77,19 +74,10 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, quirks: &BugOverrides) -> See
 }
 
 /// On slow links, most elections end with split votes.
-const ELECTIONS: Time = Time::from_secs(180);
-
-fn feature_update(feature: &str, level: Spanned<String>, execution: Execution) -> ClientAction {
-    ClientAction::UpdateFeature {
-        feature: Spanned::made(feature.to_owned()),
-        level,
-        change: Change::Upgrade,
-        execution,
-    }
-}
+const ELECTION_BOUND: Time = Time::from_secs(180);
 
 /// Tries options until the tool accepts some that give a usable quorum.
-fn formatted(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
+fn with_random_format(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
     let mut cluster = shape.cluster(Supervision::OfAll);
     let usual = (shape.quorum() == QuorumKind::Dynamic).then_some(FormatVoters::InitialControllers);
     let plain = Format {
@@ -97,7 +85,7 @@ fn formatted(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
         ..Format::plain(cluster.ids(), Some(tool), usual)
     };
     for _ in 0..8 {
-        let format = drawn_format(plain.clone(), tool, rng);
+        let format = draw_format(plain.clone(), tool, rng);
         let is_usable = format.voters == usual
             && format
                 .features
@@ -115,7 +103,7 @@ fn formatted(shape: &ClusterShape, tool: Release, rng: &mut Rng) -> Cluster {
                 .next()
                 .is_some()
         };
-        if is_usable && cluster.run.world().machines().all(has_files) {
+        if is_usable && cluster.machines().all(has_files) {
             return cluster;
         }
     }
@@ -134,7 +122,7 @@ fn can_start(release: Release, format: &Format, tool: Release) -> bool {
             .all(|(name, level)| supports(release, name, *level))
 }
 
-fn drawn_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
+fn draw_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
     let table = tool.rules().features;
     if rng.chance(1, 2) {
         let options = [
@@ -154,12 +142,8 @@ fn drawn_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
             .features
             .extend(version.map(|info| (METADATA_VERSION.to_owned(), info.version.0)));
     }
-    for feature in table
-        .features
-        .iter()
-        .filter(|feature| feature.name != KRAFT_VERSION)
-    {
-        if rng.chance(1, 6) {
+    for feature in table.features {
+        if feature.name != KRAFT_VERSION && rng.chance(1, 6) {
             let levels = [
                 0,
                 1.min(feature.latest_production),
@@ -172,15 +156,8 @@ fn drawn_format(mut format: Format, tool: Release, rng: &mut Rng) -> Format {
             );
         }
     }
-    format.scram = ["alice", "bob"]
-        .into_iter()
-        .take(if rng.chance(1, 6) {
-            rng.range(1, 3) as usize
-        } else {
-            0
-        })
-        .map(str::to_owned)
-        .collect();
+    let users = if rng.chance(1, 6) { rng.range(1, 3) } else { 0 };
+    format.scram = ["alice", "bob"].map(str::to_owned)[..users as usize].to_vec();
     format
 }
 
@@ -193,7 +170,7 @@ fn created_on(shape: ClusterShape, release: Release, quirks: &BugOverrides) -> C
     cluster
 }
 
-fn on_every_address(shape: ClusterShape, quirks: &BugOverrides, rng: &mut Rng) -> Cluster {
+fn with_wildcard_listener(shape: ClusterShape, quirks: &BugOverrides, rng: &mut Rng) -> Cluster {
     let listeners = if rng.chance(1, 2) {
         "CONTROLLER://:9093"
     } else {
@@ -217,18 +194,14 @@ fn upgraded(shape: ClusterShape, quirks: &BugOverrides) -> Cluster {
         cluster.director.next_runs(*id, first);
     }
     cluster.start_all(|| Time::ZERO);
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+    cluster.await_controller();
     let version = "3.9-IV0".to_owned();
-    cluster.act(feature_update(
+    cluster.act(upgrade_request(
         METADATA_VERSION,
-        Spanned::made(version.clone()),
+        &version,
         Execution::Apply,
     ));
-    cluster.wait(
-        Fact::MetadataVersion(Some(version), None),
-        LIVENESS_BOUND,
-        Some(ALL_CATCH_UP),
-    );
+    cluster.eventually(Fact::MetadataVersion(Some(version), None), ALL_CATCH_UP);
     cluster.run_for(Time::from_secs(2));
     for (id, release) in releases {
         cluster.director.next_runs(id, release);
@@ -245,18 +218,11 @@ fn with_slow_links(shape: ClusterShape, rng: &mut Rng) -> Cluster {
         ("controller.quorum.election.backoff.max.ms", "100"),
     ];
     let mut cluster = shape.with_settings(&settings).cluster(Supervision::OfAll);
-    let (delay, node) = (Time::from_millis(rng.range(120, 210)), |id| {
-        Spanned::made(NodeSelector::Number(id))
-    });
+    let delay = Time::from_millis(rng.range(120, 210));
     for from in cluster.ids() {
         for to in cluster.others(from) {
-            cluster.act(NetworkAction::Delay(
-                LinkEnds {
-                    from: node(from),
-                    to: node(to),
-                },
-                delay,
-            ));
+            let (from, to) = (selector(from), selector(to));
+            cluster.act(NetworkAction::Delay(LinkEnds { from, to }, delay));
         }
     }
     cluster

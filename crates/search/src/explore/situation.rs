@@ -39,7 +39,7 @@ struct Row {
     /// The quorum sizes that a seed draws from.
     drawn: &'static [u64],
     /// The quorum sizes that a user can select.
-    taken: &'static [u64],
+    supported: &'static [u64],
     description: &'static str,
 }
 
@@ -47,14 +47,14 @@ const fn row(
     situation: Situation,
     name: &'static str,
     drawn: &'static [u64],
-    taken: &'static [u64],
+    supported: &'static [u64],
     description: &'static str,
 ) -> Row {
     Row {
         situation,
         name,
         drawn,
-        taken,
+        supported,
         description,
     }
 }
@@ -109,7 +109,7 @@ impl Situation {
 
     /// The supported numbers of voters, as text: `3, 4 or 5`.
     pub fn voters(self) -> String {
-        let mut counts: Vec<String> = self.row().taken.iter().map(u64::to_string).collect();
+        let mut counts: Vec<String> = self.row().supported.iter().map(u64::to_string).collect();
         let last = counts.pop().unwrap_or_default();
         match counts.as_slice() {
             [] => last,
@@ -119,7 +119,7 @@ impl Situation {
 
     /// Whether the situation supports this number of voters.
     pub fn takes(self, voters: u64) -> bool {
-        self.row().taken.contains(&voters)
+        self.row().supported.contains(&voters)
     }
 
     /// The quorum sizes that a seed draws from if none is selected.
@@ -128,7 +128,7 @@ impl Situation {
     }
 
     /// Draws the situation of a seed from `among`.
-    pub(super) fn drawn(seed: u64, among: &[Situation]) -> Situation {
+    pub(super) fn draw(seed: u64, among: &[Situation]) -> Situation {
         let mut rng = Rng::from_seed(seed).fork("situation");
         let drawn = rng.pick(among).copied();
         drawn.expect("a seed of profile quorum has a situation")

@@ -5,9 +5,9 @@ use invariants::Skip;
 use records::NodeId;
 use releases::raft::PreVote;
 
-use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND, beyond};
+use super::liveness::{CLUSTER_RECOVERS, beyond};
 use super::situation::Situation;
-use crate::cluster::Cluster;
+use crate::cluster::{Cluster, selector};
 use scenario::action::{
     DiskAction, Format, FormatVoters, Formatted, NetworkAction, NodeSelector, Nodes, ProcessAction,
     QuorumKind,
@@ -21,15 +21,17 @@ const STABLE_LEADER: &str = "LDR-3";
 /// How long a leader that reaches a majority must remain leader.
 const STABLE_FOR: Time = Time::from_secs(15);
 
+/// Pairs of indexes into a list of nodes.
+type Links = &'static [(usize, usize)];
 /// The links to cut among five nodes. Two nodes are left with one link each, and the other three still reach each other.
-const FROM_THE_START: &[(usize, usize)] = &[(0, 1), (0, 3), (0, 4), (1, 2), (1, 4)];
+const FROM_THE_START: Links = &[(0, 1), (0, 3), (0, 4), (1, 2), (1, 4)];
 /// The link to cut among three nodes.
-const FROM_THE_START_OF_THREE: &[(usize, usize)] = &[(0, 1)];
+const FROM_THE_START_OF_THREE: Links = &[(0, 1)];
 /// The links to cut among five nodes. Index 0 is the leader and reaches three followers, two of which reach each other. Index 2
 /// reaches only one of those two.
-const AROUND_LEADER: &[(usize, usize)] = &[(0, 2), (1, 2), (1, 3), (1, 4), (2, 4)];
+const AROUND_LEADER: Links = &[(0, 2), (1, 2), (1, 3), (1, 4), (2, 4)];
 /// The link to cut among three nodes. The leader reaches one follower, which reaches the other.
-const AROUND_LEADER_OF_THREE: &[(usize, usize)] = &[(0, 2)];
+const AROUND_LEADER_OF_THREE: Links = &[(0, 2)];
 
 impl Situation {
     /// Waits until the quorum works, and brings it into the situation. Returns the duration of the last recovery, or `None` if the
@@ -39,16 +41,11 @@ impl Situation {
         if self == Situation::CutFromTheStart {
             let mut order = cluster.ids();
             rng.shuffle(&mut order);
-            let missing = if order.len() < 5 {
-                FROM_THE_START_OF_THREE
-            } else {
-                FROM_THE_START
-            };
-            cut(cluster, &order, missing);
+            cut(cluster, &order, FROM_THE_START_OF_THREE, FROM_THE_START);
         }
         cluster.start_all(|| Time::ZERO);
         let has_leader = Condition::all([Fact::Working, Fact::Leader(None)]);
-        cluster.wait(has_leader, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+        cluster.eventually(has_leader, CLUSTER_RECOVERS)?;
         let leader = cluster.run.leader()?;
         match self {
             Situation::FirstElection => Some(Time::ZERO),
@@ -64,27 +61,22 @@ impl Situation {
             Situation::AllKilled => all_killed(cluster, &mut rng),
             Situation::LeaderCutOff => {
                 isolate_leader(cluster, leader)?;
-                all_make_progress(cluster)
+                await_progress_on_all(cluster)
             }
             Situation::Split => split(cluster, &mut rng),
-            Situation::CutFromTheStart => leader_is_stable(cluster, leader),
+            Situation::CutFromTheStart => check_stable_leader(cluster, leader),
             Situation::CutWhileLed => {
                 let mut order = cluster.others(leader);
                 rng.shuffle(&mut order);
                 order.insert(0, leader);
-                let missing = if order.len() < 5 {
-                    AROUND_LEADER_OF_THREE
-                } else {
-                    AROUND_LEADER
-                };
-                cut(cluster, &order, missing);
-                leader_is_stable(cluster, leader)
+                cut(cluster, &order, AROUND_LEADER_OF_THREE, AROUND_LEADER);
+                check_stable_leader(cluster, leader)
             }
             Situation::TwoLeadersInARow => {
                 isolate_leader(cluster, leader)?;
                 let second = cluster.run.leader().unwrap_or(leader);
                 isolate_leader(cluster, second)?;
-                all_make_progress(cluster)
+                await_progress_on_all(cluster)
             }
             Situation::DiskLost => disk_lost(cluster, leader, &mut rng),
         }
@@ -94,10 +86,10 @@ impl Situation {
 /// Keeps the leader's process down until the others make progress, and then restarts it.
 fn recover_without(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let rest = cluster.others(leader);
-    let elapsed = makes_progress(cluster, &rest);
+    let elapsed = await_progress(cluster, &rest);
     cluster.allow_restart(leader, Time::ZERO);
     elapsed?;
-    all_make_progress(cluster)
+    await_progress_on_all(cluster)
 }
 
 fn all_killed(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
@@ -106,18 +98,18 @@ fn all_killed(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
         cluster.hold_down(*id);
     }
     rng.shuffle(&mut ids);
-    let back = &ids[..=ids.len() / 2];
-    for id in back {
+    let restarted = &ids[..=ids.len() / 2];
+    for id in restarted {
         cluster.allow_restart(*id, Time::from_millis(rng.range(0, 500)));
     }
-    makes_progress(cluster, back)
+    await_progress(cluster, restarted)
 }
 
 /// Isolates the leader until the others make progress.
 fn isolate_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     cluster.act(NetworkAction::Isolate(Nodes::one(leader)));
     let rest = cluster.others(leader);
-    let elapsed = makes_progress(cluster, &rest);
+    let elapsed = await_progress(cluster, &rest);
     cluster.act(NetworkAction::Heal);
     elapsed
 }
@@ -125,68 +117,67 @@ fn isolate_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
 fn split(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let mut ids = cluster.ids();
     rng.shuffle(&mut ids);
-    let (few, many) = ids.split_at((ids.len() - 1) / 2);
-    let sides = [few, many].map(|side| Nodes::some(side.iter().copied()));
+    let (minority, majority) = ids.split_at((ids.len() - 1) / 2);
+    let sides = [minority, majority].map(|side| Nodes::some(side.iter().copied()));
     cluster.act(NetworkAction::Split(sides.to_vec()));
-    let elapsed = makes_progress(cluster, many);
+    let elapsed = await_progress(cluster, majority);
     cluster.act(NetworkAction::Heal);
     elapsed?;
-    all_make_progress(cluster)
+    await_progress_on_all(cluster)
 }
 
 /// Waits until one of these nodes is active and commits a new record.
-fn makes_progress(cluster: &mut Cluster, among: &[NodeId]) -> Option<Time> {
+fn await_progress(cluster: &mut Cluster, among: &[NodeId]) -> Option<Time> {
     let among = Nodes::some(among.iter().copied());
     let moved_on = Fact::MovedOn(among, cluster.run.high_watermark());
-    cluster.wait(moved_on, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+    cluster.eventually(moved_on, CLUSTER_RECOVERS)
 }
 
 /// Waits until every node, including the restarted or reconnected ones, learns of a new commit.
-fn all_make_progress(cluster: &mut Cluster) -> Option<Time> {
+fn await_progress_on_all(cluster: &mut Cluster) -> Option<Time> {
     let more = beyond(cluster.run.high_watermark());
     let all = || Spanned::made(NodeSelector::All);
     let all_know = Condition::all([
         Fact::Running(Nodes::all()),
         Fact::Committed(more, Some(all())),
     ]);
-    cluster.wait(all_know, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+    cluster.eventually(all_know, CLUSTER_RECOVERS)
 }
 
 /// Checks that the leader remains leader and commits, if all nodes have pre-vote. Older releases give no such guarantee.
-fn leader_is_stable(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
+fn check_stable_leader(cluster: &mut Cluster, leader: NodeId) -> Option<Time> {
     let has_pre_vote = |machine: &Machine| machine.rules().raft.pre_vote != PreVote::Absent;
-    let pre_vote = cluster.run.world().machines().all(has_pre_vote);
+    let pre_vote = cluster.machines().all(has_pre_vote);
     let epoch = cluster
         .machine(leader)
         .process()
         .map(node::NodeView::epoch)?;
     let more = beyond(cluster.run.high_watermark());
     if pre_vote {
-        let before = cluster.run.observer().invariants().violations().len();
-        cluster.stay(
+        let before = cluster.violations().len();
+        cluster.run_while(
             Fact::Leads(Spanned::made(leader), epoch),
             STABLE_FOR,
             STABLE_LEADER,
         );
-        if cluster.run.observer().invariants().violations().len() == before {
-            cluster.expect(Fact::Committed(more, Some(node(leader))), CLUSTER_RECOVERS);
+        if cluster.violations().len() == before {
+            cluster.expect(
+                Fact::Committed(more, Some(selector(leader))),
+                CLUSTER_RECOVERS,
+            );
         }
     } else {
         cluster.skip(Skip::StableLeader);
         cluster.run_for(STABLE_FOR);
     }
     cluster.act(NetworkAction::Heal);
-    all_make_progress(cluster)
-}
-
-fn node(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
+    await_progress_on_all(cluster)
 }
 
 /// A node loses its disk while every other node has the whole log. Any of them still knows what is committed, and none will be a
 /// candidate in an epoch in which the lost vote was cast.
 fn disk_lost(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Time> {
-    cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+    cluster.eventually(Fact::InStep, CLUSTER_RECOVERS)?;
     let ids = cluster.ids();
     let lost = rng.pick(&ids).copied().unwrap_or(leader);
     let committed = cluster.run.high_watermark();
@@ -195,9 +186,9 @@ fn disk_lost(cluster: &mut Cluster, leader: NodeId, rng: &mut Rng) -> Option<Tim
     let caught_up = Condition::all([
         Fact::Working,
         Fact::Running(Nodes::one(lost)),
-        Fact::LogEnd(beyond(committed), Some(node(lost))),
+        Fact::LogEnd(beyond(committed), Some(selector(lost))),
     ]);
-    cluster.wait(caught_up, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))
+    cluster.eventually(caught_up, CLUSTER_RECOVERS)
 }
 
 /// Replaces the disk with a newly formatted one. In a dynamic quorum, the node is then not a voter.
@@ -221,8 +212,12 @@ pub(super) fn new_disk(cluster: &Cluster, id: NodeId, cluster_id: Option<&str>) 
     })
 }
 
-fn cut(cluster: &mut Cluster, order: &[NodeId], missing: &[(usize, usize)]) {
+fn cut(cluster: &mut Cluster, order: &[NodeId], of_three: Links, of_five: Links) {
+    let missing = if order.len() < 5 { of_three } else { of_five };
     for (from, other) in missing {
-        cluster.act(NetworkAction::Cut(node(order[*from]), node(order[*other])));
+        cluster.act(NetworkAction::Cut(
+            selector(order[*from]),
+            selector(order[*other]),
+        ));
     }
 }

@@ -13,7 +13,7 @@ use scenario::action::{
 use scenario::condition::Fact;
 
 use super::disk_damage::{back_up, restore, run_for_a_while};
-use super::liveness::{self, ALL_CATCH_UP, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::liveness::{self, ALL_CATCH_UP};
 use super::outcome::SeedOutcome;
 use super::staging::lose_disk;
 use crate::cluster::{Clients, Cluster, ClusterShape, Supervision, leader_voters};
@@ -46,35 +46,35 @@ const EPISODES: [(Episode, &str); 9] = [
     (damage, "damage"),
     (damage, "damage"),
     (restart, "a restart"),
-    (errors, "unexpected errors"),
+    (inject_errors, "unexpected errors"),
     (new_disk, "a new disk"),
-    (rest, "rest"),
+    (idle, "rest"),
 ];
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("storage");
     let settings = rng.pick(&SETTINGS).expect("there are some");
     let shape = shape.with_settings(settings).with_drawn_chunk_sizes(rules);
     let mut cluster = shape.cluster(Supervision::OfAll);
     cluster.start_all(|| Time::ZERO);
     let mut drawn = format!("{shape}, {}={}", settings[0].0, settings[0].1);
-    let mut recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS));
+    let mut recovered_in = cluster.await_controller();
     for number in 0..rng.range(2, 6) {
         if recovered_in.is_none() {
             break;
         }
         if rng.chance(1, 2) {
-            let clients = Clients::drawn(cluster.run.world().stream(&format!("clients {number}")));
+            let clients = Clients::draw(cluster.run.world().stream(&format!("clients {number}")));
             cluster.director.begin_clients(cluster.run.now(), clients);
         }
         cluster.run_for(Time::from_millis(rng.range(2_000, 12_000)));
-        recovered_in = liveness::phase(&mut cluster)
-            .and_then(|_| liveness::all_catch_up(&mut cluster))
+        recovered_in = liveness::check_recovery(&mut cluster)
+            .and_then(|_| liveness::await_catch_up(&mut cluster))
             .and_then(|_| {
                 let (episode, name) = rng.pick(&EPISODES)?;
                 drawn = format!("{drawn}; {name}");
                 episode(&mut cluster, &mut rng);
-                liveness::phase(&mut cluster)
+                liveness::check_recovery(&mut cluster)
             });
     }
     liveness::outcome(cluster, seed, drawn, recovered_in)
@@ -84,13 +84,9 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
 fn cleaning(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     let node = Nodes::one(*rng.pick(&cluster.ids())?);
     if rng.chance(1, 2) {
-        cluster.act(ProcessAction::CrashAt(
-            node.clone(),
-            DiskPoint {
-                what: None,
-                nth: rng.range(1, 30) as u32,
-            },
-        ));
+        let nth = rng.range(1, 30) as u32;
+        let point = DiskPoint { what: None, nth };
+        cluster.act(ProcessAction::CrashAt(node.clone(), point));
     }
     let jump = Time::from_secs(*rng.pick(&[61, 61, 8 * 86_400])?);
     cluster.act(MachineAction::Clock(node, ClockChange::Forward(jump)));
@@ -110,9 +106,9 @@ fn restart(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 }
 
 /// The controller renounces repeatedly, and its process keeps running.
-fn errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+fn inject_errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     for _ in 0..rng.range(2, 10) {
-        cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+        cluster.await_controller()?;
         cluster.run_for(Time::from_millis(rng.range(500, 4_000)));
         cluster.act(ClientAction::MeetBug);
         cluster.run_for(Time::from_millis(100));
@@ -121,25 +117,25 @@ fn errors(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
 }
 
 /// Some seeds stay idle for as long as SNAP-6 allows for the cleaning.
-fn rest(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
+fn idle(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.run_for(Time::from_secs(*rng.pick(&[10, 10, 150])?));
     Some(())
 }
 
-/// A follower whose data the others can replace: all nodes are voters and in step, and there are at least three.
+/// A follower whose data the others can replace: all nodes are voters and caught up, and there are at least three.
 fn redundant_follower(cluster: &mut Cluster, rng: &mut Rng) -> Option<NodeId> {
-    cluster.wait(Fact::InStep, LIVENESS_BOUND, Some(ALL_CATCH_UP))?;
-    let is_whole = leader_voters(&cluster.run)?.0.iter().all(|voter| {
-        let own = cluster
+    cluster.eventually(Fact::InStep, ALL_CATCH_UP)?;
+    let has_original_disks = leader_voters(&cluster.run)?.0.iter().all(|voter| {
+        let actual = cluster
             .machine(voter.id)
             .process()
             .map(node::NodeView::directory_id);
-        voter.directory_id.is_none() || voter.directory_id == own
+        voter.directory_id.is_none() || voter.directory_id == actual
     });
     let followers = cluster.others(cluster.run.leader()?);
     rng.pick(&followers)
         .copied()
-        .filter(|_| is_whole && followers.len() > 1)
+        .filter(|_| has_original_disks && followers.len() > 1)
 }
 
 fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
@@ -147,7 +143,7 @@ fn new_disk(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     lose_disk(cluster, id);
     cluster.allow_restart(id, Time::from_secs(1));
     cluster.run_for(Time::from_secs(2));
-    liveness::all_catch_up(cluster).map(drop)
+    liveness::await_catch_up(cluster).map(drop)
 }
 
 /// The process may refuse the damaged disk, or exit later. It must not serve wrong metadata. Then the disk is restored.
@@ -156,29 +152,29 @@ fn damage(cluster: &mut Cluster, rng: &mut Rng) -> Option<()> {
     cluster.hold_down(id);
     cluster.act(back_up(id));
     cluster.run_for(Time::ZERO);
-    for action in drawn_damage(cluster.machine(id), rng).unwrap_or_default() {
+    for action in draw_damage(cluster.machine(id), rng).unwrap_or_default() {
         cluster.act(action);
     }
     run_for_a_while(cluster, &[id], Time::from_secs(1));
     cluster.act(restore(id));
     cluster.allow_restart(id, Time::from_millis(100));
     cluster.run_for(Time::from_secs(1));
-    liveness::all_catch_up(cluster).map(drop)
+    liveness::await_catch_up(cluster).map(drop)
 }
 
 /// The position of a byte within its batch. The end of the last readable batch counts as the start of another.
-fn place_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
-    let mut place = byte;
+fn position_in_batch(batches: BatchReader, byte: u64) -> Option<u64> {
+    let mut position = byte;
     for batch in batches.map_while(Result::ok) {
-        match place.checked_sub(batch.size() as u64) {
-            Some(rest) => place = rest,
-            None => return Some(place),
+        match position.checked_sub(batch.size() as u64) {
+            Some(rest) => position = rest,
+            None => return Some(position),
         }
     }
-    (place == 0 && byte > 0).then_some(0)
+    (position == 0 && byte > 0).then_some(0)
 }
 
-fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
+fn draw_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskAction>> {
     let disk = machine.disk();
     let outer = disk
         .files_in(machine.metadata_dir())
@@ -219,9 +215,9 @@ fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActio
         .filter(|content| !content.is_empty())?;
     let byte = rng.below(content.len() as u64);
     let is_segment = raft_log::log::is_segment_file(disk::path::file_name(path));
-    let place = place_in_batch(read_batches("", &content, 0), byte);
+    let position = position_in_batch(read_batches("", &content, 0), byte);
     // Kafka does not notice that whole batches are missing between two segments.
-    if is_segment && rng.chance(1, 4) && byte > 0 && place != Some(0) {
+    if is_segment && rng.chance(1, 4) && byte > 0 && position != Some(0) {
         return Some(vec![DiskAction::Truncate {
             file: file(path),
             keep: Keep::Bytes(byte),
@@ -230,9 +226,9 @@ fn drawn_damage(machine: &world::Machine, rng: &mut Rng) -> Option<Vec<DiskActio
     // No checksum covers the offset and the epoch of a batch, so Kafka cannot notice a change there. A snapshot whose batch seems to
     // end beyond the file counts as complete.
     let is_unprotected = if is_segment {
-        matches!(place, Some(0..8 | 12..16))
+        matches!(position, Some(0..8 | 12..16)) // baseOffset, partitionLeaderEpoch
     } else {
-        matches!(place, Some(8..12))
+        matches!(position, Some(8..12)) // batchLength
     };
     (!is_unprotected).then(|| {
         vec![DiskAction::Corrupt {

@@ -28,8 +28,8 @@ fn running(seed: u64) -> Cluster {
 }
 
 /// Modifies the disk of a node, and has the observer check it.
-fn tamper(cluster: &mut Cluster, id: NodeId, how: impl Fn(&mut SimDisk)) {
-    how(cluster.run.world_mut().disk_mut(id).unwrap());
+fn tamper(cluster: &mut Cluster, id: NodeId, edit: impl Fn(&mut SimDisk)) {
+    edit(cluster.run.world_mut().disk_mut(id).unwrap());
     cluster.run.look(id);
 }
 
@@ -114,7 +114,7 @@ fn a_diverged_image_is_reported() {
 }
 
 /// Three controllers with about 4,000 no-op records, and a snapshot after every 500.
-fn old() -> Cluster {
+fn long_running() -> Cluster {
     let shape = ClusterShape::plain(1, QuorumKind::Static, 3, &Release::V4_4_0.rules());
     let shape = shape.with_settings(&[("metadata.log.max.snapshot.interval.ms", "250000")]);
     let mut cluster = shape.cluster(Supervision::OfAll);
@@ -124,16 +124,14 @@ fn old() -> Cluster {
 }
 
 fn restart(cluster: &mut Cluster, id: NodeId) {
-    cluster
-        .director
-        .act_at(cluster.run.now(), ProcessAction::Crash(Nodes::one(id)));
+    cluster.act(ProcessAction::Crash(Nodes::one(id)));
     cluster.run_for(Time::from_secs(10));
     assert!(cluster.run.is_up(id));
 }
 
 #[test]
 fn old_no_op_records_are_forgotten() {
-    let mut cluster = old();
+    let mut cluster = long_running();
     let (observer, machine) = (cluster.run.observer(), cluster.machine(NodeId(2)));
     let logs = observer.invariants().logs();
     assert!(logs.committed_end() > 3_900 && logs.committed().len() < 3_000);
@@ -145,7 +143,7 @@ fn old_no_op_records_are_forgotten() {
 
 #[test]
 fn a_snapshot_with_a_wrong_epoch_among_forgotten_batches() {
-    let mut cluster = old();
+    let mut cluster = long_running();
     tamper(&mut cluster, NodeId(2), |disk| {
         let path = format!("{FOLDER}/00000000000000000400-0000000099.checkpoint");
         disk.create(&path).unwrap();
@@ -159,11 +157,15 @@ fn a_forgotten_batch_that_changes() {
     assert_eq!(with_another_old_batch(-1), ["LOG-1", "LOG-2"]);
 }
 
-/// The violations after a forgotten batch got a different timestamp, and `epochs` was added to its epoch.
-fn with_another_old_batch(epochs: i32) -> Vec<&'static str> {
-    let mut cluster = old();
+/// The violations after a forgotten batch got a different timestamp, and `epoch_delta` was added to its epoch.
+fn with_another_old_batch(epoch_delta: i32) -> Vec<&'static str> {
+    let mut cluster = long_running();
     let mut log = log_reader::batches(cluster.machine(NodeId(2)));
-    let mut other = BatchBuilder::data(log[500].base_offset(), log[500].leader_epoch() + epochs, 1);
+    let mut other = BatchBuilder::data(
+        log[500].base_offset(),
+        log[500].leader_epoch() + epoch_delta,
+        1,
+    );
     other
         .append_data(&log[500].data_records().unwrap()[0])
         .unwrap();

@@ -25,12 +25,12 @@ fn fixed(ids: &[&str]) -> BugOverrides {
     }
 }
 
-fn of(profile: Profile, releases: &[Release], quirks: BugOverrides) -> Exploration {
+fn explore(profile: Profile, releases: &[Release], quirks: BugOverrides) -> Exploration {
     Exploration::new(profile, releases, quirks).expect("these are known bugs")
 }
 
 fn bootstrap(quirks: BugOverrides) -> Exploration {
-    of(Profile::Bootstrap, &[Release::V4_4_0], quirks)
+    explore(Profile::Bootstrap, &[Release::V4_4_0], quirks)
 }
 
 #[test]
@@ -59,7 +59,7 @@ fn a_sample_of_each_profile_passes() {
                 .iter()
                 .filter(|bug| bug.affects.contains(&release) && !bug.is_outside_the_contract());
             let quirks = fixed(&known.map(|bug| bug.id).collect::<Vec<_>>());
-            let exploration = of(profile, &[release], quirks);
+            let exploration = explore(profile, &[release], quirks);
             for seed in 1..=10 {
                 let outcome = exploration.seed(seed);
                 assert_eq!(outcome.violations, [], "{profile} {release}: {outcome:?}");
@@ -71,7 +71,7 @@ fn a_sample_of_each_profile_passes() {
 #[test]
 fn a_seed_determines_its_run() {
     for profile in Profile::all() {
-        let exploration = of(profile, &[Release::V4_3_1, Release::V4_4_0], injected());
+        let exploration = explore(profile, &[Release::V4_3_1, Release::V4_4_0], injected());
         let first = exploration.seed(7);
         assert_eq!(first, exploration.seed(7));
         assert_ne!(first.hash, exploration.seed(8).hash);
@@ -80,7 +80,7 @@ fn a_seed_determines_its_run() {
 
 #[test]
 fn a_bug_of_every_release_shows_where_voters_change() {
-    let exploration = |quirks| of(Profile::Membership, &[Release::V4_4_0], quirks);
+    let exploration = |quirks| explore(Profile::Membership, &[Release::V4_4_0], quirks);
     let found = exploration(BugOverrides::default()).seed(SEED_OF_VOTERS_AFTER_TRUNCATION);
     assert!(
         found
@@ -102,7 +102,7 @@ fn selected_parameters_override_the_seed() {
         quorum: Some(QuorumKind::Static),
     };
     let both = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = of(Profile::Quorum, &both, BugOverrides::default())
+    let exploration = explore(Profile::Quorum, &both, BugOverrides::default())
         .with(chosen)
         .unwrap();
     for seed in 1..=6 {
@@ -119,7 +119,7 @@ fn selected_parameters_override_the_seed() {
         voters: Some(4),
         quorum: None,
     };
-    let exploration = of(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
+    let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
     assert!(exploration.with(impossible).is_err());
 }
 
@@ -132,7 +132,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
                 voters: Some(voters),
                 quorum: None,
             };
-            let exploration = of(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
+            let exploration = explore(Profile::Quorum, &[Release::V4_4_0], BugOverrides::default());
             let outcome = exploration.with(chosen).unwrap().seed(3);
             assert_eq!(outcome.violations, [], "{}: {outcome:?}", situation.name());
         }
@@ -142,7 +142,7 @@ fn every_situation_passes_with_three_voters_and_with_five() {
 /// The run of a seed, written as a scenario and run as one, has the same events and the same hash.
 fn seeds_are_scenarios(profile: Profile, seeds: u64) {
     let both = [Release::V4_3_1, Release::V4_4_0];
-    let exploration = of(profile, &both, injected());
+    let exploration = explore(profile, &both, injected());
     for seed in 1..=seeds {
         let outcome = exploration.seed(seed);
         let text = outcome.scenario().to_string();

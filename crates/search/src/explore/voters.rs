@@ -8,10 +8,9 @@ use scenario::Action;
 use scenario::action::{
     ClientAction, DiskPoint, MessageFate, MessageKind, NetworkAction, Nodes, ProcessAction, Which,
 };
-use scenario::condition::Fact;
 
-use super::admin::bootstrap_servers;
-use super::liveness::{self, CLUSTER_RECOVERS, LIVENESS_BOUND};
+use super::admin::set_bootstrap_servers;
+use super::liveness;
 use super::outcome::SeedOutcome;
 use crate::cluster::{Cluster, ClusterShape, Supervision, add, leader_voters, non_voters, remove};
 
@@ -19,7 +18,7 @@ use crate::cluster::{Cluster, ClusterShape, Supervision, add, leader_voters, non
 /// resign; and long.
 const LENGTHS: [(u64, u64); 4] = [(10, 200), (500, 1_500), (2_000, 2_900), (7_000, 9_000)];
 
-pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
+pub(super) fn run_seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutcome {
     let mut rng = Rng::from_seed(seed).fork("voters");
     let mut shape = shape
         .with_observers(rng.range(1, 2), rules)
@@ -31,7 +30,7 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
         ]);
     }
     let mut cluster = shape.forked_cluster(Supervision::OfAll);
-    bootstrap_servers(&mut cluster, &mut rng);
+    set_bootstrap_servers(&mut cluster, &mut rng);
     for id in cluster.run.setting().observers.clone() {
         if rng.chance(1, 4) {
             cluster.director.count_fault();
@@ -47,22 +46,16 @@ pub(super) fn seed(seed: u64, shape: ClusterShape, rules: &[Rules]) -> SeedOutco
 }
 
 fn crash_at_append(nodes: Nodes) -> Action {
-    ProcessAction::CrashAt(
-        nodes,
-        DiskPoint {
-            what: Some((Operation::Append, "*.log".to_owned())),
-            nth: 1,
-        },
-    )
-    .into()
+    let what = Some((Operation::Append, "*.log".to_owned()));
+    ProcessAction::CrashAt(nodes, DiskPoint { what, nth: 1 }).into()
 }
 
 fn recover(cluster: &mut Cluster, after: Time) -> Option<Time> {
     cluster.run_for(after);
     cluster.director.end_faults(&cluster.run);
-    let recovered_in = cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
-    liveness::all_catch_up(cluster)?;
-    cluster.wait(Fact::Working, LIVENESS_BOUND, Some(CLUSTER_RECOVERS))?;
+    let recovered_in = cluster.await_controller()?;
+    liveness::await_catch_up(cluster)?;
+    cluster.await_controller()?;
     Some(recovered_in)
 }
 
@@ -110,7 +103,7 @@ fn round(cluster: &mut Cluster, rng: &mut Rng) -> Option<Time> {
     let write = ClientAction::BrokerHeartbeat(NodeId(101 + rng.below(50) as i32));
     for (action, within_ms) in [(write.into(), 10), (request.into(), 40), (fault, 60)] {
         let at = cluster.run.now() + Time::from_micros(rng.below(within_ms * 1_000));
-        cluster.director.act_at(at, action);
+        cluster.act_at(at, action);
     }
     cluster.director.count_fault();
     let (min, max) = *rng.pick(&LENGTHS)?;

@@ -45,7 +45,7 @@ impl Measured {
         }
     }
 
-    fn and(self, other: Measured) -> Self {
+    fn merge(self, other: Measured) -> Self {
         Measured {
             events: self.events + other.events,
             messages: self.messages + other.messages,
@@ -99,7 +99,7 @@ impl Workload {
             cluster.start_all(|| Time::ZERO);
             cluster
         };
-        let rest = |length| {
+        let idle = |length| {
             let mut cluster = started();
             cluster.run_for(length);
             measured(cluster, seed)
@@ -115,8 +115,8 @@ impl Workload {
                 );
                 measured(cluster, seed)
             }
-            Workload::Idle3 => rest(Time::from_secs(120)),
-            Workload::Long => rest(Time::from_secs(36_000)),
+            Workload::Idle3 => idle(Time::from_secs(120)),
+            Workload::Long => idle(Time::from_secs(36_000)),
             Workload::Rig => {
                 let run = |situation: Situation| {
                     let voters = situation.drawn_sizes().first().copied().unwrap_or(3);
@@ -133,7 +133,7 @@ impl Workload {
                     .into_iter()
                     .filter(|situation| *situation != Situation::DiskLost)
                     .map(run);
-                runs.fold(Measured::default(), Measured::and)
+                runs.fold(Measured::default(), Measured::merge)
             }
         }
     }

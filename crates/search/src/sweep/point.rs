@@ -14,7 +14,7 @@ use scenario::verbs::time::Timing;
 use world::TraceEvent;
 
 /// How long a process that crashed stays down.
-pub(super) const DOWN: Time = Time::from_secs(1);
+pub(super) const DOWNTIME: Time = Time::from_secs(1);
 
 /// A point in a run at which a fault is injected.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ pub(super) fn points(journal: &[JournalEntry]) -> Vec<SweepPoint> {
             TraceEvent::Disk { operation, path } if operation.changes_disk() => {
                 let number = operations.entry(node).or_default();
                 *number += 1;
-                // The scenario's own `remove` is not an operation of a process, which reads before it removes.
+                // Skips a `remove` command of the scenario. A process always reads its disk before it removes a file.
                 if *operation == disk::Operation::Remove && edited.contains(&node) {
                     continue;
                 }
@@ -97,7 +97,7 @@ impl SweepPoint {
 
     /// The commands that plan the fault before the first process starts.
     pub fn commands(&self) -> Vec<Command> {
-        self.commands_with(Some(self.at() + DOWN))
+        self.commands_with(Some(self.at() + DOWNTIME))
     }
 
     /// The same with another time for the restart after a crash, or without one.
@@ -145,16 +145,15 @@ impl fmt::Display for SweepPoint {
             }
             SweepPoint::Loss {
                 from, to, kind, at, ..
-            } if from == to => {
-                write!(f, "the {kind} of node {from} to itself at {at} is lost")
-            }
-            SweepPoint::Loss {
-                from, to, kind, at, ..
             } => {
-                write!(
-                    f,
-                    "the {kind} from node {from} to node {to} at {at} is lost"
-                )
+                if from == to {
+                    write!(f, "the {kind} of node {from} to itself at {at} is lost")
+                } else {
+                    write!(
+                        f,
+                        "the {kind} from node {from} to node {to} at {at} is lost"
+                    )
+                }
             }
         }
     }

@@ -18,7 +18,7 @@ use world::{Direction, LinkState, Machine};
 
 use crate::explore::LIVENESS_BOUND;
 use crate::shrink::files_of;
-use crate::timeouts::{NOTICE_TIME, detection_time};
+use crate::timeouts::{ALL_TIMEOUTS, detection_time};
 
 /// A stage of the recovery.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -39,11 +39,11 @@ impl Stage {
         }
     }
 
-    fn or_else(self) -> Spanned<String> {
+    fn else_clause(self) -> Spanned<String> {
         Spanned::made(self.invariant().to_owned())
     }
 
-    /// What holds once it is complete; `None` if it concerns no node.
+    /// The condition that completes this stage; `None` if no node takes part in it.
     fn condition(self, run: &Run) -> Option<Condition> {
         let mut ids = unimpaired(run);
         ids.retain(|id| self != Stage::Brokers || run.has_role(*id, ProcessRole::Broker));
@@ -93,7 +93,7 @@ pub(super) struct Recovery {
     /// The exit reason of each node that exits and stays down.
     exits: Vec<ExitReason>,
     /// The `never` lines that hold only because the scenario ends.
-    bounded: Vec<Span>,
+    expiring_nevers: Vec<Span>,
 }
 
 impl Recovery {
@@ -102,12 +102,12 @@ impl Recovery {
         scenario: &Scenario,
         options: &Options,
         given: &Given,
-        plain: &ScenarioOutcome,
+        fault_free: &ScenarioOutcome,
     ) -> Result<Self, Problem> {
         let mut recovery = Recovery::default();
         let observe = |cluster: &mut Continuation<'_, '_, '_>| {
             // The scenario may leave a fault in force that no timer has noticed yet.
-            cluster.execute(Timing::RunFor(NOTICE_TIME + detection_time(cluster.run())).into())?;
+            cluster.execute(Timing::RunFor(ALL_TIMEOUTS + detection_time(cluster.run())).into())?;
             for stage in Stage::ALL {
                 if !wait_for(stage, cluster)? {
                     break;
@@ -122,7 +122,7 @@ impl Recovery {
                 .collect();
             Ok(())
         };
-        let (count, policy) = (scenario.statements().count(), &plain.judgement.policy);
+        let (count, policy) = (scenario.statements().count(), &fault_free.judgement.policy);
         let (longer, _) = run_continued(
             scenario,
             (options, policy),
@@ -131,7 +131,7 @@ impl Recovery {
             &mut CrashOverlaps::default(),
             observe,
         )?;
-        recovery.bounded = longer
+        recovery.expiring_nevers = longer
             .failures
             .into_iter()
             .map(|failure| failure.span)
@@ -148,12 +148,12 @@ impl Recovery {
     }
 
     /// Waits for the restart at this time, and then for the same state. A timeout violates a liveness property.
-    pub(super) fn await_in(
+    pub(super) fn await_recovery(
         &self,
         cluster: &mut Continuation<'_, '_, '_>,
         restart: Time,
     ) -> Result<(), Problem> {
-        cluster.stop_watching(&self.bounded);
+        cluster.stop_watching(&self.expiring_nevers);
         let earliest = restart + detection_time(cluster.run());
         if cluster.run().now() <= earliest {
             cluster.execute(Timing::RunFor(earliest.since(cluster.run().now())).into())?;
@@ -161,7 +161,7 @@ impl Recovery {
         for stage in &self.stages {
             // A node that exits without the fault too is not waited for.
             if *stage == Stage::Nodes && self.compare_exits(cluster.run()).1 > 0 {
-                cluster.execute(Timing::RunFor(NOTICE_TIME).into())?;
+                cluster.execute(Timing::RunFor(ALL_TIMEOUTS).into())?;
             }
             if !wait_for(*stage, cluster)? {
                 return Ok(());
@@ -174,23 +174,23 @@ impl Recovery {
         let running = Fact::Running(Nodes::some(exited)).into();
         cluster.execute(Command::Judging(Judging::Expect(
             running,
-            Some(Stage::Nodes.or_else()),
+            Some(Stage::Nodes.else_clause()),
         )))
     }
 
     /// The nodes that exited only in this run, and the number of exits that only the fault-free run has.
     fn compare_exits(&self, run: &Run) -> (Vec<NodeId>, usize) {
-        let (mut usual, mut more) = (self.exits.clone(), Vec::new());
+        let (mut expected, mut unexpected) = (self.exits.clone(), Vec::new());
         for machine in run.world().machines() {
             let Some(reason) = machine.exit_reason() else {
                 continue;
             };
-            match usual.iter().position(|other| *other == reason) {
-                Some(index) => _ = usual.swap_remove(index),
-                None => more.push(machine.id()),
+            match expected.iter().position(|other| *other == reason) {
+                Some(index) => _ = expected.swap_remove(index),
+                None => unexpected.push(machine.id()),
             }
         }
-        (more, usual.len())
+        (unexpected, expected.len())
     }
 }
 
@@ -199,7 +199,7 @@ fn wait_for(stage: Stage, cluster: &mut Continuation<'_, '_, '_>) -> Result<bool
     let Some(condition) = stage.condition(cluster.run()) else {
         return Ok(true);
     };
-    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.or_else()));
+    let wait = Timing::RunUntil(condition.clone(), LIVENESS_BOUND, Some(stage.else_clause()));
     cluster.execute(wait.into())?;
     Ok(cluster.run().holds(&condition))
 }

@@ -18,7 +18,7 @@ fn every_point_injects_its_fault() {
     );
     // A process that crashes in the last second does not start again before the end.
     let last = run(&scenario, &Options::default(), &mut files_of(&given)).unwrap();
-    let in_time = |point: &&SweepPoint| point.at() + DOWN < last.simulated;
+    let in_time = |point: &&SweepPoint| point.at() + DOWNTIME < last.simulated;
     for point in sweep.points.iter().filter(in_time).step_by(7) {
         let outcome = run(
             &sweep.with(point),
@@ -64,22 +64,14 @@ fn a_remove_of_the_scenario_is_not_a_crash_point() {
     let text = "release 4.3.1\ncontrollers 1\nformat 1\nstart 1\nrun 1s\nstop 1\nremove 1:bootstrap.checkpoint\nstart 1\nrun 2s\n";
     let (scenario, given) = (parse(text).unwrap(), Given::new());
     let sweep = Sweep::of(&scenario, &given).unwrap();
-    let is_of = |file: &str, point: &SweepPoint| {
-        matches!(point, SweepPoint::Crash { operation, .. }
-        if operation.ends_with(file))
+    let crashes_at = |file: &str| {
+        sweep.points.iter().any(|point| match point {
+            SweepPoint::Crash { operation, .. } => operation.ends_with(file),
+            SweepPoint::Loss { .. } => false,
+        })
     };
-    assert!(
-        sweep
-            .points
-            .iter()
-            .any(|point| is_of("quorum-state", point))
-    );
-    assert!(
-        !sweep
-            .points
-            .iter()
-            .any(|point| is_of("bootstrap.checkpoint", point))
-    );
+    assert!(crashes_at("quorum-state"));
+    assert!(!crashes_at("bootstrap.checkpoint"));
 }
 
 #[test]
@@ -96,7 +88,7 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     let (scenario, given) = (parse(text).unwrap(), Given::new());
     let sweep = Sweep::of(&scenario, &given).unwrap();
     let unmet = |point: &&SweepPoint| matches!(sweep.run(point).ending, SweepEnding::Unmet(_));
-    let never: Vec<String> = sweep
+    let fatal_points: Vec<String> = sweep
         .points
         .iter()
         .filter(unmet)
@@ -105,5 +97,5 @@ fn a_sweep_finds_the_crash_after_which_a_controller_never_starts() {
     // From the vote for itself in quorum-state up to the next version of that file, which says that it leads.
     let last =
         "node 1 crashes at 0.000000s, before rename of /data/__cluster_metadata-0/quorum-state";
-    assert_eq!((never.len(), never[5].as_str()), (6, last));
+    assert_eq!((fatal_points.len(), fatal_points[5].as_str()), (6, last));
 }

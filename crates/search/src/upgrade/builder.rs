@@ -147,7 +147,7 @@ impl UpgradePathBuilder {
 
     /// Returns the path, if Kafka's documentation supports its cluster and every step.
     pub fn build(self) -> Result<UpgradePath, Error> {
-        match (self.error, Expected::along(&self.path)) {
+        match (self.error, Expected::after_each_step(&self.path)) {
             (Some(error), _) => Err(error),
             (None, Err((0, reason))) => Err(Error::UnsupportedCluster(reason)),
             (None, Err((step, reason))) => Err(Error::UnsupportedStep { step, reason }),

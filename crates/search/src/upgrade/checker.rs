@@ -1,4 +1,4 @@
-//! [`Checker`]: runs a path, and gives it to the judge.
+//! [`Checker`]: runs an upgrade path, and decides whether it passed.
 
 use std::sync::Arc;
 
@@ -84,14 +84,14 @@ impl Checker {
 
     /// Injects a known bug or a mutant into every release. A failure that it causes is never accepted.
     pub fn with_bug(mut self, bug: &str) -> Self {
-        let id = self.new_bug(bug);
+        let id = self.resolve_bug(bug);
         self.bugs.with.extend(id);
         self
     }
 
     /// Fixes a known bug in every release.
     pub fn without_bug(mut self, bug: &str) -> Self {
-        let id = self.new_bug(bug);
+        let id = self.resolve_bug(bug);
         self.bugs.without.extend(id);
         self
     }
@@ -205,7 +205,7 @@ impl Checker {
         Verdict::of(execution, judgement)
     }
 
-    fn new_bug(&mut self, name: &str) -> Option<String> {
+    fn resolve_bug(&mut self, name: &str) -> Option<String> {
         match Rules::known_bug(name).map(str::to_owned) {
             Ok(id) if self.bugs.with.contains(&id) || self.bugs.without.contains(&id) => {
                 self.reject(format!("{id} is named twice; either inject it or fix it"));

@@ -10,7 +10,7 @@ use invariants::{CustomInvariant, Remarks};
 use releases::{KnownBug, Rules};
 
 use super::expected::Expected;
-use super::fault::{InjectedFault, effects};
+use super::fault::{InjectedFault, fault_effect_count};
 use super::operator::Operator;
 use super::path::{PlannedStep, UpgradePath};
 use super::preamble;
@@ -26,8 +26,8 @@ pub(super) struct Execution<'a> {
     bugs: &'a BugOverrides,
     /// The state that each step of the path promises.
     pub(super) states: Vec<Expected>,
-    /// The end and the fault of each step that was begun.
-    pub(super) taken: Vec<(Time, Option<InjectedFault>)>,
+    /// The end time and the fault of each step that was begun.
+    pub(super) executed: Vec<(Time, Option<InjectedFault>)>,
     pub(super) cluster: Cluster,
     remarks: Remarks,
 }
@@ -47,29 +47,25 @@ impl<'a> Execution<'a> {
         bugs: &'a BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Self {
-        let states = Expected::along(path).expect("only supported paths can be built");
+        let states = Expected::after_each_step(path).expect("only supported paths can be built");
         let mut cluster = preamble::cluster(path, &states[0], bugs);
         cluster.add_invariants(invariants);
         if path.has_jars() {
             cluster.run.stop_at_endless_loop();
         }
-        let mut taken = Vec::new();
+        let mut executed = Vec::new();
         for (planned, goal) in path.steps.iter().zip(&states).take(steps) {
-            let (mut operator, mut fault) = (
-                Operator {
-                    cluster,
-                    goal,
-                    rng: path.rng(*planned),
-                },
-                None,
-            );
-            let effects_before = effects(&operator.cluster);
-            let is_complete = take(&mut operator, *planned, path.has_jars(), &mut fault).is_some();
+            let rng = path.rng(*planned);
+            let mut operator = Operator { cluster, goal, rng };
+            let mut fault = None;
+            let effects_before = fault_effect_count(&operator.cluster);
+            let is_complete =
+                run_step(&mut operator, *planned, path.has_jars(), &mut fault).is_some();
             cluster = operator.cluster;
             if let Some(fault) = &mut fault {
-                fault.has_fired = effects(&cluster) > effects_before;
+                fault.has_fired = fault_effect_count(&cluster) > effects_before;
             }
-            taken.push((cluster.run.now(), fault));
+            executed.push((cluster.run.now(), fault));
             if !is_complete {
                 break;
             }
@@ -78,7 +74,7 @@ impl<'a> Execution<'a> {
             path,
             bugs,
             states,
-            taken,
+            executed,
             remarks: cluster.run.remarks(),
             cluster,
         }
@@ -119,7 +115,8 @@ impl<'a> Execution<'a> {
     }
 }
 
-fn take(
+/// Runs one step, and stores its fault in `injected`. Returns `None` if the step cannot be completed.
+fn run_step(
     operator: &mut Operator<'_>,
     planned: PlannedStep,
     has_jars: bool,
@@ -147,7 +144,7 @@ fn take(
         fault.end(&mut operator.cluster);
     }
     if planned.step == Step::Start {
-        operator.age(has_jars)?;
+        operator.build_history(has_jars)?;
     }
     operator.verify()
 }
@@ -158,13 +155,13 @@ impl Subject for Execution<'_> {
     }
 
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
         let is_released = self
             .path
             .releases()
             .into_iter()
             .any(|release| bug.is_in(release));
-        (is_released || names(&self.bugs.with)) && !names(&self.bugs.without)
+        (is_released || lists_bug(&self.bugs.with)) && !lists_bug(&self.bugs.without)
     }
 
     fn loses_unsynced_tail(&self) -> bool {
@@ -182,7 +179,7 @@ impl Subject for Execution<'_> {
         path.seed = path.seed.wrapping_add(schedule.unwrap_or(0));
         bugs.without
             .extend(without.iter().map(|id| (*id).to_owned()));
-        Some(Execution::up_to(self.taken.len(), &path, &bugs, &[]).evidence())
+        Some(Execution::up_to(self.executed.len(), &path, &bugs, &[]).evidence())
     }
 
     fn circumstances_of(&self, failure: &Failure, at: Time) -> BTreeSet<Circumstance> {
@@ -195,10 +192,11 @@ impl Subject for Execution<'_> {
 
     fn as_released(&self) -> Option<Evidence> {
         let injected = Some(self.injected()).filter(|ids| !ids.is_empty())?;
-        let (mut released, own) = (self.rerun(&injected, None)?, self.evidence());
-        // An injected bug can end a process for the same reason as a finding, but at another place.
+        let (mut released, original) = (self.rerun(&injected, None)?, self.evidence());
+        // An injected bug can cause an exit with the same reason as a finding, so the messages must match too.
         released.failures.retain(|(failure, _)| {
-            own.failures
+            original
+                .failures
                 .iter()
                 .any(|(other, _)| other == failure && other.place == failure.place)
         });

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use records::NodeId;
 use records::feature::{
-    Capability, FeatureTable, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
+    Capability, KRAFT_VERSION, METADATA_VERSION, MetadataChange, MetadataVersion,
 };
 use releases::Release;
 use releases::controller::FeatureUpdates;
@@ -39,17 +39,13 @@ pub(super) struct Expected {
     pub(super) stage: Option<Stage>,
 }
 
-pub(super) fn table(release: Release) -> &'static FeatureTable {
-    release.features()
-}
-
 /// The last step in a release's upgrade guide. `--release-version` was introduced together with atomic feature updates.
 pub(super) fn finalization(release: Release) -> FeatureLevel {
     let feature = match release.rules().controller.feature_updates {
         FeatureUpdates::AllOrNothing => RELEASE_VERSION,
         FeatureUpdates::EachForItself => METADATA_VERSION,
     };
-    FeatureLevel::new(feature, table(release).latest_production.0)
+    FeatureLevel::new(feature, release.features().latest_production.0)
 }
 
 fn require(holds: bool, otherwise: Unsupported) -> Result<(), Unsupported> {
@@ -71,7 +67,7 @@ impl Expected {
             (1..=MAX_CONTROLLERS).contains(&setup.voters) && has_valid_brokers,
             Unsupported::Size,
         )?;
-        let (features, version) = (table(setup.release), setup.metadata_version);
+        let (features, version) = (setup.release.features(), setup.metadata_version);
         let too_old =
             Unsupported::Level(setup.release, FeatureLevel::new(METADATA_VERSION, version));
         require(version >= features.minimum_bootstrap.0, too_old)?;
@@ -93,13 +89,13 @@ impl Expected {
             formats: Vec::new(),
             stage: None,
         };
-        expected.can_run(setup.release)?;
-        expected.format()?;
+        expected.check_can_run(setup.release)?;
+        expected.record_format()?;
         Ok(expected)
     }
 
     /// The state after each step of a path, or the number of its first unsupported step.
-    pub(super) fn along(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
+    pub(super) fn after_each_step(path: &UpgradePath) -> Result<Vec<Self>, (usize, Unsupported)> {
         let mut states = vec![Expected::new(path.setup).map_err(|reason| (0, reason))?];
         for (before, step) in path.steps().into_iter().enumerate() {
             states.push(
@@ -121,7 +117,9 @@ impl Expected {
     }
 
     pub(super) fn has(&self, capability: Capability) -> bool {
-        table(self.release).supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
+        self.release
+            .features()
+            .supports(MetadataVersion(self.level(METADATA_VERSION)), capability)
     }
 
     /// The nodes that run, by id.
@@ -137,7 +135,7 @@ impl Expected {
         match step {
             Step::Start => return Err(Unsupported::NotApplicable("the first start is implied")),
             Step::Roll(release, _) | Step::Restart(release) => {
-                self.can_run(release)?;
+                self.check_can_run(release)?;
                 (next.release, next.partial) = (release, None);
                 next.stage = self
                     .stage
@@ -145,7 +143,7 @@ impl Expected {
                     .filter(|_| release != self.setup.release);
             }
             Step::PartialRoll(release, _, nodes) => {
-                self.can_run(release)?;
+                self.check_can_run(release)?;
                 require(
                     release != self.release && (1..self.nodes().len()).contains(&nodes),
                     Unsupported::NotApplicable(
@@ -187,11 +185,11 @@ impl Expected {
                 require(self.controllers < MAX_CONTROLLERS, Unsupported::Size)?;
                 next.controllers += 1;
                 next.voters.insert(NodeId(next.controllers as i32));
-                next.format()?;
+                next.record_format()?;
             }
             Step::RetireController(id) => {
                 require(self.has_bootstrap_servers, Unsupported::StaticQuorum)?;
-                self.can_spare(id)?;
+                self.check_removable(id)?;
                 next.voters.remove(&id);
             }
             Step::ReplaceController(id) => {
@@ -199,8 +197,8 @@ impl Expected {
                     self.has_bootstrap_servers || self.level(KRAFT_VERSION) == 0,
                     Unsupported::StaticQuorum,
                 )?;
-                self.can_spare(id)?;
-                next.format()?;
+                self.check_removable(id)?;
+                next.record_format()?;
             }
         }
         Ok(next)
@@ -247,8 +245,10 @@ impl Expected {
     }
 
     /// Some tools refuse to format a dynamic quorum at a metadata.version that is older than that feature (KAFKA-19719).
-    fn format(&mut self) -> Result<(), Unsupported> {
-        let dynamic = table(self.release)
+    fn record_format(&mut self) -> Result<(), Unsupported> {
+        let dynamic = self
+            .release
+            .features()
             .feature(KRAFT_VERSION)
             .and_then(|feature| feature.level(1));
         let needed = dynamic
@@ -273,12 +273,12 @@ impl Expected {
         )
     }
 
-    fn can_run(&self, release: Release) -> Result<(), Unsupported> {
+    fn check_can_run(&self, release: Release) -> Result<(), Unsupported> {
         self.levels
             .iter()
             .try_for_each(|(feature, level)| check_level(release, feature, *level))?;
         let is_readable = |(tool, version): &(Release, i16)| {
-            *version <= table(release).latest_production.0
+            *version <= release.features().latest_production.0
                 && (release.base() >= tool.base()
                     || tool.rules().storage.bootstrap_file == BootstrapFile::LegacyFile)
         };
@@ -288,7 +288,7 @@ impl Expected {
         )
     }
 
-    fn can_spare(&self, id: NodeId) -> Result<(), Unsupported> {
+    fn check_removable(&self, id: NodeId) -> Result<(), Unsupported> {
         let is_separate = self.voters.contains(&id) && !self.setup.broker_ids().contains(&id);
         require(
             is_separate && self.voters.len() >= 3,
@@ -297,10 +297,8 @@ impl Expected {
     }
 
     fn update(&mut self, update: FeatureLevel, is_upgrade: bool) -> Result<(), Unsupported> {
-        let (features, too_old) = (
-            table(self.release),
-            Unsupported::ReleaseTooOld(self.release),
-        );
+        let features = self.release.features();
+        let too_old = Unsupported::ReleaseTooOld(self.release);
         let keeps_kraft_version =
             self.release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Absent;
         let mut wanted = vec![(update.feature, update.level)];
@@ -346,7 +344,7 @@ impl Expected {
     }
 
     fn is_lossy(&self, feature: &str, level: i16) -> bool {
-        let (features, current) = (table(self.release), self.level(feature));
+        let (features, current) = (self.release.features(), self.level(feature));
         let mut between = features
             .metadata_versions
             .iter()
@@ -362,7 +360,7 @@ impl Expected {
     }
 
     fn check_dependencies(&self) -> Result<(), Unsupported> {
-        let features = table(self.release);
+        let features = self.release.features();
         let finalized = self
             .levels
             .iter()
@@ -377,7 +375,8 @@ impl Expected {
             })
     }
 
-    /// The active controller knows the releases of the others only from their registrations.
+    /// Whether Kafka must refuse this update. The active controller knows the other nodes' releases only from their
+    /// registrations.
     fn refuses(&self, update: FeatureLevel) -> bool {
         let feature = if update.sets_metadata_version() {
             METADATA_VERSION

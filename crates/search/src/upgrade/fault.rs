@@ -52,10 +52,8 @@ impl InjectedFault {
             // The journal has the starts, elections, activations and responses, around which a fault does the most harm.
             let entries = &after.observer().journal()[before.observer().journal().len()..];
             let length = Time::from_millis(rng.range(1_000, 8_000));
-            let (lead, lag) = (
-                Time::from_millis(rng.below(2) * 30),
-                Time::from_millis(rng.below(30)),
-            );
+            let lead = Time::from_millis(rng.below(2) * 30);
+            let lag = Time::from_millis(rng.below(30));
             let of_running = entries
                 .iter()
                 .filter(|entry| !matches!(entry.data, EventData::Exit(_)));
@@ -137,15 +135,11 @@ impl InjectedFault {
                 cluster.perform(ProcessAction::CrashAt(nodes, DiskPoint { what: None, nth }));
             }
             Moment::Period { start, length } if self.kind == Fault::Pause => {
-                cluster
-                    .director
-                    .act_at(start, ProcessAction::Pause(nodes, Some(length)));
+                cluster.act_at(start, ProcessAction::Pause(nodes, Some(length)));
             }
             Moment::Period { start, length } => {
-                cluster
-                    .director
-                    .act_at(start, NetworkAction::Isolate(nodes));
-                cluster.director.act_at(start + length, NetworkAction::Heal);
+                cluster.act_at(start, NetworkAction::Isolate(nodes));
+                cluster.act_at(start + length, NetworkAction::Heal);
             }
         }
     }
@@ -165,7 +159,7 @@ impl InjectedFault {
 }
 
 /// A number that grows whenever a fault has an effect.
-pub(super) fn effects(cluster: &Cluster) -> u64 {
+pub(super) fn fault_effect_count(cluster: &Cluster) -> u64 {
     let world = cluster.run.world();
     let ids = || world.machines().map(Machine::id);
     let links = ids().flat_map(|from| ids().map(move |to| Direction { from, to }));

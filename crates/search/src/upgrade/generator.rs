@@ -7,7 +7,7 @@ use releases::Release;
 use scenario::action::{QuorumKind, RELEASE_VERSION};
 
 use super::error::Error;
-use super::expected::{Expected, finalization, table};
+use super::expected::{Expected, finalization};
 use super::path::{Brokers, History, Setup, UpgradePath};
 use super::step::{Fault, FeatureLevel, RollOrder, Step};
 use crate::cluster::supports;
@@ -59,35 +59,27 @@ impl Generator {
     }
 
     /// The numbers of initial voters. The default is mostly 3, and sometimes 1 or 5.
-    pub fn voters(self, voters: impl IntoIterator<Item = usize>) -> Self {
-        Generator {
-            voters: voters.into_iter().collect(),
-            ..self
-        }
+    pub fn voters(mut self, voters: impl IntoIterator<Item = usize>) -> Self {
+        self.voters = voters.into_iter().collect();
+        self
     }
 
     /// The kind of quorum at the first start. The default is both.
-    pub fn quorum(self, quorum: QuorumKind) -> Self {
-        Generator {
-            quorum: Some(quorum),
-            ..self
-        }
+    pub fn quorum(mut self, quorum: QuorumKind) -> Self {
+        self.quorum = Some(quorum);
+        self
     }
 
     /// The brokers. By default, three of ten clusters have some.
-    pub fn brokers(self, brokers: impl IntoIterator<Item = Brokers>) -> Self {
-        Generator {
-            brokers: brokers.into_iter().collect(),
-            ..self
-        }
+    pub fn brokers(mut self, brokers: impl IntoIterator<Item = Brokers>) -> Self {
+        self.brokers = brokers.into_iter().collect();
+        self
     }
 
     /// The kinds of faults, of which about every fourth step gets one. The default is all, and an empty list means none.
-    pub fn faults(self, faults: impl IntoIterator<Item = Fault>) -> Self {
-        Generator {
-            faults: faults.into_iter().collect(),
-            ..self
-        }
+    pub fn faults(mut self, faults: impl IntoIterator<Item = Fault>) -> Self {
+        self.faults = faults.into_iter().collect();
+        self
     }
 
     /// Generates only paths with at most this number of steps. Each still reaches a release of `to`.
@@ -140,13 +132,13 @@ impl Generator {
             let Ok(state) = Expected::new(self.setup(from, &mut rng)) else {
                 continue;
             };
-            let stopover = rng.pick(&between).copied().filter(|_| rng.chance(1, 4));
+            let intermediate = rng.pick(&between).copied().filter(|_| rng.chance(1, 4));
             let mut draft = Draft {
                 path: UpgradePath::new(seed, state.setup),
                 state,
                 rng: &mut rng,
             };
-            draft.upgrade(stopover, to);
+            draft.upgrade(intermediate, to);
             let mut path = draft.path;
             path.steps.truncate(self.max_steps.saturating_add(1));
             let mut faults = self.faults.clone();
@@ -170,16 +162,12 @@ impl Generator {
 
     fn setup(&self, release: Release, rng: &mut Rng) -> Setup {
         use History::{DeletedLogStart, Metadata, Snapshots};
-        let features = table(release);
+        let features = release.features();
         let (oldest, latest) = (features.minimum_bootstrap.0, features.latest_production.0);
         let older = rng.range(oldest as u64, latest as u64) as i16;
+        let versions = [&[oldest, older, older][..], &[latest; 7]].concat();
         let mut setup = Setup {
-            metadata_version: pick(
-                rng,
-                &[
-                    oldest, older, older, latest, latest, latest, latest, latest, latest, latest,
-                ],
-            ),
+            metadata_version: pick(rng, &versions),
             quorum: self.quorum.unwrap_or(pick(rng, &QuorumKind::ALL)),
             voters: pick(rng, &self.voters),
             brokers: pick(rng, &self.brokers),
@@ -219,13 +207,13 @@ impl Draft<'_> {
         true
     }
 
-    fn upgrade(&mut self, stopover: Option<Release>, to: Release) {
+    fn upgrade(&mut self, intermediate: Option<Release>, to: Release) {
         let (from, version) = (self.state.release, self.state.level(METADATA_VERSION));
-        let latest = table(from).latest_production.0;
+        let latest = from.features().latest_production.0;
         if version < latest && (self.rng.chance(1, 3) || !supports(to, METADATA_VERSION, version)) {
             self.add(Step::Upgrade(FeatureLevel::new(METADATA_VERSION, latest)));
         }
-        self.maintain(1, 4);
+        self.add_maintenance(1, 4);
         // A network partition interrupts the upgrade, and the operator rolls back with a full restart.
         if self.rng.chance(1, 10) && self.switch(to) {
             let last = self.path.steps.len() - 1;
@@ -233,7 +221,7 @@ impl Draft<'_> {
             self.add(Step::Restart(from));
             return;
         }
-        if let Some(release) = stopover {
+        if let Some(release) = intermediate {
             self.switch(release);
             if self.rng.chance(1, 2) {
                 self.finalize();
@@ -247,7 +235,7 @@ impl Draft<'_> {
             return;
         }
         self.switch(to);
-        self.maintain(1, 3);
+        self.add_maintenance(1, 3);
         if self.rng.chance(1, 4) && self.ends_with_rollback() {
             return;
         }
@@ -255,7 +243,7 @@ impl Draft<'_> {
             self.switch(to);
         }
         self.finalize();
-        self.maintain(1, 2);
+        self.add_maintenance(1, 2);
         let has_rolled_back = self.rng.chance(1, 2) && self.roll_back();
         // Only a restart shows whether the nodes can read what they have written at the new levels.
         if !has_rolled_back && self.rng.chance(1, 3) {
@@ -265,20 +253,11 @@ impl Draft<'_> {
 
     fn order(&mut self) -> RollOrder {
         use RollOrder::{BrokersFirst, LeaderFirst, LeaderLast, Random};
-        let has_brokers = matches!(self.state.setup.brokers, Brokers::Separate(_));
-        pick(
-            self.rng,
-            &[
-                LeaderLast,
-                LeaderFirst,
-                Random,
-                if has_brokers {
-                    BrokersFirst
-                } else {
-                    LeaderLast
-                },
-            ],
-        )
+        let fourth = match self.state.setup.brokers {
+            Brokers::Separate(_) => BrokersFirst,
+            _ => LeaderLast,
+        };
+        pick(self.rng, &[LeaderLast, LeaderFirst, Random, fourth])
     }
 
     fn switch(&mut self, release: Release) -> bool {
@@ -316,21 +295,21 @@ impl Draft<'_> {
             && self.switch(self.state.setup.release)
     }
 
-    /// After some rollbacks, the operator tries the upgrade again.
+    /// Tries a rollback, and returns whether the path ends with it. Otherwise the operator continues with the upgrade.
     fn ends_with_rollback(&mut self) -> bool {
         self.roll_back() && self.rng.chance(2, 3)
     }
 
     /// Adds up to three changes of features or voters, each with this probability after the one before it.
-    fn maintain(&mut self, numerator: u64, denominator: u64) {
+    fn add_maintenance(&mut self, numerator: u64, denominator: u64) {
         for _ in 0..3 {
-            if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.change()) {
+            if !self.rng.chance(numerator, denominator) || !(0..10).any(|_| self.add_change()) {
                 break;
             }
         }
     }
 
-    fn change(&mut self) -> bool {
+    fn add_change(&mut self) -> bool {
         let voters: Vec<NodeId> = self.state.voters.iter().copied().collect();
         let voter = pick(self.rng, &voters);
         match self.rng.below(12) {
@@ -354,17 +333,18 @@ impl Draft<'_> {
     }
 
     fn change_feature(&mut self) -> bool {
-        let features = table(self.state.release)
+        let features = self
+            .state
+            .release
+            .features()
             .features
             .iter()
             .map(|feature| feature.name);
         let features: Vec<_> = features
             .chain([METADATA_VERSION, METADATA_VERSION, RELEASE_VERSION])
             .collect();
-        let (feature, difference) = (
-            pick(self.rng, &features),
-            pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]),
-        );
+        let feature = pick(self.rng, &features);
+        let difference = pick(self.rng, &[-2, -1, -1, -1, 1, 1, 1, 2]);
         let update = FeatureLevel::new(feature, self.state.level(feature) + difference);
         if difference > 0 {
             self.add(Step::Upgrade(update))

@@ -10,8 +10,7 @@ use records::NodeId;
 use records::feature::Capability;
 use releases::Release;
 use scenario::action::{
-    Change, ClientAction, Declaration, DiskAction, Format, FormatVoters, Formatted, NodeSelector,
-    Nodes,
+    Change, ClientAction, Declaration, DiskAction, Format, FormatVoters, Formatted, Nodes,
 };
 use scenario::condition::{Count, Fact, PartitionState};
 use scenario::{Condition, Spanned};
@@ -20,7 +19,7 @@ use super::expected::Expected;
 use super::path::History;
 use super::step::{FeatureLevel, RollOrder, Step};
 use super::{preamble, workload};
-use crate::cluster::{Cluster, add, remove};
+use crate::cluster::{Cluster, add, remove, selector};
 
 /// The bound of the liveness properties, after the longest fault.
 const TIMEOUT: Time = Time::from_secs(70);
@@ -39,10 +38,6 @@ pub(super) struct Operator<'a> {
     pub(super) rng: Rng,
 }
 
-fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
-}
-
 fn response(code: &str) -> Fact {
     Fact::Response(code.to_owned())
 }
@@ -54,7 +49,7 @@ impl Operator<'_> {
             Step::AddController => self.format(self.newest_controller(), None),
             Step::ReplaceController(id) => {
                 self.stop(&[id])?;
-                self.write()?;
+                self.commit_probe()?;
                 let mut others = self.goal.nodes();
                 others.retain(|other| *other != id);
                 self.catch_up(&others)?;
@@ -93,15 +88,12 @@ impl Operator<'_> {
             Step::Downgrade(update) => self.update(update, Change::Downgrade, "NONE"),
             Step::RefusedUpdate(update) => {
                 let is_lower = update.level < self.goal.level(update.feature);
-                self.update(
-                    update,
-                    if is_lower {
-                        Change::Downgrade
-                    } else {
-                        Change::Upgrade
-                    },
-                    "INVALID_UPDATE_VERSION",
-                )
+                let change = if is_lower {
+                    Change::Downgrade
+                } else {
+                    Change::Upgrade
+                };
+                self.update(update, change, "INVALID_UPDATE_VERSION")
             }
             Step::UseBootstrapServers => {
                 let controllers = self
@@ -128,18 +120,13 @@ impl Operator<'_> {
         }
     }
 
-    /// The evidence that a step has succeeded: a write commits, and every node has the promised state and passes the audit.
+    /// Checks that a step has succeeded: a write commits, and every node has the expected state and passes the audit.
     pub(super) fn verify(&mut self) -> Option<()> {
-        self.write()?;
+        self.commit_probe()?;
         self.recover(&self.goal.nodes())?;
         if !self.goal.setup.broker_ids().is_empty() {
-            self.wait(
-                [Fact::Partitions(
-                    PartitionState::UnderReplicated,
-                    Count::Exactly(0),
-                )],
-                BROKERS_SERVE,
-            )?;
+            let in_sync = Fact::Partitions(PartitionState::UnderReplicated, Count::Exactly(0));
+            self.wait([in_sync], BROKERS_SERVE)?;
         }
         self.wait(self.levels(), QUORUM_WORKS)?;
         let voters = &self.goal.voters;
@@ -164,21 +151,21 @@ impl Operator<'_> {
     }
 
     /// Creates the metadata, snapshots and retention that the cluster has before the upgrade.
-    pub(super) fn age(&mut self, has_jars: bool) -> Option<()> {
+    pub(super) fn build_history(&mut self, has_jars: bool) -> Option<()> {
         let (history, nodes) = (self.goal.setup.history, self.goal.nodes());
         if history == History::None {
             return Some(());
         }
         self.verify()?;
         for request in workload::history(self.goal, has_jars) {
-            self.repeat(&request, &response("NONE").into())?;
+            self.send_with_retries(&request, &response("NONE").into())?;
             self.wait([response("NONE")], QUORUM_WORKS)?;
         }
         for _ in 0..if self.goal.setup.has_clients { 8 } else { 0 } {
             self.send_client_request();
             self.wait([Fact::Answered], NODES_CATCH_UP)?;
         }
-        let is_old = |run: &Run, id: NodeId| {
+        let has_history = |run: &Run, id: NodeId| {
             let process = run.world().machine(id).and_then(world::Machine::process);
             process.is_none_or(|node| match history {
                 History::Snapshots => node
@@ -189,7 +176,7 @@ impl Operator<'_> {
             })
         };
         self.cluster.run_until(TIMEOUT + TIMEOUT, |run| {
-            nodes.iter().all(|id| is_old(run, *id))
+            nodes.iter().all(|id| has_history(run, *id))
         });
         Some(())
     }
@@ -338,7 +325,7 @@ impl Operator<'_> {
         self.change_voters(&remove(id), Fact::NonVoter(Spanned::made(id)))?;
         self.stop(&[id])?;
         if self.goal.has(Capability::ControllerUnregistration) {
-            self.repeat(
+            self.send_with_retries(
                 &ClientAction::UnregisterController(selector(id)),
                 &response("NONE").into(),
             )?;
@@ -348,7 +335,7 @@ impl Operator<'_> {
 
     fn change_voters(&mut self, request: &ClientAction, goal: Fact) -> Option<()> {
         self.send_client_request();
-        self.repeat(request, &goal.clone().into())?;
+        self.send_with_retries(request, &goal.clone().into())?;
         self.wait([goal], QUORUM_WORKS)
     }
 
@@ -362,23 +349,23 @@ impl Operator<'_> {
         let mut changes = self.levels();
         changes.retain(|level| !self.cluster.run.holds(&level.clone().into()));
         self.send_client_request();
-        self.repeat(&request, &response(code).into())?;
+        self.send_with_retries(&request, &response(code).into())?;
         self.wait([response(code)].into_iter().chain(changes), QUORUM_WORKS)?;
         self.send_client_request();
         Some(())
     }
 
-    fn write(&mut self) -> Option<()> {
+    fn commit_probe(&mut self) -> Option<()> {
         self.wait([Fact::Writable], QUORUM_WORKS)?;
-        self.repeat(
+        self.send_with_retries(
             &workload::probe(&self.cluster.run),
             &response("NONE").into(),
         )?;
         self.wait([response("NONE")], QUORUM_WORKS)
     }
 
-    /// Sends a request until it is granted or `goal` holds, but only a few times. The caller checks the result.
-    fn repeat(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
+    /// Sends a request until it succeeds or `goal` holds, but only a few times. The caller checks the result.
+    fn send_with_retries(&mut self, request: &ClientAction, goal: &Condition) -> Option<()> {
         for backoff in BACKOFFS {
             if !self.cluster.run.holds(&Fact::Writable.into()) {
                 self.wait([Fact::Writable], QUORUM_WORKS)?;

@@ -21,7 +21,8 @@ fn set(key: &str, value: &str) -> Declaration {
     }
 }
 
-/// Names the controllers that are added later too, because up to 4.1 an observer asks no others for the leader.
+/// The list must include controllers that are added later, because up to 4.1 an observer asks only these servers for
+/// the leader.
 pub(super) fn bootstrap_servers(controllers: impl Iterator<Item = NodeId>) -> Declaration {
     set(
         "controller.quorum.bootstrap.servers",

@@ -16,11 +16,11 @@ use crate::shrink::EFFORT;
 
 /// The number of other seeds with which a simpler path is tried, for a failure that depends on the timing.
 const OTHER_SEEDS: u64 = 8;
-/// A longer path gets further seeds, until the effort is spent.
-const SHORT: usize = 5;
+/// While a path has more steps than this, further seeds are tried until the budget is spent.
+const TARGET_STEPS: usize = 5;
 
 impl UpgradePath {
-    /// The same path with the second release of each pair in the place of the first; `None` if those do not support it.
+    /// Replaces releases according to these `(old, new)` pairs; `None` if the resulting path is not supported.
     #[doc(hidden)]
     pub fn on_releases(&self, pairs: &[(Release, Release)]) -> Option<UpgradePath> {
         let mut path = self.clone();
@@ -34,12 +34,11 @@ impl UpgradePath {
                 _ => None,
             });
         for release in of_steps.chain([&mut path.setup.release]) {
-            *release = pairs
-                .iter()
-                .find(|(old, _)| old == release)
-                .map_or(*release, |(_, new)| *new);
+            if let Some((_, new)) = pairs.iter().find(|(old, _)| old == release) {
+                *release = *new;
+            }
         }
-        Expected::along(&path).is_ok().then_some(path)
+        Expected::after_each_step(&path).is_ok().then_some(path)
     }
 
     /// The supported paths that are simpler in one respect: fewer steps, then fewer faults, then a smaller cluster.
@@ -48,7 +47,7 @@ impl UpgradePath {
         let mut add = |change: &dyn Fn(&mut UpgradePath)| {
             let mut path = self.clone();
             change(&mut path);
-            if path != *self && !paths.contains(&path) && Expected::along(&path).is_ok() {
+            if path != *self && !paths.contains(&path) && Expected::after_each_step(&path).is_ok() {
                 paths.push(path);
             }
         };
@@ -121,13 +120,13 @@ impl Checker {
         })
     }
 
-    /// Shrinks until nothing simpler fails, `effort` events were simulated, or `is_over` says so.
+    /// Shrinks until nothing simpler fails, `effort` events were simulated, or `must_stop` returns true.
     #[doc(hidden)]
-    pub fn shrink(&self, verdict: Verdict, effort: u64, is_over: &dyn Fn() -> bool) -> Verdict {
+    pub fn shrink(&self, verdict: Verdict, effort: u64, must_stop: &dyn Fn() -> bool) -> Verdict {
         let Some(wanted) = signature(&verdict) else {
             return verdict;
         };
-        self.search(verdict, effort, is_over, |execution| {
+        self.search(verdict, effort, must_stop, |execution| {
             let verdict = execution
                 .evidence()
                 .has(&wanted.0)
@@ -143,9 +142,9 @@ impl Checker {
         verdict: Verdict,
         wanted: &str,
         effort: u64,
-        is_over: &dyn Fn() -> bool,
+        must_stop: &dyn Fn() -> bool,
     ) -> Verdict {
-        self.search(verdict, effort, is_over, |execution| {
+        self.search(verdict, effort, must_stop, |execution| {
             Some(self.judge(execution)).filter(|verdict| {
                 verdict
                     .judgement
@@ -159,16 +158,16 @@ impl Checker {
         &self,
         mut best: Verdict,
         mut effort: u64,
-        is_over: &dyn Fn() -> bool,
+        must_stop: &dyn Fn() -> bool,
         failing: impl Fn(Execution<'_>) -> Option<Verdict>,
     ) -> Verdict {
         let mut attempt = 0;
-        'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > SHORT {
+        'search: while attempt <= OTHER_SEEDS || best.path.steps().len() > TARGET_STEPS {
             let mut candidates = best.path.simpler();
             candidates
                 .retain(|path| attempt <= OTHER_SEEDS || path.steps.len() < best.path.steps.len());
             for mut path in candidates {
-                if effort == 0 || is_over() {
+                if effort == 0 || must_stop() {
                     break 'search;
                 }
                 path.seed = path.seed.wrapping_add(attempt);
@@ -176,7 +175,7 @@ impl Checker {
                     .execute(&path)
                     .expect("the arguments were valid for the longer path");
                 effort = effort.saturating_sub(execution.events().max(1));
-                if let Some(simpler) = failing(execution).filter(|_| !is_over()) {
+                if let Some(simpler) = failing(execution).filter(|_| !must_stop()) {
                     (best, attempt) = (simpler, 0);
                     continue 'search;
                 }

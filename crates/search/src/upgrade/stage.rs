@@ -4,9 +4,9 @@
 pub enum Stage {
     /// Some nodes run the new release.
     PartialRoll,
-    /// All nodes run it.
+    /// All nodes run the new release.
     Roll,
-    /// Single features were upgraded on it.
+    /// Individual features were upgraded on the new release.
     FeatureUpgrade,
     /// The last step of the guide was taken: `upgrade --release-version`, or before 4.0 `upgrade --metadata`.
     Finalization,

@@ -94,10 +94,10 @@ impl Verdict {
         let Execution {
             path,
             states,
-            taken,
+            executed,
             ..
         } = &execution;
-        let steps = taken.iter().enumerate().map(|(number, (_, fault))| {
+        let steps = executed.iter().enumerate().map(|(number, (_, fault))| {
             let step = path.steps[number].step;
             let upgrade = match step {
                 Step::Upgrade(update) => Some(update),
@@ -107,7 +107,7 @@ impl Verdict {
             StepReport {
                 step,
                 outcome: worst(&judgement, |at| {
-                    taken.iter().position(|(end, _)| at <= *end) == Some(number)
+                    executed.iter().position(|(end, _)| at <= *end) == Some(number)
                 }),
                 fault: *fault,
                 rolls_back: before.stage.filter(|_| after.stage.is_none()),

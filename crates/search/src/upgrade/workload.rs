@@ -83,12 +83,12 @@ pub(super) fn random(run: &Run, rng: &mut Rng) -> Option<ClientAction> {
     let kind = if run.setting().brokers.is_empty() {
         rng.below(MetadataRequests::KINDS)
     } else {
-        *rng.pick(&MetadataRequests::OF_ADMIN_CLIENTS)?
+        *rng.pick(&MetadataRequests::ADMIN_KINDS)?
     };
-    Some(MetadataRequests { rng, image }.drawn(kind))
+    Some(MetadataRequests { rng, image }.draw(kind))
 }
 
-/// Brokers without a process take no part in a roll, so they announce the features of the leader before a feature update.
+/// Re-registers the scripted brokers with the leader's features. They have no process, so a roll does not upgrade them.
 pub(super) fn broker_upgrades(run: &Run) -> Vec<ClientAction> {
     let upgrades = SCRIPTED_BROKERS.into_iter().filter_map(|broker| {
         let known = run.leading_process()?.image().cluster().broker(broker)?;
