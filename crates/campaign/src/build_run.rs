@@ -9,19 +9,24 @@ use releases::Release;
 use crate::result::{BuildRun, SeedResult, ViolationRecord, owned};
 
 impl SeedResult {
-    /// Replaces the causes, which only the model can prove, by signatures and likely causes.
+    /// Records the violations of a run with real nodes. Only the model can prove a cause, so each violation gets a signature and
+    /// likely causes instead.
     pub(crate) fn judge_on_jars(
         &mut self,
         judgement: &Judgement,
         releases: &[Release],
         accepted: &Accepted,
     ) {
-        let mut earlier = BTreeSet::new();
+        let mut earlier_causes = BTreeSet::new();
         let records = distinct(judgement).into_iter().map(|violation| {
             let mut causes = judgement.likely_causes(violation, releases);
-            earlier.extend(causes.iter().copied());
+            earlier_causes.extend(causes.iter().copied());
             if causes.is_empty() {
-                causes.extend(earlier.iter().filter(|cause| can_follow(cause, violation)));
+                causes.extend(
+                    earlier_causes
+                        .iter()
+                        .filter(|cause| can_follow(cause, violation)),
+                );
             }
             ViolationRecord {
                 signature: signature(violation),
@@ -61,7 +66,7 @@ impl BuildRun {
     }
 }
 
-/// The first violation with each signature, in the order of time. A wait that ends with an exit only repeats that exit.
+/// The first violation with each signature, in time order. Violations with the same exit reason count as one.
 pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
     let mut all: Vec<&Violation> = judgement
         .violations()

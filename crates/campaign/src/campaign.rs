@@ -112,9 +112,9 @@ impl Campaign {
         }
     }
 
-    /// Whether a driver of its jars has failed, after which no run means anything.
+    /// Whether the JVM driver of a real node has failed, which invalidates all later runs.
     pub(crate) fn has_driver_failure(&self) -> bool {
-        let of_paths = self
+        let path_releases = self
             .upgrades()
             .into_iter()
             .flat_map(|paths| paths.releases.iter().copied());
@@ -122,7 +122,7 @@ impl Campaign {
             .exploration(0)
             .into_iter()
             .flat_map(Exploration::releases)
-            .chain(of_paths);
+            .chain(path_releases);
         releases
             .filter_map(node::external::Runner::of)
             .any(|driver| driver.failure().is_some())
@@ -130,15 +130,13 @@ impl Campaign {
 
     /// Upgrade paths through these releases.
     pub fn of_paths(releases: Vec<Release>, scope: Scope, quirks: BugOverrides) -> Self {
-        Campaign::new(
-            Kind::Paths(ProfilePaths {
-                releases,
-                scope,
-                quirks,
-                with_brokers: false,
-            }),
-            Accepted::Usual,
-        )
+        let paths = ProfilePaths {
+            releases,
+            scope,
+            quirks,
+            with_brokers: false,
+        };
+        Campaign::new(Kind::Paths(paths), Accepted::Usual)
     }
 
     /// The upgrade paths of a generator.
@@ -152,14 +150,12 @@ impl Campaign {
             .flat_map(<[Release; 2]>::from)
             .collect();
         Checker::of(Accepted::Usual, quirks.clone()).validate(releases.clone())?;
-        Ok(Campaign::new(
-            Kind::Upgrades(Upgrades {
-                generator,
-                quirks,
-                releases,
-            }),
-            Accepted::Usual,
-        ))
+        let upgrades = Upgrades {
+            generator,
+            quirks,
+            releases,
+        };
+        Ok(Campaign::new(Kind::Upgrades(upgrades), Accepted::Usual))
     }
 
     /// Runs the upgrade paths in clusters with brokers or combined nodes. Other kinds of campaign are unchanged.
@@ -207,7 +203,7 @@ impl Campaign {
             outcome.remarks.clone(),
             self.policy.clone(),
         );
-        // A random run expects nothing, so these are all its violations, in the same order.
+        // A random run has no expected violations, so the failed violations match `outcome`'s in number and order.
         judgement.attribute(Status::Failed, &exploration.quirks().with, |_| {
             exploration.causes(outcome)
         });
@@ -221,7 +217,7 @@ impl Campaign {
         outcome.reached.extend(taken.into_iter().map(Reached::from));
         let (mut violations, mut excused, mut has_hidden) = (Vec::new(), BTreeSet::new(), false);
         let judgement = self.judge(exploration, &outcome);
-        // The summary counts each record as a seed, so the same exit on two nodes gets one.
+        // The summary counts one seed per record, so the same failure on two nodes is recorded once.
         let mut listed = BTreeSet::new();
         for judged in judgement.violations() {
             let (violation, causes) = (&judged.violation, judged.causes.iter().flatten().copied());
@@ -250,11 +246,8 @@ impl Campaign {
             ..SeedResult::default()
         };
         if exploration.releases().any(Release::is_jars) {
-            result.judge_on_jars(
-                &judgement,
-                &exploration.releases().collect::<Vec<_>>(),
-                self.accepted(),
-            );
+            let releases: Vec<_> = exploration.releases().collect();
+            result.judge_on_jars(&judgement, &releases, self.accepted());
         }
         result
     }
@@ -268,8 +261,8 @@ impl Campaign {
         }
     }
 
-    /// The simplest upgrade path that fails like that of a seed, after a search of about `effort` events. Other runs stay as they are.
-    /// With jars, a signature selects the failure.
+    /// Shrinks the upgrade path of a seed for about `effort` events, or until `is_over`. Fault campaigns are only replayed. With
+    /// real nodes, `signature` selects the failure to preserve.
     #[doc(hidden)]
     pub fn shrunk_path(
         &self,
@@ -288,50 +281,36 @@ impl Campaign {
 
     /// Runs a seed again.
     pub fn replay(&self, seed: u64) -> Replay {
-        let (hash, scenario, description, violations) = match &self.kind {
-            Kind::Faults(slots) => {
-                let Slot { label, exploration } = slot_of(slots, seed);
-                let outcome = exploration.seed(seed);
-                let drawn = crate::standard_description(&outcome.drawn);
-                let mut text = format!("seed {seed}: {label}{drawn}\n");
-                let recovery = outcome
-                    .recovered_in
-                    .map(|took| format!("recovered {took} after the last fault"));
-                for line in outcome
-                    .script
-                    .iter()
-                    .map(ToString::to_string)
-                    .chain(recovery)
-                {
-                    writeln!(text, "  {line}").expect("writing to a string cannot fail");
-                }
-                if !outcome.remarks.exits.is_empty()
-                    && self
-                        .judge(exploration, &outcome)
-                        .failures()
-                        .any(|judged| !judged.is_hashed())
-                {
-                    let scenario = outcome.scenario_with_all_violations();
-                    let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
-                    let hash = run.map_or(outcome.hash, |(run, _)| run.hash());
-                    (
-                        hash,
-                        scenario,
-                        text,
-                        outcome.all_violations().cloned().collect(),
-                    )
-                } else {
-                    (
-                        outcome.hash,
-                        outcome.scenario(),
-                        text,
-                        outcome.violations.clone(),
-                    )
-                }
-            }
-            Kind::Paths(_) | Kind::Upgrades(_) => {
-                return self.shrunk_path((seed, None), 0, &|| true);
-            }
+        let Kind::Faults(slots) = &self.kind else {
+            return self.shrunk_path((seed, None), 0, &|| true);
+        };
+        let Slot { label, exploration } = slot_of(slots, seed);
+        let outcome = exploration.seed(seed);
+        let drawn = crate::standard_description(&outcome.drawn);
+        let mut description = format!("seed {seed}: {label}{drawn}\n");
+        let recovery = outcome
+            .recovered_in
+            .map(|took| format!("recovered {took} after the last fault"));
+        for line in outcome
+            .script
+            .iter()
+            .map(ToString::to_string)
+            .chain(recovery)
+        {
+            writeln!(description, "  {line}").expect("writing to a string cannot fail");
+        }
+        let has_unhashed_failure = !outcome.remarks.exits.is_empty()
+            && self
+                .judge(exploration, &outcome)
+                .failures()
+                .any(|judged| !judged.is_hashed());
+        let (hash, scenario, violations) = if has_unhashed_failure {
+            let scenario = outcome.scenario_with_all_violations();
+            let run = attempt(&scenario, &Options::default(), &mut |_| Err(String::new()));
+            let hash = run.map_or(outcome.hash, |(run, _)| run.hash());
+            (hash, scenario, outcome.all_violations().cloned().collect())
+        } else {
+            (outcome.hash, outcome.scenario(), outcome.violations.clone())
         };
         Replay {
             seed,

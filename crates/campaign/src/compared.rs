@@ -9,46 +9,46 @@ use crate::result::ViolationRecord;
 #[serde(rename_all = "kebab-case")]
 #[non_exhaustive]
 pub enum Change {
-    /// Only the patched build has it, or has it clearly more often.
+    /// The failure occurs only on the patched build, or significantly more often there.
     Introduced,
-    /// It was too rare, or the time too short, for a conclusion.
+    /// The failure was too rare, or the time too short, for a conclusion.
     Undecided,
-    /// Both have it.
+    /// The failure occurs on both builds.
     Shared,
-    /// It was seen only after another failure, whose result stands for both.
+    /// The failure only ever followed another failure, and gets no verdict of its own.
     Consequence,
-    /// Only the baseline has it.
+    /// The failure occurs only on the baseline.
     Fixed,
 }
 
-/// The runs of a search around one failure. Both builds get the same number.
+/// The attempts to reproduce one failure under other schedules. Each build runs `runs` times.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Attempts {
     pub runs: u64,
-    /// How many had the failure, on the build that was suspected of it.
+    /// The number of runs that reproduced the failure on the suspected build.
     pub failed: u64,
     pub failed_on_other_build: u64,
 }
 
-/// The indexes of the builds in pairs.
+/// Indexes into `[patched, baseline]` arrays.
 pub(crate) const PATCHED: usize = 0;
 pub(crate) const BASELINE: usize = 1;
 
-/// One way to fail, on both builds.
+/// One failure signature, compared across both builds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct ComparedFailure {
     pub signature: String,
     pub result: Change,
-    /// The number of seeds that have it.
+    /// The number of seeds with this failure on the patched build.
     pub seeds: u64,
     pub baseline_seeds: u64,
-    /// The seed around which it is searched.
+    /// The seed that is used to reproduce the failure.
     pub example_seed: u64,
     /// The violation in that seed.
     pub violation: ViolationRecord,
-    /// The first failure of that seed, if this one was never the first.
+    /// The signature of the first failure in that seed; `None` if this failure can occur independently.
     pub follows: Option<String>,
     pub search: Attempts,
     #[serde(skip)]
@@ -61,7 +61,7 @@ impl ComparedFailure {
         self.result == Change::Undecided && self.seeds > 0 && self.violation.probably.is_empty()
     }
 
-    /// The build that has the example.
+    /// The index of the build on which `example_seed` fails.
     pub(crate) fn build(&self) -> usize {
         if self.seeds > 0 { PATCHED } else { BASELINE }
     }

@@ -4,19 +4,19 @@ use std::collections::BTreeMap;
 
 use crate::summary::{DistinctFailure, Summary};
 
-/// The invariants whose violations do the most harm, the worst first: lost records, two histories, wrong metadata, an outage.
+/// The invariants whose violations do the most harm, the worst first: lost records, divergent logs, wrong metadata, an outage.
 const WORST_FIRST: [&str; 12] = [
     "LOG-1", "LIN-1", "LOG-2", "LDR-1", "LOG-3", "BOOT-1", "BOOT-2", "SNAP-3", "BRK-1", "Q-1",
     "EXIT-1", "LIVE-1",
 ];
 
-/// All failures with the same known causes, or a new failure with those that never occur first in a run.
+/// All failures with the same known causes, or a new failure together with its consequences.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub struct FailureGroup<'a> {
-    /// It is not empty, and begins with a failure that occurs first.
+    /// Never empty. The initial failure precedes its consequences.
     pub failures: Vec<&'a DistinctFailure>,
-    /// The one that does the most harm.
+    /// The most severe of `failures`.
     pub worst: &'a DistinctFailure,
     /// The number of seeds with these known causes, or else with the first failure.
     pub seeds: u64,

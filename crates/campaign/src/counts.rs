@@ -20,14 +20,12 @@ impl<K: Ord + Clone> Counts<K> {
     /// Counts one occurrence of each key in this seed.
     pub(crate) fn of(seed: u64, keys: impl IntoIterator<Item = K>) -> Self {
         let mut counts = Counts::default();
+        let once = Count {
+            times: 1,
+            first_seed: seed,
+        };
         for key in keys {
-            counts.add(
-                key,
-                Count {
-                    times: 1,
-                    first_seed: seed,
-                },
-            );
+            counts.add(key, once);
         }
         counts
     }

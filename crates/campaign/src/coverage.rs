@@ -97,8 +97,8 @@ impl CoverageFile {
         let wanted = to_reach.iter().map(|point| (point, 0));
         let reached = run.iter().map(|(point, count)| (point, count.times));
         for (point, seeds) in wanted.chain(reached) {
-            let all = self.0.entry(point.clone()).or_default();
-            *all = all.saturating_add(seeds);
+            let total = self.0.entry(point.clone()).or_default();
+            *total = total.saturating_add(seeds);
         }
         let lines = self.0.iter();
         let lines = lines.map(|(Point { kind, what }, seeds)| format!("{seeds}\t{kind}\t{what}\n"));

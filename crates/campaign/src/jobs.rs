@@ -64,31 +64,30 @@ impl Jobs {
         run: impl Fn(T) -> R + Sync + Send,
     ) -> Vec<Option<R>> {
         let run = |item| (!self.interrupted()).then(|| until_interrupted(|| run(item)))?;
-        let all = || items.into_par_iter().map(run).collect();
-        self.install(all)
+        self.install(|| items.into_par_iter().map(run).collect())
     }
 
-    /// Calls `run` for each number while `may_begin` returns true, and passes each result to `take` on this thread, in
-    /// order and as soon as possible. The first number always runs. Returns the number of results taken; none is taken
+    /// Calls `run` for each number while `may_begin` returns true, and passes each result to `on_result` on this thread, in
+    /// order and as soon as possible. The first number always runs. Returns the number of results delivered, which stops
     /// after Ctrl-C or a break.
     pub fn stream<R: Send>(
         &self,
         numbers: Range<u64>,
         may_begin: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
-        take: impl FnMut(R) -> ControlFlow<()>,
+        on_result: impl FnMut(R) -> ControlFlow<()>,
     ) -> u64 {
-        self.stream_watched(numbers, may_begin, run, take, (Duration::MAX, |_| ()))
+        self.stream_watched(numbers, may_begin, run, on_result, (Duration::MAX, |_| ()))
     }
 
-    /// Like [`Self::stream`], but calls `is_slow` once for each number whose result takes longer than `timeout`.
+    /// Like [`Self::stream`], but calls `on_slow` once for each number whose result takes longer than `timeout`.
     pub(crate) fn stream_watched<R: Send>(
         &self,
         numbers: Range<u64>,
         may_begin: impl Fn() -> bool + Sync,
         run: impl Fn(u64) -> R + Sync,
-        mut take: impl FnMut(R) -> ControlFlow<()>,
-        (timeout, mut is_slow): (Duration, impl FnMut(u64)),
+        mut on_result: impl FnMut(R) -> ControlFlow<()>,
+        (timeout, mut on_slow): (Duration, impl FnMut(u64)),
     ) -> u64 {
         let first = numbers.start;
         let numbers = Mutex::new(numbers);
@@ -105,8 +104,7 @@ impl Jobs {
                 let (next, run) = (&next, &run);
                 scope.spawn(move || {
                     while let Some(number) = next() {
-                        // Catch a panic, or the other jobs would run to completion although none of their results can
-                        // be taken.
+                        // Forward a panic, so that the other jobs stop instead of computing results that nobody receives.
                         let result =
                             catch_unwind(AssertUnwindSafe(|| until_interrupted(|| run(number))));
                         let Some(result) = result.transpose() else {
@@ -120,19 +118,19 @@ impl Jobs {
             }
             // Move the receiver into this scope, so that dropping it stops the jobs.
             let results = results;
-            let (mut waiting, mut taken) = (BTreeMap::new(), 0);
+            let (mut out_of_order, mut delivered) = (BTreeMap::new(), 0);
             let mut awaited_since = Some(Instant::now());
             loop {
                 match results.recv_timeout(timeout) {
-                    Ok((number, Ok(result))) => drop(waiting.insert(number, result)),
+                    Ok((number, Ok(result))) => drop(out_of_order.insert(number, result)),
                     Ok((number, Err(_))) => panic!("seed or task {number} has panicked"),
                     Err(RecvTimeoutError::Timeout) => {}
-                    Err(RecvTimeoutError::Disconnected) => return taken,
+                    Err(RecvTimeoutError::Disconnected) => return delivered,
                 }
-                while let Some(result) = waiting.remove(&(first + taken)) {
-                    taken += 1;
-                    if take(result).is_break() {
-                        return taken;
+                while let Some(result) = out_of_order.remove(&(first + delivered)) {
+                    delivered += 1;
+                    if on_result(result).is_break() {
+                        return delivered;
                     }
                     awaited_since = Some(Instant::now());
                 }
@@ -140,7 +138,7 @@ impl Jobs {
                     .take_if(|since| since.elapsed() >= timeout)
                     .is_some()
                 {
-                    is_slow(first + taken);
+                    on_slow(first + delivered);
                 }
             }
         })
@@ -165,14 +163,13 @@ impl Jobs {
         count: usize,
         is_wanted: &(dyn Fn(usize) -> bool + Sync),
     ) -> Option<usize> {
-        let at_once = CANDIDATES_PER_JOB * self.count();
-        (0..count).step_by(at_once).find_map(|from| {
-            let portion = from..count.min(from + at_once);
+        let batch_size = CANDIDATES_PER_JOB * self.count();
+        (0..count).step_by(batch_size).find_map(|from| {
+            let batch = from..count.min(from + batch_size);
             let is_wanted = |at: &usize| {
                 !self.interrupted() && until_interrupted(|| is_wanted(*at)) == Some(true)
             };
-            let first = || portion.into_par_iter().find_first(is_wanted);
-            self.install(first)
+            self.install(|| batch.into_par_iter().find_first(is_wanted))
         })
     }
 }
@@ -187,19 +184,19 @@ mod tests {
 
     #[test]
     fn a_slow_run_is_reported() {
-        let named = Barrier::new(2);
-        let taken = Jobs::new(Some(2)).unwrap().stream_watched(
+        let reported = Barrier::new(2);
+        let delivered = Jobs::new(Some(2)).unwrap().stream_watched(
             5..9,
             || true,
-            |number| number == 7 && named.wait().is_leader(),
+            |number| number == 7 && reported.wait().is_leader(),
             |_| ControlFlow::Continue(()),
             (Duration::from_millis(1), |number| {
                 if number == 7 {
-                    named.wait();
+                    reported.wait();
                 }
             }),
         );
-        assert_eq!(taken, 4);
+        assert_eq!(delivered, 4);
     }
 
     #[test]

@@ -31,18 +31,18 @@ pub struct LedgerFiles {
 
 /// The resume and coverage files, and the updates that have not been written to them yet.
 pub struct Ledger {
-    ran: Option<ResumeFile>,
+    resume_file: Option<ResumeFile>,
     coverage: Option<(PathBuf, CoverageFile)>,
     to_reach: BTreeSet<Point>,
-    new: NewCounts,
+    pending: Updates,
     /// The seeds that failed. A later run must run them again if their failures are not written.
-    failed: NewCounts,
+    failed: Updates,
     withholds_failed: bool,
-    written: Instant,
+    last_write: Instant,
 }
 
 #[derive(Default)]
-struct NewCounts {
+struct Updates {
     seeds: Vec<Seeds>,
     /// The subset of `seeds` that failed.
     failing: Vec<Seeds>,
@@ -53,55 +53,55 @@ impl Ledger {
     /// Reads the files and rewrites them, so that an unusable path is reported immediately.
     pub fn begin(files: LedgerFiles, to_reach: BTreeSet<Point>) -> Result<Self, Diagnosis> {
         let withholds_failed = files.resume.is_some() && files.writes_failures;
-        let ran = files
+        let resume_file = files
             .resume
-            .map(|(folder, what)| ResumeFile::read(&folder, what));
+            .map(|(folder, key)| ResumeFile::read(&folder, key));
         let coverage = files
             .coverage
-            .map(|path| CoverageFile::read(&path).map(|all| (path, all)));
-        let mut counts = Ledger {
+            .map(|path| CoverageFile::read(&path).map(|file| (path, file)));
+        let mut ledger = Ledger {
             withholds_failed,
-            ran: ran.transpose()?,
+            resume_file: resume_file.transpose()?,
             coverage: coverage.transpose()?,
             to_reach,
-            new: NewCounts::default(),
-            failed: NewCounts::default(),
-            written: Instant::now(),
+            pending: Updates::default(),
+            failed: Updates::default(),
+            last_write: Instant::now(),
         };
-        counts.write()?;
-        Ok(counts)
+        ledger.write()?;
+        Ok(ledger)
     }
 
     /// The seeds that no earlier run with `--resume` ran.
     pub fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
-        match &self.ran {
-            Some(ran) => ran.remaining(seeds),
+        match &self.resume_file {
+            Some(resume_file) => resume_file.remaining(seeds),
             None => vec![seeds],
         }
     }
 
     /// The seeds that failed in an earlier run with `--resume`.
     pub fn failed_before(&self, seeds: Seeds) -> Vec<Seeds> {
-        let ran = self.ran.as_ref();
-        ran.map_or(Vec::new(), |ran| ran.failed_of(seeds))
+        let resume_file = self.resume_file.as_ref();
+        resume_file.map_or(Vec::new(), |resume_file| resume_file.failed_in(seeds))
     }
 
     /// Records the result of a seed. If the files cannot be written now, the next write includes it.
     pub fn record(&mut self, result: &SeedResult) {
         let is_withheld = self.withholds_failed && result.has_failed();
-        let counts = if is_withheld {
+        let updates = if is_withheld {
             &mut self.failed
         } else {
-            &mut self.new
+            &mut self.pending
         };
-        add_seed(&mut counts.seeds, result.seed);
+        add_seed(&mut updates.seeds, result.seed);
         if result.has_failed() {
-            add_seed(&mut counts.failing, result.seed);
+            add_seed(&mut updates.failing, result.seed);
         }
-        counts
+        updates
             .reached
             .merge(Counts::of(result.seed, result.reached.iter().cloned()));
-        if self.written.elapsed() >= WRITE_INTERVAL {
+        if self.last_write.elapsed() >= WRITE_INTERVAL {
             // `finish` reports the error if it persists.
             let _ = self.write();
         }
@@ -109,40 +109,41 @@ impl Ledger {
 
     /// Adds the coverage of shards that ran on other machines.
     pub fn record_merged(&mut self, summary: &crate::summary::Summary) {
-        self.new.reached.merge(summary.coverage.clone());
+        self.pending.reached.merge(summary.coverage.clone());
     }
 
     /// Writes the remaining updates. They include the failed seeds only if their failures were written.
     pub fn finish(&mut self, failures_are_written: bool) -> Result<(), Diagnosis> {
         if failures_are_written {
             let failed = std::mem::take(&mut self.failed);
-            self.new.seeds.extend(failed.seeds);
-            self.new.failing.extend(failed.failing);
-            self.new.reached.merge(failed.reached);
+            self.pending.seeds.extend(failed.seeds);
+            self.pending.failing.extend(failed.failing);
+            self.pending.reached.merge(failed.reached);
         }
         self.write()
     }
 
     /// Writes the seeds first: if the process is killed between both files, nothing is counted twice.
     fn write(&mut self) -> Result<(), Diagnosis> {
-        self.written = Instant::now();
-        if let Some(ran) = &self.ran {
-            ran.add(&self.new.seeds, &self.new.failing)?;
+        self.last_write = Instant::now();
+        if let Some(resume_file) = &self.resume_file {
+            resume_file.add(&self.pending.seeds, &self.pending.failing)?;
         }
-        self.new.seeds.clear();
-        self.new.failing.clear();
-        if let Some((path, all)) = &mut self.coverage {
-            all.add(path, &self.new.reached, &self.to_reach)?;
+        self.pending.seeds.clear();
+        self.pending.failing.clear();
+        if let Some((path, file)) = &mut self.coverage {
+            file.add(path, &self.pending.reached, &self.to_reach)?;
         }
-        self.new.reached = Counts::default();
+        self.pending.reached = Counts::default();
         Ok(())
     }
 
     /// The content of the coverage file.
     pub fn coverage(&self) -> Option<&CoverageFile> {
-        self.coverage.as_ref().map(|(_, all)| all)
+        self.coverage.as_ref().map(|(_, file)| file)
     }
 
+    /// The coverage points that the campaign is expected to reach.
     pub fn to_reach(&self) -> &BTreeSet<Point> {
         &self.to_reach
     }

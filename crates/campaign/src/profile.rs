@@ -92,26 +92,21 @@ impl SeedKind {
 
     /// The profile with this name, or the one in this `.toml` file.
     pub fn named(name: &str) -> Result<Self, String> {
-        if name == "upgrade" {
-            return Ok(SeedKind::UpgradePath);
-        }
-        if name == "all" {
-            return Ok(SeedKind::All);
-        }
-        if name == "full" {
-            return Ok(SeedKind::Full);
+        match name {
+            "upgrade" => return Ok(SeedKind::UpgradePath),
+            "all" => return Ok(SeedKind::All),
+            "full" => return Ok(SeedKind::Full),
+            _ => {}
         }
         if let Ok(profile) = name.parse() {
             return Ok(SeedKind::Faults(profile));
         }
-        let own = || {
-            let path = Path::new(name);
+        let toml_path = Some(Path::new(name)).filter(|path| {
             path.extension()
                 .is_some_and(|extension| extension.eq_ignore_ascii_case("toml"))
-                .then_some(path)
-        };
+        });
         let shipped = FILES.iter().find(|(known, _)| *known == name);
-        let text = match (shipped, own()) {
+        let text = match (shipped, toml_path) {
             (Some((_, text)), _) => (*text).to_owned(),
             (None, Some(path)) => files::text_file::read(path, MAX_CONFIG_BYTES)
                 .map_err(|why| format!("it cannot be read: {why}"))?,
@@ -139,13 +134,8 @@ impl SeedKind {
 
     /// The profiles of [`SeedKind::All`], each with its number of slots in the round-robin.
     pub fn mix() -> Vec<(SeedKind, usize)> {
-        let named = |(name, slots)| {
-            (
-                SeedKind::named(name).expect("the profile comes with the program"),
-                slots,
-            )
-        };
-        MIX.map(named).into()
+        let profile = |name| SeedKind::named(name).expect("the profile comes with the program");
+        MIX.map(|(name, slots)| (profile(name), slots)).into()
     }
 
     /// The profiles of [`SeedKind::Full`].

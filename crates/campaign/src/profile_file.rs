@@ -72,23 +72,23 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
     // A newer version can have other keys.
     if let Some(version) = file.optional("version", "a number, such as 1", number)? {
         files::format_version::check(version)
-            .map_err(|newer| file.at(&file.entries["version"], &newer.to_string()))?;
+            .map_err(|newer| file.error_at(&file.entries["version"], &newer.to_string()))?;
     }
     for (old, new) in ALIASES {
         if let Some(value) = file.entries.remove(old)
             && let Some(other) = file.entries.insert(new.to_owned(), value)
         {
-            return Err(file.duplicate(&other, old, new));
+            return Err(file.duplicate_error(&other, old, new));
         }
     }
     for (old, new) in FAULT_ALIASES {
         if let Some(value) = file.faults.get(new)
             && file.faults.contains_key(old)
         {
-            return Err(file.duplicate(value, old, new));
+            return Err(file.duplicate_error(value, old, new));
         }
     }
-    file.known_keys()?;
+    file.check_keys()?;
     let recipe = Recipe {
         voters: file.required(
             "voters",
@@ -102,9 +102,9 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         faults_for_ms: file.required(
             "faults-for",
             "two times, the shorter one first, such as [\"20s\", \"60s\"]",
-            times,
+            duration_range_ms,
         )?,
-        longest_pause_ms: file.required("max-pause", "a time, such as \"3s\"", ms)?,
+        longest_pause_ms: file.required("max-pause", "a time, such as \"3s\"", duration_ms)?,
         at_activations: file.flag("at-activations")?,
         changes: file.flag("changes")?,
         clients: file.flag("clients")?,
@@ -115,7 +115,7 @@ pub(super) fn recipe(text: &str) -> Result<Recipe, String> {
         },
         faults: file.weights()?,
     };
-    recipe.check().map_err(|error| file.impossible(&error))?;
+    recipe.check().map_err(|error| file.recipe_error(&error))?;
     Ok(recipe)
 }
 
@@ -134,25 +134,25 @@ fn quorum(value: &Value) -> Option<QuorumKind> {
     all.find(|kind| kind.name() == name)
 }
 
-fn ms(value: &Value) -> Option<u64> {
+fn duration_ms(value: &Value) -> Option<u64> {
     Some(duration::parse(value.as_str()?).ok()?.as_millis())
 }
 
-fn times(value: &Value) -> Option<(u64, u64)> {
+fn duration_range_ms(value: &Value) -> Option<(u64, u64)> {
     match value.as_array()?.as_slice() {
-        [min, max] => Some((ms(min)?, ms(max)?)).filter(|(min, max)| min <= max),
+        [min, max] => Some((duration_ms(min)?, duration_ms(max)?)).filter(|(min, max)| min <= max),
         _ => None,
     }
 }
 
 impl ProfileFile<'_> {
-    fn known_keys(&self) -> Result<(), String> {
+    fn check_keys(&self) -> Result<(), String> {
         if let Some((key, value)) = self
             .faults
             .iter()
             .find(|(key, _)| KEYS.contains(&current_key(key)))
         {
-            return Err(self.at(
+            return Err(self.error_at(
                 value,
                 &format!("`{key}` is not a fault; move it above the line [faults]"),
             ));
@@ -165,8 +165,8 @@ impl ProfileFile<'_> {
             Some(near) => format!("did you mean `{near}`?"),
             None => format!("there are {}", KEYS.join(", ")),
         };
-        let what = format!("there is no key `{}`; {advice}", visible(key));
-        Err(self.at(value, &what))
+        let message = format!("there is no key `{}`; {advice}", visible(key));
+        Err(self.error_at(value, &message))
     }
 
     fn required<T>(
@@ -188,7 +188,7 @@ impl ProfileFile<'_> {
         let Some(value) = self.entries.get(key) else {
             return Ok(None);
         };
-        let found = read(value.get_ref()).ok_or_else(|| self.wrong(key, value, expected))?;
+        let found = read(value.get_ref()).ok_or_else(|| self.value_error(key, value, expected))?;
         Ok(Some(found))
     }
 
@@ -208,46 +208,46 @@ impl ProfileFile<'_> {
         let weights = self.faults.iter().map(|(fault, value)| {
             let weight = number(value.get_ref()).and_then(|weight| weight.try_into().ok());
             let expected = "a whole number, such as 3";
-            let weight = weight.ok_or_else(|| self.wrong(fault, value, expected))?;
+            let weight = weight.ok_or_else(|| self.value_error(fault, value, expected))?;
             Ok((stored_fault(fault).to_owned(), weight))
         });
         weights.collect()
     }
 
-    fn duplicate(&self, value: &Spanned<Value>, old: &str, new: &str) -> String {
-        let what = format!("`{old}` is an earlier name of `{new}`; remove one of them");
-        self.at(value, &what)
+    fn duplicate_error(&self, value: &Spanned<Value>, old: &str, new: &str) -> String {
+        let message = format!("`{old}` is an earlier name of `{new}`; remove one of them");
+        self.error_at(value, &message)
     }
 
-    fn wrong(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {
+    fn value_error(&self, key: &str, value: &Spanned<Value>, expected: &str) -> String {
         let found = self.text.get(value.span()).unwrap_or_default();
         let mut found: String = found.lines().next().unwrap_or_default().to_owned();
         if let Some((end, _)) = found.char_indices().nth(MAX_SHOWN_CHARS) {
             found.truncate(end);
             found.push('…');
         }
-        let what = format!(
+        let message = format!(
             "`{}` is {}, and must be {expected}",
             visible(key),
             visible(&found)
         );
-        self.at(value, &what)
+        self.error_at(value, &message)
     }
 
     /// The error for a value that parses but does not describe a valid cluster.
-    fn impossible(&self, error: &RecipeError) -> String {
+    fn recipe_error(&self, error: &RecipeError) -> String {
         let value = match error {
             RecipeError::Number { key, .. } => self.entries.get(current_key(key)),
             RecipeError::Fault(fault) => self.faults.get(&fault.0),
             RecipeError::Quirk(_) => None,
         };
         value.map_or(error.to_string(), |value| {
-            self.at(value, &error.to_string())
+            self.error_at(value, &error.to_string())
         })
     }
 
-    fn at(&self, value: &Spanned<Value>, what: &str) -> String {
-        format!("line {}: {what}", line_of(self.text, value.span().start))
+    fn error_at(&self, value: &Spanned<Value>, message: &str) -> String {
+        format!("line {}: {message}", line_of(self.text, value.span().start))
     }
 }
 
@@ -293,7 +293,7 @@ mod tests {
             let at = text.lines().position(|line| line.starts_with(key));
             at.unwrap_or_else(|| panic!("{key}")) + 1
         };
-        for (key, wrong, message) in [
+        for (key, bad_line, message) in [
             ("crash =", "crahs = 1", "unknown fault `crahs`"),
             (
                 "crash =",
@@ -342,16 +342,20 @@ mod tests {
                 "`max-pause` is \"500\", and must be a time",
             ),
         ] {
-            let lines = text
-                .lines()
-                .map(|line| if line.starts_with(key) { wrong } else { line });
+            let lines = text.lines().map(|line| {
+                if line.starts_with(key) {
+                    bad_line
+                } else {
+                    line
+                }
+            });
             let error = recipe(&lines.collect::<Vec<_>>().join("\n")).unwrap_err();
             let place = if message.is_empty() {
                 "line ".to_owned()
             } else {
                 format!("line {}: ", line(key))
             };
-            assert!(error.starts_with(&(place + message)), "{wrong}: {error}");
+            assert!(error.starts_with(&(place + message)), "{bad_line}: {error}");
         }
         let missing = recipe("voters = [1]\n").unwrap_err();
         assert!(

@@ -14,7 +14,7 @@ use crate::result::{
 };
 use crate::stored_checks::StoredChecks;
 
-/// Rehearsals do not count their events. This is about the number of one path with its audit.
+/// The estimated events of one audited path. Rehearsals do not count theirs.
 const EVENTS_PER_PATH: u64 = 20_000;
 const SEEDS_PER_CANDIDATE: u64 = 4;
 
@@ -60,7 +60,7 @@ impl ProfilePaths {
         };
         let mut best = self.judge(&self.path(seed), seed, &Accepted::All);
         let path = self.path(seed).shrink(|path| {
-            // The audit's requests change with every step, and the failure may need certain ones.
+            // Removing a step changes the audit's random requests, on which the failure may depend, so try several seeds.
             (0..SEEDS_PER_CANDIDATE).any(|attempt| {
                 effort = effort.saturating_sub(EVENTS_PER_PATH);
                 let judged = (effort > 0 && !is_over())
@@ -98,12 +98,15 @@ impl ProfilePaths {
             false => PathEnd::KnownCause,
         };
         let is_excused = judgement.with_status(Status::Accepted).next().is_some();
-        let transitions = outcome.transitions().into_iter().map(|passage| Transition {
-            from: passage.from.to_string(),
-            to: passage.to.to_string(),
-            step: passage.step.to_owned(),
-            fault: passage.trouble,
-        });
+        let transitions = outcome
+            .transitions()
+            .into_iter()
+            .map(|transition| Transition {
+                from: transition.from.to_string(),
+                to: transition.to.to_string(),
+                step: transition.step.to_owned(),
+                fault: transition.trouble,
+            });
         let transitions: Vec<Transition> = transitions.collect();
         let points = transitions
             .iter()

@@ -38,7 +38,7 @@ pub struct SeedResult {
     /// The failures that only a baseline has.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fixed: Vec<String>,
-    /// The same seed on the baseline, as long as the two are not compared.
+    /// The run of this seed on the baseline; `None` without a baseline, and after the comparison.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) baseline: Option<BuildRun>,
     /// The result of the path, for the upgrade profile.
@@ -59,12 +59,12 @@ impl SeedResult {
             .map_or(&[], |build_run| &build_run.violations)
     }
 
-    /// Whether its verdict depends on the comparison of all seeds with the baseline.
+    /// Whether the seed's verdict must wait for the comparison of all seeds with the baseline.
     pub fn is_pending(&self) -> bool {
         self.baseline.is_some() && self.violations.len() + self.on_baseline().len() > 0
     }
 
-    /// Lets a run with jars fail for these of its violations, and for no others.
+    /// Replaces the violations by the subset `kept`, and updates the checks and the path result to match.
     pub(crate) fn keep_violations(&mut self, kept: Vec<ViolationRecord>) {
         self.has_hidden |= kept.len() < self.violations.len();
         self.violations = kept;
@@ -90,7 +90,7 @@ impl SeedResult {
         }
     }
 
-    /// Whether it has a failure that is not [excused](Self::excused).
+    /// Whether the seed has a failure that is not [excused](Self::excused).
     pub fn has_failed(&self) -> bool {
         !self.violations.is_empty()
             || self.is_new()
@@ -107,7 +107,7 @@ impl SeedResult {
             .filter(|first| *first != later)
     }
 
-    /// Whether it has a failure without a known cause.
+    /// Whether the seed has a failure without a known cause.
     pub fn is_new(&self) -> bool {
         self.violations
             .iter()
@@ -138,13 +138,13 @@ pub struct ViolationRecord {
     pub symptom: String,
     /// What was observed.
     pub what: String,
-    /// The rule in one sentence.
+    /// The statement of the invariant.
     pub says: String,
     /// The known bugs or the finding that cause it; none if it is new.
     pub known_bugs: Vec<String>,
     /// The reason, if the symptom is the exit of a process.
     pub exit: Option<String>,
-    /// [`Self::what`] without its numbers.
+    /// The description with its numbers removed, so that it is the same across runs.
     pub place: String,
     /// With jars: the [name](invariants::signature) by which it is compared and accepted.
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -182,7 +182,7 @@ impl ViolationRecord {
         format!("{} {}{}", self.id, self.symptom, exit.unwrap_or_default())
     }
 
-    /// Identifies it among the failures with the same known causes.
+    /// Distinguishes failures that have the same known causes.
     pub(crate) fn key(&self) -> String {
         format!("{} {}", self.label(), self.signature)
     }
@@ -247,7 +247,7 @@ pub struct PathResult {
     pub end: PathEnd,
     /// The known bugs and findings of [`PathEnd::KnownCause`].
     pub causes: Vec<String>,
-    /// Whether it fails the campaign although its causes are known.
+    /// Whether the path fails the campaign because its known causes are not accepted.
     #[serde(default)]
     pub is_rejected: bool,
     /// The key that groups [`PathEnd::Unknown`] paths with the same failure.
@@ -296,7 +296,7 @@ pub struct PathFailure {
     pub symptom: Option<String>,
     exit: Option<String>,
     ending: String,
-    /// This field and the next are those of [`ViolationRecord`].
+    /// See [`ViolationRecord::signature`] and [`ViolationRecord::probably`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

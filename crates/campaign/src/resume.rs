@@ -16,21 +16,21 @@ const FILE_NAME: &str = "seeds-that-ran.txt";
 pub(super) struct ResumeFile {
     path: PathBuf,
     /// The options that select the runs, excluding the seeds.
-    what: String,
+    key: String,
     /// Sorted ranges that neither overlap nor touch.
     ran: BTreeMap<String, Vec<Seeds>>,
 }
 
 impl ResumeFile {
-    pub(super) fn read(failures: &Path, what: String) -> Result<Self, Diagnosis> {
+    pub(super) fn read(failures: &Path, key: String) -> Result<Self, Diagnosis> {
         let path = failures.join(FILE_NAME);
-        let ran = ranges(&path)?;
-        Ok(ResumeFile { path, what, ran })
+        let ran = read_ranges(&path)?;
+        Ok(ResumeFile { path, key, ran })
     }
 
     /// The seeds that have not run, in order.
     pub(super) fn remaining(&self, seeds: Seeds) -> Vec<Seeds> {
-        let ran = self.ran.get(&self.what).map_or(&[][..], Vec::as_slice);
+        let ran = self.ran.get(&self.key).map_or(&[][..], Vec::as_slice);
         let (mut rest, mut from) = (Vec::new(), seeds.from);
         for range in ran {
             let to = range.from.min(seeds.to);
@@ -46,8 +46,8 @@ impl ResumeFile {
     }
 
     /// The seeds that failed, in order.
-    pub(super) fn failed_of(&self, seeds: Seeds) -> Vec<Seeds> {
-        let failed = self.ran.get(&failing(&self.what)).into_iter().flatten();
+    pub(super) fn failed_in(&self, seeds: Seeds) -> Vec<Seeds> {
+        let failed = self.ran.get(&failed_key(&self.key)).into_iter().flatten();
         let common = failed.map(|range| Seeds {
             from: range.from.max(seeds.from),
             to: range.to.min(seeds.to),
@@ -58,14 +58,14 @@ impl ResumeFile {
     /// Records that these seeds have run, and which of them failed. The file is reread first, because another
     /// exploration may have updated it.
     pub(super) fn add(&self, seeds: &[Seeds], failed: &[Seeds]) -> Result<(), Diagnosis> {
-        let mut ran = ranges(&self.path)?;
-        add(ran.entry(self.what.clone()).or_default(), seeds);
+        let mut ran = read_ranges(&self.path)?;
+        merge_ranges(ran.entry(self.key.clone()).or_default(), seeds);
         if !failed.is_empty() {
-            add(ran.entry(failing(&self.what)).or_default(), failed);
+            merge_ranges(ran.entry(failed_key(&self.key)).or_default(), failed);
         }
-        let lines = ran.iter().flat_map(|(what, ran)| {
+        let lines = ran.iter().flat_map(|(key, ran)| {
             ran.iter()
-                .map(move |Seeds { from, to }| format!("{from}..{to} {what}\n"))
+                .map(move |Seeds { from, to }| format!("{from}..{to} {key}\n"))
         });
         let folder = self.path.parent().map_or(Ok(()), fs::create_dir_all);
         let written =
@@ -81,12 +81,12 @@ impl ResumeFile {
 }
 
 /// The key under which the failed seeds are stored.
-fn failing(what: &str) -> String {
-    format!("failed: {what}")
+fn failed_key(key: &str) -> String {
+    format!("failed: {key}")
 }
 
 /// The ranges in a file that earlier explorations wrote.
-fn ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
+fn read_ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
     let unreadable = |found: String| {
         Diagnosis::new("the seeds of earlier runs cannot be read")
             .at(path.display().to_string())
@@ -97,12 +97,12 @@ fn ranges(path: &Path) -> Result<BTreeMap<String, Vec<Seeds>>, Diagnosis> {
     let text = text_of_earlier_runs(path, "--failures")?;
     for (_, line) in format_version::lines_of(&text).map_err(|newer| newer.at(path))? {
         let parts = line.split_once(' ');
-        let seeds = parts.and_then(|(seeds, what)| Some((what, seeds.parse().ok()?)));
-        let (what, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;
-        ran.entry(what.to_owned()).or_default().push(seeds);
+        let seeds = parts.and_then(|(seeds, key)| Some((key, seeds.parse().ok()?)));
+        let (key, seeds) = seeds.ok_or_else(|| unreadable(format!("the line {line:?}")))?;
+        ran.entry(key.to_owned()).or_default().push(seeds);
     }
     for ran in ran.values_mut() {
-        add(ran, &[]);
+        merge_ranges(ran, &[]);
     }
     Ok(ran)
 }
@@ -119,7 +119,7 @@ pub(super) fn add_seed(ran: &mut Vec<Seeds>, seed: u64) {
 }
 
 /// Adds ranges, then sorts all of them and merges adjacent ones.
-fn add(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
+fn merge_ranges(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
     ran.extend(seeds);
     ran.sort_by_key(|range| range.from);
     ran.dedup_by(|next, range| {
@@ -133,23 +133,23 @@ fn add(ran: &mut Vec<Seeds>, seeds: &[Seeds]) {
 
 #[cfg(test)]
 mod tests {
-    use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add, add_seed};
+    use super::{BTreeMap, PathBuf, ResumeFile, Seeds, add_seed, merge_ranges};
 
-    fn ran(ranges: &[&str]) -> ResumeFile {
+    fn resume_file(ranges: &[&str]) -> ResumeFile {
         let mut ran = Vec::new();
         for range in ranges {
-            add(&mut ran, &[range.parse().unwrap()]);
+            merge_ranges(&mut ran, &[range.parse().unwrap()]);
         }
         ResumeFile {
             path: PathBuf::new(),
-            what: String::new(),
+            key: String::new(),
             ran: BTreeMap::from([(String::new(), ran)]),
         }
     }
 
     #[test]
     fn no_seed_is_skipped_that_did_not_run() {
-        for (ranges, left) in [
+        for (ranges, expected) in [
             (&[][..], &["1..9"][..]),
             (&["100..200"], &["1..9"]),
             (&["1..5"], &["5..9"]),
@@ -158,8 +158,14 @@ mod tests {
             (&["3..4", "8..20"], &["1..3", "4..8"]),
             (&["1..20"], &[]),
         ] {
-            let left: Vec<Seeds> = left.iter().map(|range| range.parse().unwrap()).collect();
-            assert_eq!(ran(ranges).remaining("1..9".parse().unwrap()), left);
+            let expected: Vec<Seeds> = expected
+                .iter()
+                .map(|range| range.parse().unwrap())
+                .collect();
+            assert_eq!(
+                resume_file(ranges).remaining("1..9".parse().unwrap()),
+                expected
+            );
         }
         let mut seeds = Vec::new();
         for seed in [3, 4, 6] {

@@ -29,7 +29,7 @@ pub enum Ended {
 
 /// The maximum number of seeds between two updates of the rules that remain to be covered. It does not depend on the
 /// number of jobs, so the result does not either.
-const SEEDS_WITH_THE_SAME_RULES: u64 = 128;
+const MAX_BATCH_SEEDS: u64 = 128;
 
 /// The time after which a seed is reported as slow. Most seeds take milliseconds, and no invariant can stop simulated
 /// code that loops within one event.
@@ -56,10 +56,10 @@ pub struct Runner {
 
 impl Runner {
     /// Creates a runner with `jobs` threads, or one per processor by default, and an optional time limit.
-    pub fn new(jobs: Option<u16>, length: Option<Duration>) -> Result<Self, Diagnosis> {
+    pub fn new(jobs: Option<u16>, time_limit: Option<Duration>) -> Result<Self, Diagnosis> {
         Ok(Runner {
             jobs: Jobs::new(jobs)?,
-            until: length.and_then(|length| Instant::now().checked_add(length)),
+            until: time_limit.and_then(|time_limit| Instant::now().checked_add(time_limit)),
             for_shrinking: Duration::ZERO,
             has_failed: AtomicBool::new(false),
             gate: None,
@@ -92,15 +92,10 @@ impl Runner {
         mut observe: impl FnMut(&SeedResult, &Summary),
     ) -> (Summary, Ended) {
         let mut summary = Summary::default();
-        let ranges: Box<dyn Iterator<Item = Seeds>> = if self.rules.is_empty() {
-            Box::new(seeds.iter().copied())
-        } else {
-            Box::new(
-                seeds
-                    .iter()
-                    .flat_map(|all| all.growing(SEEDS_WITH_THE_SAME_RULES)),
-            )
-        };
+        let mut ranges: Box<dyn Iterator<Item = Seeds>> = Box::new(seeds.iter().copied());
+        if !self.rules.is_empty() {
+            ranges = Box::new(ranges.flat_map(|range| range.growing(MAX_BATCH_SEEDS)));
+        }
         for seeds in ranges {
             let ended = if summary.ran() > 0 && self.is_over() {
                 Ended::Time
@@ -121,10 +116,10 @@ impl Runner {
         summary: &mut Summary,
         observe: &mut dyn FnMut(&SeedResult, &Summary),
     ) -> Ended {
-        let mut open = self.rules.clone();
-        open.retain(|rule| summary.coverage.times(&Reached::from(*rule).into()) == 0);
+        let mut uncovered_rules = self.rules.clone();
+        uncovered_rules.retain(|rule| summary.coverage.times(&Reached::from(*rule).into()) == 0);
         let mut is_saturated = false;
-        let take = |result: SeedResult| {
+        let on_result = |result: SeedResult| {
             observe(&result, summary);
             summary
                 .merge(Summary::of(&result))
@@ -140,32 +135,29 @@ impl Runner {
                 ControlFlow::Continue(())
             }
         };
-        let taken = self.jobs.stream_watched(
+        let completed = self.jobs.stream_watched(
             seeds.from..seeds.to,
             || {
+                let baseline = self.gate.as_ref().map(|gate| &gate.baseline);
                 !self.is_over()
-                    && !self
-                        .gate
-                        .iter()
-                        .map(|gate| &gate.baseline)
-                        .chain([campaign])
-                        .any(Campaign::has_driver_failure)
+                    && !baseline.is_some_and(Campaign::has_driver_failure)
+                    && !campaign.has_driver_failure()
             },
             |seed| {
-                let mut result = campaign.seed(seed, &open);
+                let mut result = campaign.seed(seed, &uncovered_rules);
                 if let Some(gate) = &self.gate {
                     gate.add_to(&mut result, campaign);
                 }
                 result
             },
-            take,
+            on_result,
             (SLOW_SEED_TIMEOUT, |seed| {
                 (self.on_slow_seed)(seed, SLOW_SEED_TIMEOUT);
             }),
         );
         if is_saturated {
             Ended::Saturated
-        } else if taken == seeds.count() {
+        } else if completed == seeds.count() {
             Ended::AllRan
         } else if self.jobs.interrupted() {
             Ended::Interrupted

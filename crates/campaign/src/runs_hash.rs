@@ -35,14 +35,14 @@ mod tests {
 
     #[test]
     fn one_run_keeps_its_hash_and_the_order_of_several_counts() {
-        let of = |hashes: &[u64]| {
-            let mut all = RunsHash::default();
+        let combined = |hashes: &[u64]| {
+            let mut runs = RunsHash::default();
             for hash in hashes {
-                all.add(*hash);
+                runs.add(*hash);
             }
-            all.value()
+            runs.value()
         };
-        assert_eq!(of(&[7]), 7);
-        assert_ne!(of(&[7, 8]), of(&[8, 7]));
+        assert_eq!(combined(&[7]), 7);
+        assert_ne!(combined(&[7, 8]), combined(&[8, 7]));
     }
 }

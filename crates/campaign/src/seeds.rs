@@ -65,22 +65,22 @@ impl FromStr for Seeds {
         let number = |text: &str| {
             let text = text.trim();
             let is_number = !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
-            let refused = if is_number {
+            let error = if is_number {
                 ParseSeedsError::TooLarge
             } else {
                 ParseSeedsError::Form
             };
-            text.parse::<u64>().map_err(|_| refused)
+            text.parse::<u64>().map_err(|_| error)
         };
-        let after = |text: &str| {
+        let exclusive_end = |text: &str| {
             number(text)?
                 .checked_add(1)
                 .ok_or(ParseSeedsError::TooLarge)
         };
         let (from, to) = match (text.split_once("..="), text.split_once("..")) {
-            (Some((from, last)), _) => (number(from)?, after(last)?),
+            (Some((from, last)), _) => (number(from)?, exclusive_end(last)?),
             (None, Some((from, to))) => (number(from)?, number(to)?),
-            (None, None) => (number(text)?, after(text)?),
+            (None, None) => (number(text)?, exclusive_end(text)?),
         };
         if from >= to {
             return Err(ParseSeedsError::Empty { to });

@@ -22,7 +22,7 @@ const MAX_SHARDS: u64 = 100_000;
 pub const MAX_SEEDS_PER_SHARD: u64 = 10_000_000;
 /// The versions of the program that give a seed the same run and the same verdict, so that their shards can be mixed. Release
 /// 0.1.1 marked its shards 0.1.0. A version is added only if the frozen shards in `tests/compat` agree with it.
-const SAME_RUNS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
+const COMPATIBLE_VERSIONS: [&str; 3] = ["0.1.0", "0.1.2", "0.1.3"];
 
 /// Part `index` of `count`, counted from 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,13 +63,13 @@ impl Shard {
 
     /// The contiguous range of `seeds` that this shard runs.
     pub fn of(self, seeds: Seeds) -> Seeds {
-        let border = |index: u64| {
+        let boundary = |index: u64| {
             seeds.from
                 + (u128::from(seeds.count()) * u128::from(index) / u128::from(self.count)) as u64
         };
         Seeds {
-            from: border(self.index - 1),
-            to: border(self.index),
+            from: boundary(self.index - 1),
+            to: boundary(self.index),
         }
     }
 }
@@ -93,13 +93,9 @@ pub struct ShardFile {
 impl ShardFile {
     /// Creates a shard in which no seed has run yet.
     pub fn new(shard: Shard, seeds: Seeds, options: Value) -> Self {
-        let (version, kraftsim) = (
-            format_version::CURRENT,
-            env!("CARGO_PKG_VERSION").to_owned(),
-        );
         ShardFile {
-            version,
-            kraftsim,
+            version: format_version::CURRENT,
+            kraftsim: env!("CARGO_PKG_VERSION").to_owned(),
             shard,
             seeds,
             options,
@@ -141,25 +137,21 @@ impl ShardFile {
     }
 
     fn is_consistent(&self) -> bool {
-        let Summary {
-            failed,
-            new,
-            failures,
-            ..
-        } = &self.summary;
+        let summary = &self.summary;
         let is_valid = self.shard.is_valid()
             && self.seeds.from < self.seeds.to
             && self.shard.count <= self.seeds.count();
         is_valid
             && self.summary.ranges().all(|(from, count, _)| {
-                from == self.own().from && (1..=self.own().count()).contains(&count)
+                from == self.seed_range().from && (1..=self.seed_range().count()).contains(&count)
             })
-            && new <= failed
-            && *failed <= self.summary.ran()
-            && failures.len() as u64 == (*failed).min(files::limits::MAX_FAILURES_KEPT as u64)
+            && summary.new <= summary.failed
+            && summary.failed <= summary.ran()
+            && summary.failures.len() as u64
+                == summary.failed.min(files::limits::MAX_FAILURES_KEPT as u64)
     }
 
-    /// Replaces the file in one step, so that a process that is killed leaves the old or the new content.
+    /// Replaces the file atomically, so that a process that is killed leaves the old or the new content.
     pub fn write(&self, path: &Path) -> Result<(), Diagnosis> {
         let text = serde_json::to_string(self).expect("a summary has only strings as keys");
         let text = with_checksum(&text[1..]) + "\n";
@@ -173,15 +165,15 @@ impl ShardFile {
         })
     }
 
-    fn own(&self) -> Seeds {
+    fn seed_range(&self) -> Seeds {
         self.shard.of(self.seeds)
     }
 
     /// The seeds of this shard that have not run.
     pub fn rest(&self) -> Option<Seeds> {
         let rest = Seeds {
-            from: self.own().from + self.summary.ran(),
-            ..self.own()
+            from: self.seed_range().from + self.summary.ran(),
+            ..self.seed_range()
         };
         (rest.from < rest.to).then_some(rest)
     }
@@ -189,16 +181,16 @@ impl ShardFile {
     /// Describes how the campaign of this shard differs from that of `other`, if it does.
     pub fn difference(&self, other: &ShardFile) -> Option<String> {
         let options = |file: &ShardFile| file.options.as_object().cloned().unwrap_or_default();
-        let (own, others) = (options(self), options(other));
-        let option = own
+        let (ours, theirs) = (options(self), options(other));
+        let option = ours
             .keys()
-            .chain(others.keys())
-            .find(|key| own.get(*key) != others.get(*key));
+            .chain(theirs.keys())
+            .find(|key| ours.get(*key) != theirs.get(*key));
         if let Some(key) = option {
-            let [own, others] = [own.get(key), others.get(key)]
+            let [ours, theirs] = [ours.get(key), theirs.get(key)]
                 .map(|value| value.unwrap_or(&Value::Null).to_string());
             // The text of a profile is long, and may differ only at its end.
-            let same = own.chars().zip(others.chars()).take_while(|(a, b)| a == b);
+            let same = ours.chars().zip(theirs.chars()).take_while(|(a, b)| a == b);
             let skipped = same.count().saturating_sub(30);
             let shown = |text: &str| {
                 let part: String = text.chars().skip(skipped).take(60).collect();
@@ -207,8 +199,8 @@ impl ShardFile {
             Some(format!(
                 "`{}` {}, not {}",
                 visible(key),
-                shown(&own),
-                shown(&others)
+                shown(&ours),
+                shown(&theirs)
             ))
         } else if self.seeds != other.seeds {
             Some(format!("the seeds {}, not {}", self.seeds, other.seeds))
@@ -220,7 +212,9 @@ impl ShardFile {
         } else {
             let versions = [&self.kraftsim, &other.kraftsim].map(String::as_str);
             let have_same_runs = versions[0] == versions[1]
-                || versions.iter().all(|version| SAME_RUNS.contains(version));
+                || versions
+                    .iter()
+                    .all(|version| COMPATIBLE_VERSIONS.contains(version));
             (!have_same_runs).then(|| {
                 format!(
                     "kraftsim {}, not {}",
@@ -306,19 +300,19 @@ pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProb
             None => campaigns.push((1, file)),
         }
     }
-    let (_, model) = campaigns
+    let (_, reference) = campaigns
         .into_iter()
         .rev()
         .max_by_key(|(count, _)| *count)
         .ok_or_else(Vec::new)?;
-    let mut whole = ShardFile {
+    let mut combined = ShardFile {
         summary: Summary::default(),
         shard: Shard { index: 1, count: 1 },
-        ..model.clone()
+        ..reference.clone()
     };
     let (mut problems, mut found) = (Vec::new(), BTreeMap::<u64, &PathBuf>::new());
     for (path, file) in files {
-        if let Some(difference) = file.difference(model) {
+        if let Some(difference) = file.difference(reference) {
             problems.push(ShardProblem::Foreign(path.clone(), difference));
         } else if let Some(first) = found.insert(file.shard.index, path) {
             problems.push(ShardProblem::Duplicate(
@@ -331,21 +325,22 @@ pub fn merged(files: &[(PathBuf, ShardFile)]) -> Result<ShardFile, Vec<ShardProb
                 file.rest()
                     .map(|rest| ShardProblem::Unfinished(path.clone(), file.shard, rest)),
             );
-            whole
+            combined
                 .summary
                 .merge(file.summary.clone())
                 .expect("shards have different seeds");
         }
     }
     let mut from = 1;
-    for to in found.into_keys().chain([model.shard.count + 1]) {
-        problems.extend(
-            (from < to).then_some(ShardProblem::Missing(Seeds { from, to }, model.shard.count)),
-        );
+    for to in found.into_keys().chain([reference.shard.count + 1]) {
+        problems.extend((from < to).then_some(ShardProblem::Missing(
+            Seeds { from, to },
+            reference.shard.count,
+        )));
         from = to + 1;
     }
     if problems.is_empty() {
-        Ok(whole)
+        Ok(combined)
     } else {
         Err(problems)
     }

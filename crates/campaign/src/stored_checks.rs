@@ -1,4 +1,4 @@
-//! The stored form of [`Checks`], which has names in the place of references to the program's tables.
+//! The serializable form of [`Checks`], with owned strings instead of `&'static str`.
 
 use std::collections::BTreeSet;
 
@@ -32,18 +32,18 @@ impl StoredChecks {
                 } else {
                     &mut stored.accepted
                 };
-                let owned = |causes: Vec<&str>| causes.into_iter().map(str::to_owned).collect();
-                list.extend(
-                    causes
-                        .into_iter()
-                        .map(|causes| (id.to_owned(), owned(causes))),
-                );
+                for causes in causes {
+                    list.insert((
+                        id.to_owned(),
+                        causes.into_iter().map(str::to_owned).collect(),
+                    ));
+                }
             }
         }
         stored
     }
 
-    /// Accepts the violations of all other invariants.
+    /// Marks the invariants `ids` as failed, and the violations of all other invariants as accepted.
     pub(crate) fn fail_only<'a>(&mut self, ids: impl IntoIterator<Item = &'a String>) {
         self.accepted.append(&mut self.failed);
         self.failed
@@ -57,8 +57,8 @@ impl StoredChecks {
         self.failed.extend(other.failed);
     }
 
-    /// Adds the failures and the skips that the shards of every version have.
-    pub(crate) fn restored<'a>(
+    /// Rebuilds the [`Checks`]. Failures and skips are also passed in, because older shard files store only those.
+    pub(crate) fn to_checks<'a>(
         &'a self,
         failed: impl Iterator<Item = (&'a String, &'a Vec<String>)>,
         is_skipped: impl Fn(Skip) -> bool,
@@ -69,12 +69,12 @@ impl StoredChecks {
             .map(|bug| bug.id)
             .chain(findings().map(|(name, _)| name));
         let names: BTreeSet<&'static str> = invariants.chain(causes).collect();
-        let known = |name: &String| names.get(name.as_str()).copied();
+        let intern = |name: &String| names.get(name.as_str()).copied();
         let mut remarks = Remarks::default();
         remarks.is_strict = self.is_strict;
         remarks
             .checked
-            .extend(self.checked.iter().filter_map(known));
+            .extend(self.checked.iter().filter_map(intern));
         remarks
             .skipped
             .extend(Skip::ALL.iter().filter(|skip| is_skipped(**skip)));
@@ -92,12 +92,9 @@ impl StoredChecks {
                     .map(|(id, causes)| (id, causes, Status::Accepted)),
             );
         for (id, causes, status) in violated {
-            if let Some(id) = known(id) {
-                checks.add_violated(
-                    id,
-                    status,
-                    [causes.iter().filter_map(known).collect()].into(),
-                );
+            if let Some(id) = intern(id) {
+                let causes = causes.iter().filter_map(intern).collect();
+                checks.add_violated(id, status, [causes].into());
             }
         }
         checks

@@ -88,7 +88,7 @@ pub struct DistinctFailure {
     pub earliest: u64,
     /// The violation in that run.
     pub violation: ViolationRecord,
-    /// The key of its [predecessor](SeedResult::predecessor_of) in that run; `None` if it has none in some run.
+    /// The key of the failure that [preceded](SeedResult::predecessor_of) it in that run; `None` if it came first in any run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) follows: Option<String>,
 }
@@ -105,11 +105,7 @@ impl Summary {
         let mut summary = if result.is_pending() {
             let mut checks = result.checks.clone();
             checks.fail_only([]);
-            let pending = vec![SeedResult {
-                reached: Vec::new(),
-                checks: StoredChecks::default(),
-                ..result.clone()
-            }];
+            let pending = vec![without_details(result)];
             Summary {
                 checks,
                 pending,
@@ -138,7 +134,7 @@ impl Summary {
         }
     }
 
-    /// Whether the builds differ, and no run has loaded any of the classes in which they do.
+    /// Whether the patch went untested: it changes classes, and no run has loaded any of them.
     pub fn misses_patch(&self) -> bool {
         self.changed_classes.values().max() == Some(&false)
     }
@@ -149,6 +145,7 @@ impl Summary {
             && (self.misses_patch() || self.compared.iter().any(ComparedFailure::is_open))
     }
 
+    /// Summarizes a seed whose verdict is final, except for its hash and its coverage.
     fn of_verdict(result: &SeedResult) -> Self {
         let (seed, path) = (result.seed, result.path.as_ref());
         let distinct = result
@@ -163,12 +160,7 @@ impl Summary {
                 follows: result.predecessor_of(violation).map(ViolationRecord::key),
             });
         let mut distinct: Vec<_> = distinct.collect();
-        distinct.sort_by(|failure, other| {
-            failure
-                .violation
-                .identity()
-                .cmp(&other.violation.identity())
-        });
+        distinct.sort_by(|a, b| a.violation.identity().cmp(&b.violation.identity()));
         let rejected = path
             .filter(|path| path.is_rejected)
             .map(|path| &path.causes);
@@ -177,29 +169,15 @@ impl Summary {
             .iter()
             .map(|violation| &violation.known_bugs)
             .chain(rejected);
+        let violated: BTreeSet<_> = result.violations.iter().map(|record| &record.id).collect();
         let failed_for: BTreeSet<_> = causes.filter(|causes| !causes.is_empty()).collect();
         Summary {
             failed: result.has_failed().into(),
             new: result.is_new().into(),
             hidden: result.has_hidden.into(),
-            failures: result
-                .has_failed()
-                .then(|| SeedResult {
-                    reached: Vec::new(),
-                    checks: StoredChecks::default(),
-                    ..result.clone()
-                })
-                .into_iter()
-                .collect(),
+            failures: Vec::from_iter(result.has_failed().then(|| without_details(result))),
             distinct,
-            by_invariant: Counts::of(
-                seed,
-                result
-                    .violations
-                    .iter()
-                    .map(|violation| violation.id.clone())
-                    .collect::<BTreeSet<_>>(),
-            ),
+            by_invariant: Counts::of(seed, violated.into_iter().cloned()),
             events: result.events,
             messages: result.messages,
             faults: result.faults,
@@ -227,7 +205,7 @@ impl Summary {
         for (from, hashes) in &other.hashes {
             let before = self.hashes.range(..from + hashes.len() as u64).next_back();
             if let Some((start, _)) =
-                before.filter(|(start, own)| *start + own.len() as u64 > *from)
+                before.filter(|(start, existing)| *start + existing.len() as u64 > *from)
             {
                 return Err(Overlap(*start.max(from)));
             }
@@ -315,7 +293,7 @@ impl Summary {
     pub fn checks(&self) -> Checks {
         let violations = self.distinct.iter().map(|failure| &failure.violation);
         let failed = violations.map(|violation| (&violation.id, &violation.known_bugs));
-        self.checks.restored(failed, |skip| {
+        self.checks.to_checks(failed, |skip| {
             self.skipped.times(&skip.name().to_owned()) > 0
         })
     }
@@ -333,7 +311,7 @@ impl Summary {
             .sum()
     }
 
-    /// The ranges of its seeds, each with the hash of its first run.
+    /// Each range of consecutive seeds, as its first seed, its length, and the hash of its first run.
     pub(crate) fn ranges(&self) -> impl Iterator<Item = (u64, u64, Option<u64>)> {
         self.hashes
             .iter()
@@ -375,5 +353,14 @@ impl DistinctFailure {
                 (other.earliest, other.violation, other.follows);
         }
         self.follows.take_if(|_| !always_follows);
+    }
+}
+
+/// A copy without the coverage and the checks, which the summary aggregates separately.
+fn without_details(result: &SeedResult) -> SeedResult {
+    SeedResult {
+        reached: Vec::new(),
+        checks: StoredChecks::default(),
+        ..result.clone()
     }
 }

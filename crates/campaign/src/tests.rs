@@ -13,7 +13,7 @@ fn merged(parts: impl IntoIterator<Item = Summary>) -> Summary {
 }
 
 #[test]
-fn any_order_and_grouping_of_stored_summaries_gives_the_same() {
+fn merging_is_associative_and_commutative() {
     let quirks = BugOverrides {
         with: vec!["MUTANT-BOOTSTRAP-LACKS-A-RECORD".to_owned()],
         without: Vec::new(),

@@ -80,13 +80,8 @@ impl Upgrades {
             .with_status(Status::Accepted)
             .flat_map(|judged| judged.causes.iter().flatten().copied());
         let points = verdict.steps.iter().map(|report| {
-            Point::of_step(
-                &report.step.kind(),
-                report
-                    .fault
-                    .filter(|fault| fault.has_fired)
-                    .map(|fault| fault.kind.name()),
-            )
+            let fired = report.fault.filter(|fault| fault.has_fired);
+            Point::of_step(&report.step.kind(), fired.map(|fault| fault.kind.name()))
         });
         let mut result = SeedResult {
             seed,
@@ -125,11 +120,11 @@ impl Upgrades {
             .hazards()
             .into_iter()
             .map(|hazard| hazard.name.to_owned());
-        let mut once: BTreeSet<_> = hazards
+        let mut per_path_events: BTreeSet<_> = hazards
             .filter(|name| !self.quirks.with.contains(name))
             .map(PathEvent::Hazard)
             .collect();
-        let (mut events, mut is_intact) = (Vec::new(), true);
+        let (mut events, mut all_passed) = (Vec::new(), true);
         for report in &verdict.steps {
             events.extend(report.fault.map(|fault| {
                 if fault.has_fired {
@@ -139,25 +134,19 @@ impl Upgrades {
                 }
             }));
             // An invariant that is violated already cannot report again, so a later rollback proves nothing by passing.
-            if is_intact || report.outcome != Outcome::Passed {
-                events.extend(
-                    report
-                        .rolls_back
-                        .map(|stage| PathEvent::rollback(stage, Some(report.outcome))),
-                );
+            if all_passed || report.outcome != Outcome::Passed {
+                let rollback = |stage| PathEvent::rollback(stage, Some(report.outcome));
+                events.extend(report.rolls_back.map(rollback));
             }
-            is_intact &= report.outcome == Outcome::Passed;
-            once.extend(
-                report
-                    .prevents_rollback
-                    .map(|stage| PathEvent::rollback(stage, None)),
-            );
-            once.extend(
-                (report.makes_quorum_dynamic && report.outcome == Outcome::Passed)
-                    .then_some(PathEvent::MadeDynamic),
-            );
+            all_passed &= report.outcome == Outcome::Passed;
+            if let Some(stage) = report.prevents_rollback {
+                per_path_events.insert(PathEvent::rollback(stage, None));
+            }
+            if report.makes_quorum_dynamic && report.outcome == Outcome::Passed {
+                per_path_events.insert(PathEvent::MadeDynamic);
+            }
         }
-        events.extend(once);
+        events.extend(per_path_events);
         events
     }
 }

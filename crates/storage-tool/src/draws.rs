@@ -15,7 +15,7 @@ pub trait Draws {
     fn now_ms(&mut self) -> i64;
     /// The salt for a SCRAM credential.
     fn salt(&mut self) -> Vec<u8>;
-    /// The number in the name of a file that is being written.
+    /// The random suffix of a temporary snapshot file.
     fn file_number(&mut self) -> u64;
 }
 
@@ -76,25 +76,25 @@ pub fn salt_text(random: [u8; 17]) -> Vec<u8> {
     digits
 }
 
-/// Uses given ids and times first, and then those of another source.
+/// Returns preset directory ids and timestamps first, and then falls back to `D`.
 #[derive(Clone, Debug)]
 pub struct Prescribed<D> {
     ids_by_path: BTreeMap<String, Uuid>,
     ids: VecDeque<Uuid>,
-    readings: VecDeque<i64>,
-    last_reading: Option<i64>,
-    rest: D,
+    timestamps_ms: VecDeque<i64>,
+    last_timestamp_ms: Option<i64>,
+    fallback: D,
 }
 
 impl<D: Draws> Prescribed<D> {
-    /// Begins without given values, so all values come from `rest`.
-    pub fn over(rest: D) -> Self {
+    /// Begins without given values, so all values come from `fallback`.
+    pub fn over(fallback: D) -> Self {
         Prescribed {
             ids_by_path: BTreeMap::new(),
             ids: VecDeque::new(),
-            readings: VecDeque::new(),
-            last_reading: None,
-            rest,
+            timestamps_ms: VecDeque::new(),
+            last_timestamp_ms: None,
+            fallback,
         }
     }
 
@@ -109,9 +109,9 @@ impl<D: Draws> Prescribed<D> {
         self.ids.push_back(id);
     }
 
-    /// Sets the next time. After the last given time, the clock does not advance.
+    /// Queues the next clock reading. After the last one, the clock does not advance.
     pub fn reading(&mut self, ms: i64) {
-        self.readings.push_back(ms);
+        self.timestamps_ms.push_back(ms);
     }
 
     /// The given ids that no directory used, with their paths.
@@ -126,24 +126,26 @@ impl<D: Draws> Prescribed<D> {
 
 impl<D: Draws> Draws for Prescribed<D> {
     fn directory_id(&mut self, directory: &str) -> Uuid {
-        let own = self.ids_by_path.remove(directory);
-        own.or_else(|| self.ids.pop_front())
-            .unwrap_or_else(|| self.rest.directory_id(directory))
+        let by_path = self.ids_by_path.remove(directory);
+        by_path
+            .or_else(|| self.ids.pop_front())
+            .unwrap_or_else(|| self.fallback.directory_id(directory))
     }
 
     fn now_ms(&mut self) -> i64 {
-        if let Some(reading) = self.readings.pop_front() {
-            self.last_reading = Some(reading);
+        if let Some(reading) = self.timestamps_ms.pop_front() {
+            self.last_timestamp_ms = Some(reading);
         }
-        self.last_reading.unwrap_or_else(|| self.rest.now_ms())
+        self.last_timestamp_ms
+            .unwrap_or_else(|| self.fallback.now_ms())
     }
 
     fn salt(&mut self) -> Vec<u8> {
-        self.rest.salt()
+        self.fallback.salt()
     }
 
     fn file_number(&mut self) -> u64 {
-        self.rest.file_number()
+        self.fallback.file_number()
     }
 }
 

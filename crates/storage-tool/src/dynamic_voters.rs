@@ -74,7 +74,7 @@ impl FromStr for DynamicVoters {
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let mut voters = BTreeMap::new();
         for item in text.trim().split(',').filter(|item| !item.is_empty()) {
-            let voter = voter(item.trim())?;
+            let voter = parse_voter(item.trim())?;
             let id = voter.id;
             if voters.insert(id, voter).is_some() {
                 return Err(DynamicVotersError::Twice { id });
@@ -88,7 +88,7 @@ impl FromStr for DynamicVoters {
     }
 }
 
-fn voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
+fn parse_voter(text: &str) -> Result<DynamicVoter, DynamicVotersError> {
     let malformed = |problem: &str| DynamicVotersError::Item {
         found: text.to_owned(),
         problem: problem.to_owned(),
@@ -148,12 +148,12 @@ fn normalize_host(host: &str) -> String {
         let groups = address.segments().map(|group| format!("{group:x}"));
         return groups.join(":") + &zone;
     }
-    ipv4_as_java_reads(host).map_or_else(|| host.to_owned(), |address| address.to_string())
+    parse_java_ipv4(host).map_or_else(|| host.to_owned(), |address| address.to_string())
 }
 
 /// Reads an IPv4 address of one to four decimal numbers. The last number fills the remaining part of the 32 bits. See
 /// Java 17, `sun.net.util.IPAddressUtil.textToNumericFormatV4`.
-fn ipv4_as_java_reads(text: &str) -> Option<Ipv4Addr> {
+fn parse_java_ipv4(text: &str) -> Option<Ipv4Addr> {
     let is_numeric = |byte: u8| byte.is_ascii_digit() || byte == b'.';
     if text.len() > 15 || !text.bytes().all(is_numeric) {
         return None;
@@ -173,12 +173,7 @@ fn ipv4_as_java_reads(text: &str) -> Option<Ipv4Addr> {
 
 impl fmt::Display for DynamicVoter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let DynamicVoter {
-            id,
-            host,
-            port,
-            directory_id,
-        } = self;
+        let (id, host, port, directory_id) = (self.id, &self.host, self.port, self.directory_id);
         if host.contains(':') {
             write!(f, "{id}@[{host}]:{port}:{directory_id}")
         } else {

@@ -24,7 +24,7 @@ impl Existing {
     pub(crate) fn read(config: &ServerConfig, disk: &mut impl Disk) -> Result<Self, DiskError> {
         let mut existing = Existing::default();
         for directory in config.all_directories() {
-            let file = file_in(&directory);
+            let file = meta_properties_path(&directory);
             match disk.read(&file) {
                 Ok(bytes) => match MetaProperties::parse(&file, &bytes) {
                     Ok(meta) => existing.formatted.push((directory, meta)),
@@ -48,7 +48,7 @@ impl Existing {
     pub(crate) fn check(&self, cluster_id: &str, node_id: NodeId) -> Result<(), Refusal> {
         let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
         for (directory, meta) in &self.formatted {
-            let file = file_in(directory);
+            let file = meta_properties_path(directory);
             if let Some(found) = meta
                 .cluster_id
                 .as_deref()
@@ -93,7 +93,7 @@ impl Existing {
         Ok(())
     }
 
-    /// Checks that at least one directory is readable, or that no directory exists yet.
+    /// Fails if every directory has an unreadable `meta.properties`.
     pub(crate) fn check_usable(&self) -> Result<(), Refusal> {
         match self.unreadable.first() {
             Some((_, first)) if self.unformatted.is_empty() && self.formatted.is_empty() => {
@@ -106,6 +106,6 @@ impl Existing {
     }
 }
 
-fn file_in(directory: &str) -> String {
+fn meta_properties_path(directory: &str) -> String {
     format!("{directory}/{}", meta_properties::FILE_NAME)
 }

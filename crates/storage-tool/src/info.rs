@@ -47,14 +47,14 @@ pub fn info(config: &ServerConfig, disk: &mut impl Disk) -> Result<DirectoryInfo
                 continue;
             }
         }
-        match read(&directory, disk)? {
+        match read_meta(&directory, disk)? {
             Meta::Missing => info.problems.push(format!("{directory} is not formatted")),
             Meta::Unreadable(problem) => info.problems.push(problem),
             Meta::Read(meta) => match &first {
                 None => first = Some(meta),
                 Some(earlier) => info
                     .problems
-                    .extend(mismatch(earlier, &meta).map(str::to_owned)),
+                    .extend(id_mismatch(earlier, &meta).map(str::to_owned)),
             },
         }
     }
@@ -72,7 +72,7 @@ enum Meta {
     Read(MetaProperties),
 }
 
-fn read(directory: &str, disk: &mut impl Disk) -> Result<Meta, DiskError> {
+fn read_meta(directory: &str, disk: &mut impl Disk) -> Result<Meta, DiskError> {
     let file = format!("{directory}/{}", meta_properties::FILE_NAME);
     match disk.read(&file) {
         Ok(bytes) => Ok(match MetaProperties::parse(&file, &bytes) {
@@ -85,7 +85,7 @@ fn read(directory: &str, disk: &mut impl Disk) -> Result<Meta, DiskError> {
     }
 }
 
-fn mismatch(earlier: &MetaProperties, meta: &MetaProperties) -> Option<&'static str> {
+fn id_mismatch(earlier: &MetaProperties, meta: &MetaProperties) -> Option<&'static str> {
     if earlier.cluster_id != meta.cluster_id {
         Some("the directories belong to different clusters (cluster.id)")
     } else if earlier.node_id != meta.node_id {

@@ -12,7 +12,7 @@ use releases::storage::{FormatKRaftVersion, FormatOptions};
 
 use crate::{QuorumFlag, Refusal};
 
-/// The first metadata.version that kraft.version 1 required.
+/// The level of metadata.version 3.9-IV0, on which kraft.version 1 depends in some releases.
 const KRAFT_VERSION_1_SINCE: i16 = 21;
 
 /// Levels by feature name, including `metadata.version` and `kraft.version`.
@@ -22,10 +22,10 @@ pub(crate) type Levels = BTreeMap<String, i16>;
 pub(crate) fn requested(features: &[String]) -> Result<Levels, Refusal> {
     let mut levels = Levels::new();
     for feature in features {
-        let read = feature
+        let parsed = feature
             .split_once('=')
             .and_then(|(name, level)| Some((name.trim(), whole_number(level.trim())?)));
-        let (name, level) = read.ok_or_else(|| Refusal::FeatureSyntax {
+        let (name, level) = parsed.ok_or_else(|| Refusal::FeatureSyntax {
             found: feature.clone(),
         })?;
         levels.insert(name.to_owned(), level);
@@ -132,15 +132,15 @@ fn check(
         needs.push((METADATA_VERSION, rules.features.minimum_bootstrap.0));
     }
     for (needed, needed_level) in needs {
-        let has = levels.get(needed).copied().unwrap_or(0);
-        if has < needed_level {
+        let actual = levels.get(needed).copied().unwrap_or(0);
+        if actual < needed_level {
             let name = feature.name.to_owned();
             return Err(Refusal::Dependency {
                 name,
                 level: found,
                 needed,
                 needed_level,
-                found: has,
+                found: actual,
             });
         }
     }

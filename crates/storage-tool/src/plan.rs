@@ -1,4 +1,4 @@
-//! Decides what a call writes, before anything is written.
+//! Decides what `format` writes, before anything is written.
 
 use config::meta_properties::{self, MetaProperties};
 use config::{ProcessRole, ServerConfig};
@@ -11,7 +11,6 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::control::VotersRecord;
 use records::feature::{Capability, KRAFT_VERSION, METADATA_VERSION, MetadataVersionInfo};
 use records::metadata::VersionedRecord;
-use records::{NodeId, Uuid};
 use releases::storage::{
     BootstrapFile, FormatOptions, SeveralLogDirs, StaticVotersWithDynamicFlag, UnreadableDirectory,
 };
@@ -60,7 +59,7 @@ pub struct PlannedDirectory {
     pub meta: MetaProperties,
 }
 
-/// Everything that one call will write.
+/// Everything that one `format` command will write.
 #[derive(Clone, Debug)]
 pub struct FormatPlan {
     /// The initial metadata.version of the cluster.
@@ -80,25 +79,22 @@ pub struct FormatPlan {
 impl FormatPlan {
     /// The names of the files that are written into one of the directories, in the order of writing.
     pub fn files_of(&self, directory: &str) -> Vec<String> {
-        let directory = self
-            .directories
-            .iter()
-            .find(|planned| planned.path == directory);
-        directory.map_or_else(Vec::new, |directory| {
-            let mut files = Vec::new();
-            if self.writes_legacy_file() {
-                files.push(legacy::FILE_NAME.to_owned());
-            }
-            if self.writes_zero_checkpoint(directory) {
-                let name = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
-                files.push(path::join(METADATA_LOG_DIR_NAME, &name));
-            }
-            files.push(meta_properties::FILE_NAME.to_owned());
-            files
-        })
+        let Some(directory) = self.directories.iter().find(|dir| dir.path == directory) else {
+            return Vec::new();
+        };
+        let mut files = Vec::new();
+        if self.writes_legacy_file() {
+            files.push(legacy::FILE_NAME.to_owned());
+        }
+        if self.writes_zero_checkpoint(directory) {
+            let name = snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID);
+            files.push(path::join(METADATA_LOG_DIR_NAME, &name));
+        }
+        files.push(meta_properties::FILE_NAME.to_owned());
+        files
     }
 
-    /// Whether the legacy file contains the bootstrap records.
+    /// Whether the legacy file, `bootstrap.checkpoint`, contains the bootstrap records.
     pub(crate) fn writes_legacy_file(&self) -> bool {
         match self.bootstrap_file {
             BootstrapFile::LegacyFile => true,
@@ -247,7 +243,7 @@ fn check_size(
             .expect("feature levels and credentials have a version 0");
         sizes.push(BatchBuilder::record_size(sizes.len() as i32, length));
     }
-    let together: usize = match rules.storage.bootstrap_file {
+    let records_bytes: usize = match rules.storage.bootstrap_file {
         BootstrapFile::LegacyFile => sizes.into_iter().max().unwrap_or(0),
         BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted
             if is_controller =>
@@ -256,7 +252,7 @@ fn check_size(
         }
         BootstrapFile::ZeroCheckpoint | BootstrapFile::ZeroCheckpointAndLegacyDeleted => 0,
     };
-    let found = BATCH_OVERHEAD + together;
+    let found = BATCH_OVERHEAD + records_bytes;
     if found > MAX_BATCH_SIZE_BYTES {
         return Err(Refusal::BatchTooLarge {
             found,
@@ -288,7 +284,9 @@ fn voters(
     let flag_is_required = rules.safeguards.quorum_flag_is_required.is_present();
     match quorum {
         QuorumFlag::InitialControllers(list) => Ok(Some(list.parse()?)),
-        QuorumFlag::Standalone if is_controller => Ok(Some(own_voter(rules, config, draws)?)),
+        QuorumFlag::Standalone if is_controller => {
+            Ok(Some(standalone_voter(rules, config, draws)?))
+        }
         QuorumFlag::Standalone => Err(Refusal::StandaloneBroker),
         QuorumFlag::None if is_controller && !is_static && flag_is_required => {
             Err(Refusal::NoQuorumFlag)
@@ -298,7 +296,7 @@ fn voters(
 }
 
 /// This node as the only voter, with the advertised address of its first controller listener.
-fn own_voter(
+fn standalone_voter(
     rules: &Rules,
     config: &ServerConfig,
     draws: &mut impl Draws,
@@ -347,40 +345,24 @@ fn directories(
 ) -> Vec<PlannedDirectory> {
     let mut planned = Vec::new();
     for path in &existing.unformatted {
-        let own = voters.and_then(|voters| voters.get(config.node_id));
-        let kind = match (*path == config.metadata_log_dir, voters, own) {
+        let local_voter = voters.and_then(|voters| voters.get(config.node_id));
+        let kind = match (*path == config.metadata_log_dir, voters, local_voter) {
             (false, _, _) => DirectoryKind::Data,
             (true, None, _) => DirectoryKind::Metadata,
             (true, Some(_), Some(_)) => DirectoryKind::DynamicVoter,
             (true, Some(_), None) => DirectoryKind::DynamicNonVoter,
         };
-        let id = match (kind, own) {
+        let id = match (kind, local_voter) {
             (DirectoryKind::DynamicVoter, Some(voter)) => voter.directory_id,
             _ => draws.directory_id(path),
         };
-        planned.push(planned_directory(
-            path,
+        planned.push(PlannedDirectory {
+            path: path.clone(),
             kind,
-            &request.cluster_id,
-            config.node_id,
-            id,
-        ));
+            meta: MetaProperties::v1(request.cluster_id.as_str(), config.node_id, id),
+        });
     }
     in_hash_order(planned, existing)
-}
-
-fn planned_directory(
-    path: &str,
-    kind: DirectoryKind,
-    cluster_id: &str,
-    node_id: NodeId,
-    id: Uuid,
-) -> PlannedDirectory {
-    PlannedDirectory {
-        path: path.to_owned(),
-        kind,
-        meta: MetaProperties::v1(cluster_id, node_id, id),
-    }
 }
 
 /// Kafka adds the new directories to a copy of the map of formatted ones. The new ones are then inserted into another

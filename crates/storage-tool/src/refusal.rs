@@ -83,11 +83,7 @@ pub enum Refusal {
     FeatureSyntax { found: String },
     /// The release does not know the feature.
     #[error("--feature {name}: this release has no such feature; it has {known}")]
-    UnknownFeature {
-        name: String,
-        /// The known features.
-        known: String,
-    },
+    UnknownFeature { name: String, known: String },
     /// The release does not know the level, or does not allow it yet.
     #[error("--feature {name}={found}: expected {expected}")]
     FeatureLevel {
@@ -101,11 +97,8 @@ pub enum Refusal {
     Dependency {
         name: String,
         level: i16,
-        /// The required feature.
         needed: &'static str,
-        /// The required level.
         needed_level: i16,
-        /// The actual level.
         found: i16,
     },
     /// A dynamic quorum cannot have kraft.version 0.
@@ -145,7 +138,7 @@ pub enum Refusal {
         file: String,
         /// `cluster.id` or `node.id`.
         key: &'static str,
-        /// The value for this call.
+        /// The requested value.
         expected: String,
         /// The value in the file.
         found: String,
@@ -165,7 +158,7 @@ pub enum Refusal {
     )]
     UnknownOption {
         option: &'static str,
-        /// The first line that accepts it.
+        /// The first Kafka version that accepts the option.
         since: &'static str,
     },
     #[error(

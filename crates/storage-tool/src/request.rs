@@ -1,6 +1,6 @@
 //! [`FormatRequest`]: the options of `kafka-storage format`, before they are checked.
 
-/// The options of one call, in addition to the server's configuration.
+/// The options of one `format` command, in addition to the server's configuration.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FormatRequest {
     /// `--cluster-id`; any text.
@@ -47,7 +47,7 @@ pub enum QuorumFlag {
 /// What happens if a directory already has a `meta.properties`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlreadyFormatted {
-    /// The whole call is refused.
+    /// The whole command is refused.
     Refused,
     /// These directories are not changed, and the others are formatted.
     Skipped,

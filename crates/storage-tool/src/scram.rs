@@ -18,7 +18,6 @@ const BASE64: GeneralPurpose = GeneralPurpose::new(
         .with_decode_padding_mode(DecodePaddingMode::Indifferent),
 );
 
-/// Default number of iterations.
 const DEFAULT_ITERATIONS: i32 = 4096;
 /// Minimum and maximum number of iterations for both mechanisms.
 const ITERATIONS: std::ops::RangeInclusive<i32> = 4096..=16_384;
@@ -81,10 +80,7 @@ impl std::fmt::Debug for ScramArgument {
 pub enum ScramError {
     /// The argument does not have the form `MECHANISM=[…]`.
     #[error("--add-scram: expected MECHANISM=[name=…,…], but {problem}")]
-    Shape {
-        /// The missing part.
-        problem: &'static str,
-    },
+    Shape { problem: &'static str },
     /// The mechanism does not exist.
     #[error("--add-scram: unknown mechanism `{found}`: expected SCRAM-SHA-256 or SCRAM-SHA-512")]
     Mechanism { found: String },
@@ -92,14 +88,12 @@ pub enum ScramError {
     #[error("--add-scram: `{part}` is missing: {reason}")]
     Missing {
         part: &'static str,
-        /// Why this part is required.
         reason: &'static str,
     },
     /// A part cannot be read.
     #[error("--add-scram: `{part}` is not {expected}")]
     Unreadable {
         part: &'static str,
-        /// The expected form.
         expected: &'static str,
     },
     /// An unknown part. The error does not contain its name, because it may be the end of a password with a comma.
@@ -172,43 +166,34 @@ impl ScramArgument {
     /// The record for the credential. `random_salt` is called if the argument has no salt.
     pub fn to_record(&self, random_salt: impl FnOnce() -> Vec<u8>) -> VersionedRecord {
         let salt = self.salt.clone().unwrap_or_else(random_salt);
+        let rounds = self.iterations.unsigned_abs();
         let (stored_key, server_key) = match self.mechanism {
             ScramMechanism::Sha256 => {
                 let salted = self.salted(|password, out: &mut [u8; 32]| {
-                    pbkdf2::pbkdf2_hmac::<Sha256>(
-                        password,
-                        &salt,
-                        self.iterations.unsigned_abs(),
-                        out,
-                    );
+                    pbkdf2::pbkdf2_hmac::<Sha256>(password, &salt, rounds, out);
                 });
-                let keyed = |text: &[u8]| {
+                let hmac = |text: &[u8]| {
                     let mac = Hmac::<Sha256>::new_from_slice(&salted)
                         .expect("HMAC takes keys of any length");
                     mac.chain_update(text).finalize().into_bytes()
                 };
                 (
-                    Sha256::digest(keyed(CLIENT_KEY)).to_vec(),
-                    keyed(SERVER_KEY).to_vec(),
+                    Sha256::digest(hmac(CLIENT_KEY)).to_vec(),
+                    hmac(SERVER_KEY).to_vec(),
                 )
             }
             ScramMechanism::Sha512 => {
                 let salted = self.salted(|password, out: &mut [u8; 64]| {
-                    pbkdf2::pbkdf2_hmac::<Sha512>(
-                        password,
-                        &salt,
-                        self.iterations.unsigned_abs(),
-                        out,
-                    );
+                    pbkdf2::pbkdf2_hmac::<Sha512>(password, &salt, rounds, out);
                 });
-                let keyed = |text: &[u8]| {
+                let hmac = |text: &[u8]| {
                     let mac = Hmac::<Sha512>::new_from_slice(&salted)
                         .expect("HMAC takes keys of any length");
                     mac.chain_update(text).finalize().into_bytes()
                 };
                 (
-                    Sha512::digest(keyed(CLIENT_KEY)).to_vec(),
-                    keyed(SERVER_KEY).to_vec(),
+                    Sha512::digest(hmac(CLIENT_KEY)).to_vec(),
+                    hmac(SERVER_KEY).to_vec(),
                 )
             }
         };
@@ -310,7 +295,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_are_those_that_kafka_made() {
+    fn keys_match_kafka() {
         let record = record(
             "SCRAM-SHA-256=[name=alice,iterations=8192,salt=\"MWx2NHBkbnc0ZndxN25vdGN4bTB5Y2o=\",password=alice-secret]",
         );

@@ -67,20 +67,20 @@ pub fn version_mapping(
     require(rules, "version-mapping")?;
     let table = rules.features;
     let newest = version::name_of(table, table.latest_production);
-    let asked = release_version.unwrap_or(newest);
-    let Some(info) = table.metadata_version_named(asked) else {
+    let requested = release_version.unwrap_or(newest);
+    let Some(info) = table.metadata_version_named(requested) else {
         let names: Vec<&str> = table
             .metadata_versions
             .iter()
             .map(|info| info.name)
             .collect();
         return Err(TableRefusal::UnknownVersion {
-            found: asked.to_owned(),
+            found: requested.to_owned(),
             expected: names.join(", "),
         });
     };
     Ok(VersionMapping {
-        release_version: asked.to_owned(),
+        release_version: requested.to_owned(),
         metadata_version: info.version,
         features: table.default_levels(info.version).collect(),
     })
@@ -144,13 +144,14 @@ pub fn feature_dependencies(
             highest,
         });
     };
-    let needs = levels::dependencies(rules, known, found)
-        .into_iter()
-        .map(|(needed, at)| {
-            let of_metadata =
-                (needed == METADATA_VERSION).then(|| version::name_of(table, MetadataVersion(at)));
-            (needed, at, of_metadata)
-        });
+    let needs =
+        levels::dependencies(rules, known, found)
+            .into_iter()
+            .map(|(needed, needed_level)| {
+                let version_name = (needed == METADATA_VERSION)
+                    .then(|| version::name_of(table, MetadataVersion(needed_level)));
+                (needed, needed_level, version_name)
+            });
     Ok(FeatureDependencies {
         name: name.to_owned(),
         level,
@@ -176,16 +177,16 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_mapping_is_that_of_the_tool() {
+    fn version_mapping_matches_kafka_storage() {
         let rules = Release::V4_0_2.rules();
         let mapping = version_mapping(&rules, None).unwrap();
         assert_eq!(
             (mapping.release_version.as_str(), mapping.metadata_version),
             ("4.0-IV3", MetadataVersion(25))
         );
-        let short: Vec<i16> = mapping.features.iter().map(|(_, level)| *level).collect();
+        let defaults: Vec<i16> = mapping.features.iter().map(|(_, level)| *level).collect();
         assert_eq!(
-            short,
+            defaults,
             [1, 2, 1, 0],
             "kraft, transaction, group, eligible.leader.replicas"
         );

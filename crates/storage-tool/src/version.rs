@@ -17,14 +17,14 @@ pub(crate) fn name_of(table: &'static FeatureTable, version: MetadataVersion) ->
 }
 
 /// A version that was requested by name: the option or key, and the version.
-pub(crate) type Named = (&'static str, &'static MetadataVersionInfo);
+pub(crate) type NamedVersion = (&'static str, &'static MetadataVersionInfo);
 
 /// The version that an option or the configuration requests by name.
 pub(crate) fn by_name(
     rules: &Rules,
     config: &ServerConfig,
     release_version: Option<&str>,
-) -> Result<Option<Named>, Refusal> {
+) -> Result<Option<NamedVersion>, Refusal> {
     let configured = match rules.storage.default_release_version {
         DefaultReleaseVersion::InterBrokerProtocolOrNewest
         | DefaultReleaseVersion::InterBrokerProtocolOrProduction => {
@@ -46,7 +46,7 @@ pub(crate) fn by_name(
 pub(crate) fn choose(
     rules: &Rules,
     config: &ServerConfig,
-    named: Option<Named>,
+    named: Option<NamedVersion>,
     feature_level: Option<i16>,
 ) -> Result<&'static MetadataVersionInfo, Refusal> {
     let table = rules.features;
@@ -63,7 +63,7 @@ pub(crate) fn choose(
                 let found = format!("level {level} (--feature metadata.version={level})");
                 Refusal::UnknownVersion {
                     found,
-                    expected: range(table),
+                    expected: describe_supported(table),
                 }
             })?,
         (None, None) if is_lenient => newest(table, UnstableFeatureVersions::Disabled),
@@ -106,7 +106,9 @@ fn parse(
         expected,
     };
     match rules.storage.unknown_release_version {
-        UnknownReleaseVersion::Unexpected => found.ok_or_else(|| unknown(range(table))),
+        UnknownReleaseVersion::Unexpected => {
+            found.ok_or_else(|| unknown(describe_supported(table)))
+        }
         UnknownReleaseVersion::RefusedWithList => {
             let usable = |info: &MetadataVersionInfo| {
                 unstable == UnstableFeatureVersions::Enabled || table.is_production(info.version)
@@ -137,7 +139,7 @@ fn newest(
         .expect("a line knows its newest versions")
 }
 
-fn range(table: &'static FeatureTable) -> String {
+fn describe_supported(table: &'static FeatureTable) -> String {
     let name = |version| name_of(table, version);
     format!(
         "{} to {}, or a level from {} to {}",

@@ -77,7 +77,7 @@ impl FormatPlan {
                 voters: self.voters.clone(),
             },
         };
-        let covered_until = draws.now_ms();
+        let last_contained_log_timestamp = draws.now_ms();
         let partition = path::join(dir, METADATA_LOG_DIR_NAME);
         let mut file = RawSnapshotWriter::create(
             disk,
@@ -85,9 +85,13 @@ impl FormatPlan {
             BOOTSTRAP_SNAPSHOT_ID,
             draws.file_number(),
         )?;
-        let mut writer =
-            CheckpointWriter::new(BOOTSTRAP_SNAPSHOT_ID, covered_until, quorum, draws.now_ms())
-                .expect(PLANNED);
+        let mut writer = CheckpointWriter::new(
+            BOOTSTRAP_SNAPSHOT_ID,
+            last_contained_log_timestamp,
+            quorum,
+            draws.now_ms(),
+        )
+        .expect(PLANNED);
         let mut batches = Vec::new();
         if !self.writes_legacy_file() {
             batches.extend(

@@ -1,4 +1,4 @@
-//! Tests formatting in memory: a crash at each disk operation, the rules of the drafts, and `info` for the result.
+//! Tests formatting in memory: a crash at each disk operation, the KIP-1170 draft, and `info` for the result.
 
 #![allow(clippy::unwrap_used, reason = "a test fails where it unwraps")]
 
@@ -22,18 +22,25 @@ listeners=CONTROLLER://localhost:9093
 log.dirs=/k/a,/k/b
 metadata.log.dir=/k/a";
 
-const ZERO: &str = "/k/a/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
+const ZERO_CHECKPOINT: &str =
+    "/k/a/__cluster_metadata-0/00000000000000000000-0000000000.checkpoint";
 
 fn config(lines: &str) -> ServerConfig {
     let lines = lines.lines().filter_map(|line| line.split_once('='));
     ServerConfig::parse(&Release::V4_4_0.rules(), lines).unwrap()
 }
 
-fn request(already_formatted: AlreadyFormatted) -> FormatRequest {
+fn standalone() -> FormatRequest {
     FormatRequest {
         quorum: QuorumFlag::Standalone,
-        already_formatted,
         ..FormatRequest::new("cluster")
+    }
+}
+
+fn ignore_formatted() -> FormatRequest {
+    FormatRequest {
+        already_formatted: AlreadyFormatted::Skipped,
+        ..standalone()
     }
 }
 
@@ -51,15 +58,15 @@ fn format(rules: &Rules, disk: &mut impl Disk, request: &FormatRequest) -> Resul
     Ok(plan.write(disk, &mut draws)?)
 }
 
-/// A disk whose process dies at the `left`-th operation that changes something.
+/// A disk that crashes after `ops_left` mutating operations.
 struct CrashingDisk<'a> {
     inner: &'a mut MemDisk,
-    left: usize,
+    ops_left: usize,
 }
 
 impl CrashingDisk<'_> {
     fn step(&mut self) -> Result<&mut MemDisk, DiskError> {
-        self.left = self.left.checked_sub(1).ok_or(DiskError::Crash)?;
+        self.ops_left = self.ops_left.checked_sub(1).ok_or(DiskError::Crash)?;
         Ok(self.inner)
     }
 }
@@ -131,27 +138,21 @@ fn finished_files(disk: &mut MemDisk) -> Vec<(String, u64)> {
 }
 
 #[test]
-fn a_crash_at_any_operation_leaves_directories_formatted_or_not() {
+fn formatting_a_directory_is_crash_atomic() {
     for release in Release::ALL {
         let rules = release.rules();
-        // These have no --standalone.
+        // These releases have no --standalone.
         if rules.raft.voter_records == VoterRecords::Unsupported {
             continue;
         }
-        let mut whole = MemDisk::new();
-        format(&rules, &mut whole, &request(AlreadyFormatted::Refused)).unwrap();
-        let expected = finished_files(&mut whole);
+        let mut reference = MemDisk::new();
+        format(&rules, &mut reference, &standalone()).unwrap();
+        let expected = finished_files(&mut reference);
         let mut crashes = 0;
-        for left in 0.. {
+        for ops_left in 0.. {
             let mut disk = MemDisk::new();
-            let died = format(
-                &rules,
-                &mut CrashingDisk {
-                    inner: &mut disk,
-                    left,
-                },
-                &request(AlreadyFormatted::Refused),
-            );
+            let inner = &mut disk;
+            let result = format(&rules, &mut CrashingDisk { inner, ops_left }, &standalone());
             for dir in ["/k/a", "/k/b"] {
                 let formatted = disk
                     .size(&format!("{dir}/meta.properties"))
@@ -167,20 +168,20 @@ fn a_crash_at_any_operation_leaves_directories_formatted_or_not() {
                     assert_eq!(
                         files(&finished_files(&mut disk)),
                         files(&expected),
-                        "{release} after {left}"
+                        "{release} after {ops_left}"
                     );
                 }
             }
-            if died.is_ok() {
+            if result.is_ok() {
                 break;
             }
-            assert_eq!(died, Err(FormatError::Disk(DiskError::Crash)));
+            assert_eq!(result, Err(FormatError::Disk(DiskError::Crash)));
             crashes += 1;
-            format(&rules, &mut disk, &request(AlreadyFormatted::Skipped)).unwrap();
+            format(&rules, &mut disk, &ignore_formatted()).unwrap();
             assert_eq!(
                 finished_files(&mut disk),
                 expected,
-                "{release}, formatted again after {left}"
+                "{release}, formatted again after {ops_left}"
             );
         }
         assert!(crashes > 15, "{release}: {crashes} operations");
@@ -188,34 +189,29 @@ fn a_crash_at_any_operation_leaves_directories_formatted_or_not() {
 }
 
 #[test]
-fn only_the_drafts_delete_a_legacy_file() {
+fn only_the_kip_1170_draft_deletes_the_legacy_file() {
     for (release, deleted) in [(Release::V4_4_0, false), (Release::Kip1170, true)] {
         let mut disk = MemDisk::new();
         for dir in ["/k/a", "/k/b"] {
             disk.create_dir_all(dir).unwrap();
             legacy::write(&mut disk, dir, &Bytes::from_static(b"old")).unwrap();
         }
-        format(
-            &release.rules(),
-            &mut disk,
-            &request(AlreadyFormatted::Refused),
-        )
-        .unwrap();
+        format(&release.rules(), &mut disk, &standalone()).unwrap();
         for dir in ["/k/a", "/k/b"] {
             let legacy = disk.size(&format!("{dir}/bootstrap.checkpoint")).unwrap();
             assert_eq!(legacy.is_none(), deleted, "{release} in {dir}");
         }
-        assert_eq!(disk.size(ZERO).unwrap(), Some(494), "{release}");
+        assert_eq!(disk.size(ZERO_CHECKPOINT).unwrap(), Some(494), "{release}");
     }
 }
 
 #[test]
-fn directories_are_told_apart() {
+fn each_directory_has_its_own_kind_and_id() {
     let mut disk = MemDisk::new();
     let plan = plan(
         &Release::V4_3_1.rules(),
         &config(CONFIG),
-        &request(AlreadyFormatted::Refused),
+        &standalone(),
         &mut disk,
         &mut draws(7),
     )
@@ -237,23 +233,8 @@ fn directories_are_told_apart() {
         plan.files_of("/k/b"),
         ["bootstrap.checkpoint", "meta.properties"]
     );
-    let voter = plan
-        .directories
-        .iter()
-        .find(|dir| dir.path == "/k/a")
-        .unwrap()
-        .meta
-        .directory_id
-        .unwrap();
-    let other = plan
-        .directories
-        .iter()
-        .find(|dir| dir.path == "/k/b")
-        .unwrap()
-        .meta
-        .directory_id
-        .unwrap();
-    assert_ne!(voter, other);
+    let id = |index: usize| plan.directories[index].meta.directory_id.unwrap();
+    assert_ne!(id(0), id(1));
     assert!(
         finished_files(&mut disk).is_empty(),
         "a plan writes nothing"
@@ -264,23 +245,23 @@ fn directories_are_told_apart() {
 fn a_second_call_is_refused_and_writes_nothing() {
     let rules = Release::V4_1_2.rules();
     let mut disk = MemDisk::new();
-    format(&rules, &mut disk, &request(AlreadyFormatted::Refused)).unwrap();
+    format(&rules, &mut disk, &standalone()).unwrap();
     let before = finished_files(&mut disk);
-    let again = format(&rules, &mut disk, &request(AlreadyFormatted::Refused)).unwrap_err();
+    let again = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert_eq!(
         again,
         FormatError::Refused(Refusal::AlreadyFormatted {
             directory: "/k/a".to_owned()
         })
     );
-    let mut other = request(AlreadyFormatted::Skipped);
+    let mut other = ignore_formatted();
     other.cluster_id = "other".to_owned();
     let foreign = format(&rules, &mut disk, &other).unwrap_err().to_string();
     assert!(
         foreign.contains("/k/a/meta.properties: expected cluster.id other, found cluster"),
         "{foreign}"
     );
-    format(&rules, &mut disk, &request(AlreadyFormatted::Skipped)).unwrap();
+    format(&rules, &mut disk, &ignore_formatted()).unwrap();
     assert_eq!(finished_files(&mut disk), before);
 }
 
@@ -288,7 +269,7 @@ fn a_second_call_is_refused_and_writes_nothing() {
 fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
     let rules = Release::V4_4_0.rules();
     let mut disk = MemDisk::new();
-    let broken = |disk: &mut MemDisk, dir: &str| {
+    let corrupt = |disk: &mut MemDisk, dir: &str| {
         disk.create_dir_all(dir).unwrap();
         disk.create(&format!("{dir}/meta.properties")).unwrap();
         disk.append(
@@ -297,20 +278,20 @@ fn an_unreadable_directory_is_left_alone_unless_it_is_the_only_one() {
         )
         .unwrap();
     };
-    broken(&mut disk, "/k/b");
+    corrupt(&mut disk, "/k/b");
     let mut draws = draws(7);
     let plan = plan(
         &rules,
         &config(CONFIG),
-        &request(AlreadyFormatted::Refused),
+        &standalone(),
         &mut disk,
         &mut draws,
     )
     .unwrap();
     assert_eq!(plan.directories.len(), 1);
     assert_eq!(plan.unreadable[0].0, "/k/b");
-    broken(&mut disk, "/k/a");
-    let refused = format(&rules, &mut disk, &request(AlreadyFormatted::Refused)).unwrap_err();
+    corrupt(&mut disk, "/k/a");
+    let refused = format(&rules, &mut disk, &standalone()).unwrap_err();
     assert!(
         matches!(refused, FormatError::Refused(Refusal::NoDirectory { .. })),
         "{refused}"
@@ -333,12 +314,7 @@ fn info_describes_the_directories() {
         empty.problems,
         ["/k/a is not formatted", "/k/b is not formatted"]
     );
-    format(
-        &Release::V4_4_0.rules(),
-        &mut disk,
-        &request(AlreadyFormatted::Refused),
-    )
-    .unwrap();
+    format(&Release::V4_4_0.rules(), &mut disk, &standalone()).unwrap();
     let formatted = info(&config, &mut disk).unwrap();
     assert_eq!(formatted.found, ["/k/a", "/k/b"]);
     assert!(formatted.problems.is_empty());
@@ -350,10 +326,10 @@ fn info_describes_the_directories() {
 }
 
 #[test]
-fn an_ipv6_listener_cannot_be_a_quorum_of_one() {
+fn standalone_rejects_an_ipv6_listener() {
     let lines = CONFIG.replace("CONTROLLER://localhost:9093", "CONTROLLER://[::1]:9093");
     let config = config(&lines);
-    let request = request(AlreadyFormatted::Refused);
+    let request = standalone();
     let refused = plan(
         &Release::V4_4_0.rules(),
         &config,

@@ -45,7 +45,7 @@ pub struct Console<'a> {
     pub err: &'a mut dyn Write,
     /// The style for `out`.
     pub style: Style,
-    /// The command line, with the name of the program; empty outside of one.
+    /// The arguments as the user typed them, including the program name. Empty if a library calls a command directly.
     pub typed: Vec<String>,
 }
 

@@ -5,7 +5,7 @@ use std::{fmt, io};
 use determinism::visible;
 use disk::tree::NotRead;
 
-/// Maximum number of unread entries that are listed one by one. The rest is counted.
+/// The maximum number of unreadable files that an error lists. The rest are only counted.
 pub const MAX_LISTED: usize = 20;
 
 /// An error in the usage or the input, described for a person.
@@ -26,7 +26,7 @@ pub const MAX_LISTED: usize = 20;
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Diagnosis {
-    what: String,
+    message: String,
     place: Option<String>,
     expected: Option<String>,
     found: Vec<String>,
@@ -35,9 +35,9 @@ pub struct Diagnosis {
 
 impl Diagnosis {
     /// Begins with the description: one sentence without a full stop.
-    pub fn new(what: impl Into<String>) -> Self {
+    pub fn new(message: impl Into<String>) -> Self {
         Diagnosis {
-            what: what.into(),
+            message: message.into(),
             place: None,
             expected: None,
             found: Vec::new(),
@@ -83,13 +83,13 @@ impl Diagnosis {
 
 impl fmt::Display for Diagnosis {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "error: {}", visible(&self.what))?;
-        let optional = |text: &Option<String>| text.iter().cloned().collect::<Vec<_>>();
+        writeln!(f, "error: {}", visible(&self.message))?;
+
         let parts = [
-            ("at:", optional(&self.place)),
-            ("expected:", optional(&self.expected)),
-            ("found:", self.found.clone()),
-            ("hint:", optional(&self.advice)),
+            ("at:", self.place.as_slice()),
+            ("expected:", self.expected.as_slice()),
+            ("found:", self.found.as_slice()),
+            ("hint:", self.advice.as_slice()),
         ];
         for (name, lines) in parts {
             for (at, line) in lines.iter().enumerate() {

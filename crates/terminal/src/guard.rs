@@ -19,7 +19,7 @@ pub enum Stream {
     Diagnostics,
 }
 
-/// A stream with a guard.
+/// A writer that escapes control characters and tolerates a closed pipe.
 pub struct Guard<'a> {
     inner: &'a mut dyn Write,
     stream: Stream,
@@ -31,7 +31,7 @@ pub struct Guard<'a> {
 }
 
 /// Maximum length of a colour sequence.
-const MAX_COLOUR: usize = 24;
+const MAX_COLOUR_BYTES: usize = 24;
 
 impl<'a> Guard<'a> {
     /// Adds a guard to a stream. `style` says whether colours are allowed.
@@ -66,9 +66,9 @@ impl<'a> Guard<'a> {
         }
     }
 
-    /// The number of bytes that can be written next, and their escaped form, if necessary. `None` if more bytes are
-    /// needed first.
-    fn next(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
+    /// The length of the next character or colour sequence, and its replacement if it must be escaped. `None` if it is
+    /// incomplete.
+    fn next_token(&self, bytes: &[u8]) -> Option<(usize, Option<String>)> {
         if bytes[0] == 0x1b && self.style == Style::Colour {
             match colour(bytes) {
                 Colour::Complete(length) => return Some((length, None)),
@@ -91,15 +91,12 @@ impl<'a> Guard<'a> {
             // These bytes are not text. No command writes them.
             return Some((1, Some(String::from("\u{fffd}"))));
         };
-        let escape = is_hidden(character) && !matches!(character, '\n' | '\t');
-        Some((
-            length,
-            escape.then(|| {
-                let mut shown = String::new();
-                push_escape(&mut shown, character);
-                shown
-            }),
-        ))
+        if !is_hidden(character) || matches!(character, '\n' | '\t') {
+            return Some((length, None));
+        }
+        let mut escaped = String::new();
+        push_escape(&mut escaped, character);
+        Some((length, Some(escaped)))
     }
 }
 
@@ -111,14 +108,14 @@ enum Colour {
 
 /// `ESC [ digits and semicolons m`
 fn colour(bytes: &[u8]) -> Colour {
-    for (at, byte) in bytes.iter().enumerate().take(MAX_COLOUR) {
+    for (at, byte) in bytes.iter().enumerate().take(MAX_COLOUR_BYTES) {
         match (at, byte) {
             (0, 0x1b) | (1, b'[') | (2.., b'0'..=b'9' | b';') => {}
             (2.., b'm') => return Colour::Complete(at + 1),
             _ => return Colour::None,
         }
     }
-    if bytes.len() < MAX_COLOUR {
+    if bytes.len() < MAX_COLOUR_BYTES {
         Colour::Prefix
     } else {
         Colour::None
@@ -126,35 +123,35 @@ fn colour(bytes: &[u8]) -> Colour {
 }
 
 impl Write for Guard<'_> {
-    fn write(&mut self, given: &[u8]) -> io::Result<usize> {
+    fn write(&mut self, buf: &[u8]) -> io::Result<usize> {
         let joined;
         let bytes = if self.pending.is_empty() {
-            given
+            buf
         } else {
-            joined = [std::mem::take(&mut self.pending).as_slice(), given].concat();
+            joined = [std::mem::take(&mut self.pending).as_slice(), buf].concat();
             joined.as_slice()
         };
-        let (mut shown, mut at) = (0, 0);
+        let (mut written, mut at) = (0, 0);
         while at < bytes.len() {
             let plain = matches!(bytes[at], b' '..=b'~' | b'\n' | b'\t');
             if plain {
                 at += 1;
                 continue;
             }
-            match self.next(&bytes[at..]) {
+            match self.next_token(&bytes[at..]) {
                 Some((length, None)) => at += length,
                 Some((length, Some(escape))) => {
-                    self.forward(&bytes[shown..at])?;
+                    self.forward(&bytes[written..at])?;
                     self.forward(escape.as_bytes())?;
                     at += length;
-                    shown = at;
+                    written = at;
                 }
                 None => break,
             }
         }
-        self.forward(&bytes[shown..at])?;
+        self.forward(&bytes[written..at])?;
         self.pending = bytes[at..].to_vec();
-        Ok(given.len())
+        Ok(buf.len())
     }
 
     fn flush(&mut self) -> io::Result<()> {
@@ -170,7 +167,7 @@ impl Write for Guard<'_> {
 mod tests {
     use super::*;
 
-    fn shown(style: Style, parts: &[&[u8]]) -> String {
+    fn filtered(style: Style, parts: &[&[u8]]) -> String {
         let mut out = Vec::new();
         let mut guard = Guard::new(&mut out, Stream::Results, style);
         for part in parts {
@@ -182,15 +179,15 @@ mod tests {
     #[test]
     fn control_characters_are_escaped() {
         assert_eq!(
-            shown(Style::Plain, &[b"a\x1b]0;title\x07b\rc\n\td"]),
+            filtered(Style::Plain, &[b"a\x1b]0;title\x07b\rc\n\td"]),
             "a\\u001b]0;title\\u0007b\\u000dc\n\td"
         );
         assert_eq!(
-            shown(Style::Plain, &["\u{9b}31m ž 日 \u{202e}".as_bytes()]),
+            filtered(Style::Plain, &["\u{9b}31m ž 日 \u{202e}".as_bytes()]),
             "\\u009b31m ž 日 \\u202e"
         );
         assert_eq!(
-            shown(Style::Plain, &[b"\x1b[31mred\x1b[0m"]),
+            filtered(Style::Plain, &[b"\x1b[31mred\x1b[0m"]),
             "\\u001b[31mred\\u001b[0m"
         );
     }
@@ -198,9 +195,9 @@ mod tests {
     #[test]
     fn only_colour_sequences_pass_unescaped() {
         let text = "\u{1b}[1;31mred\u{1b}[0m";
-        assert_eq!(shown(Style::Colour, &[text.as_bytes()]), text);
+        assert_eq!(filtered(Style::Colour, &[text.as_bytes()]), text);
         assert_eq!(
-            shown(Style::Colour, &[b"\x1b[2J\x1b]0;t\x07"]),
+            filtered(Style::Colour, &[b"\x1b[2J\x1b]0;t\x07"]),
             "\\u001b[2J\\u001b]0;t\\u0007"
         );
     }
@@ -208,9 +205,9 @@ mod tests {
     #[test]
     fn output_does_not_depend_on_write_boundaries() {
         let text = "é\u{1b}[31m日\u{1b}[2J\u{9b}.";
-        let whole = shown(Style::Colour, &[text.as_bytes()]);
+        let whole = filtered(Style::Colour, &[text.as_bytes()]);
         let bytes: Vec<&[u8]> = text.as_bytes().chunks(1).collect();
-        assert_eq!(shown(Style::Colour, &bytes), whole);
+        assert_eq!(filtered(Style::Colour, &bytes), whole);
         assert_eq!(whole, "é\u{1b}[31m日\\u001b[2J\\u009b.");
     }
 

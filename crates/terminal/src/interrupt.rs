@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use determinism::unless_stopped;
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
-/// Calls a function on this thread. After [`Interrupt::install`], Ctrl-C ends the runs in it, and there is no result.
+/// Calls `run` on this thread. Returns `None` if Ctrl-C aborted a simulation in it, which requires [`Interrupt::install`].
 pub fn until_interrupted<R>(run: impl FnOnce() -> R) -> Option<R> {
     unless_stopped(|| RECEIVED.load(Ordering::Relaxed), run)
 }
@@ -27,7 +27,7 @@ static RECEIVED: AtomicBool = AtomicBool::new(false);
 static HANDLER: OnceLock<()> = OnceLock::new();
 
 /// `timeout` signals the program and then its process group. Signals within this time are one request.
-const SAME_SIGNAL: Duration = Duration::from_millis(500);
+const DEBOUNCE_INTERVAL: Duration = Duration::from_millis(500);
 
 /// The status that a shell reports for a program that SIGINT terminated.
 const INTERRUPTED_STATUS: i32 = 130;
@@ -39,7 +39,7 @@ impl Interrupt {
             let mut first = None;
             let installed = ctrlc::set_handler(move || {
                 RECEIVED.store(true, Ordering::Relaxed);
-                if first.get_or_insert_with(Instant::now).elapsed() > SAME_SIGNAL {
+                if first.get_or_insert_with(Instant::now).elapsed() > DEBOUNCE_INTERVAL {
                     std::process::exit(INTERRUPTED_STATUS);
                 }
             });

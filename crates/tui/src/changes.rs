@@ -1,4 +1,4 @@
-//! Describes a stop: its command, its events, its output, and the differences between the states before and after it.
+//! Describes a stop, a point at which the debugger can pause: its command, events, output and state changes.
 
 use engine::playback::look;
 use engine::run::Run;
@@ -13,11 +13,11 @@ use super::play::Play;
 pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if play.begins_command(stop) {
-        lines.extend(prose(play, stop));
+        lines.extend(preceding_comments(play, stop));
         let command = play.statement(stop).command.value.to_string();
         lines.push(format!("> {}", play.shown(&command)));
     }
-    lines.extend(play.entries(stop).iter().map(|entry| play.words(entry)));
+    lines.extend(play.entries(stop).iter().map(|entry| play.describe(entry)));
     lines.extend(differences(play, stop));
     // The output of a waiting command only repeats its events.
     let takes_time = matches!(play.statement(stop).command.value, Command::Timing(_));
@@ -37,7 +37,7 @@ pub(super) fn lines(play: &Play, stop: usize) -> Vec<String> {
 }
 
 /// The comments between the previous command with a stop and this command. Lines of the same comment are one paragraph.
-fn prose(play: &Play, stop: usize) -> Vec<String> {
+fn preceding_comments(play: &Play, stop: usize) -> Vec<String> {
     let from = stop
         .checked_sub(1)
         .map_or(0, |before| play.line(before) + 1);
@@ -75,18 +75,18 @@ fn differences(play: &Play, stop: usize) -> Vec<String> {
     let mut lines = Vec::new();
     for node in nodes {
         for show in [Looking::Image, Looking::Files] {
-            let known = shown(&before, &show(Nodes::one(node)));
-            let new = shown(&after, &show(Nodes::one(node))).into_iter();
-            let new = new.filter(|line| !known.contains(line));
+            let old_lines = query_output(&before, &show(Nodes::one(node)));
+            let new = query_output(&after, &show(Nodes::one(node))).into_iter();
+            let new = new.filter(|line| !old_lines.contains(line));
             lines.extend(new.map(|line| format!("+ node {node}: {line}")));
         }
     }
     lines
 }
 
-/// The output of a command. The width of its columns does not matter.
-fn shown(run: &Run, looking: &Looking) -> Vec<String> {
-    let lines = look(run, looking).into_iter();
+/// The output of a query command, with runs of whitespace collapsed so that lines can be compared.
+fn query_output(run: &Run, query: &Looking) -> Vec<String> {
+    let lines = look(run, query).into_iter();
     lines
         .map(|line| line.split_whitespace().collect::<Vec<_>>().join(" "))
         .collect()

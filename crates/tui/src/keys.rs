@@ -78,28 +78,28 @@ pub(super) fn press(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
         Mode::Text { line } => {
             let line = *line;
             let last = stepper.play.text.lines().count().saturating_sub(1);
-            let to = |line| Mode::Text { line };
+            let select = |line| Mode::Text { line };
             stepper.mode = match key.code {
-                KeyCode::Up => to(line.saturating_sub(1)),
-                KeyCode::Down => to((line + 1).min(last)),
-                KeyCode::PageUp => to(line.saturating_sub(10)),
-                KeyCode::PageDown => to((line + 10).min(last)),
+                KeyCode::Up => select(line.saturating_sub(1)),
+                KeyCode::Down => select((line + 1).min(last)),
+                KeyCode::PageUp => select(line.saturating_sub(10)),
+                KeyCode::PageDown => select((line + 10).min(last)),
                 KeyCode::Enter => {
                     stepper.go_to_line(line);
                     Mode::Run
                 }
                 KeyCode::Char('e') => {
-                    stepper.ask(Prompt::Line(line));
+                    stepper.open_prompt(Prompt::Line(line));
                     return None;
                 }
                 _ => Mode::Run,
             };
         }
-        Mode::Prompt(question, input) => match key.code {
+        Mode::Prompt(prompt, input) => match key.code {
             KeyCode::Esc => stepper.mode = Mode::Run,
             KeyCode::Enter => {
-                let (question, text) = (*question, input.value().to_owned());
-                stepper.answer(question, &text);
+                let (prompt, text) = (*prompt, input.value().to_owned());
+                stepper.submit(prompt, &text);
             }
             _ => {
                 input.handle_event(&Event::Key(key));
@@ -113,21 +113,21 @@ fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
     if let KeyCode::Char(digit) = key.code
         && let Some(digit) = digit.to_digit(10)
     {
-        stepper.times = (stepper.times * 10 + digit as usize).min(1_000_000_000);
+        stepper.repeat_count = (stepper.repeat_count * 10 + digit as usize).min(1_000_000_000);
         return None;
     }
-    let times = std::mem::take(&mut stepper.times).max(1);
+    let times = std::mem::take(&mut stepper.repeat_count).max(1);
     let nodes = stepper.play.lanes.nodes().count();
     match key.code {
         KeyCode::Right => stepper.forward(times),
         KeyCode::Left => stepper.back(times),
         KeyCode::PageDown => stepper.forward(10 * times),
         KeyCode::PageUp => stepper.back(10 * times),
-        KeyCode::Home => stepper.at = 0,
+        KeyCode::Home => stepper.cursor = 0,
         KeyCode::End => stepper.go_to_end(),
         KeyCode::Down => stepper.node = (stepper.node + 1) % nodes,
         KeyCode::Up => stepper.node = (stepper.node + nodes - 1) % nodes,
-        KeyCode::Enter => stepper.mode = whole_event(stepper),
+        KeyCode::Enter => stepper.mode = event_details(stepper),
         KeyCode::Char(letter) => return press_letter(stepper, letter, times),
         _ => {}
     }
@@ -135,17 +135,17 @@ fn press_in_run(stepper: &mut Stepper, key: KeyEvent) -> Option<Exit> {
 }
 
 fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exit> {
-    let line = stepper.play.line(stepper.at);
+    let line = stepper.play.line(stepper.cursor);
     match letter {
         'n' => (0..times).for_each(|_| stepper.next_of_node()),
         'N' => (0..times).for_each(|_| stepper.previous_of_node()),
         'r' => (0..times).for_each(|_| stepper.next_role()),
         'v' => stepper.next_violation(),
         'm' => stepper.shows_messages = !stepper.shows_messages,
-        'u' => stepper.ask(Prompt::Condition),
-        ':' => stepper.ask(Prompt::Command),
-        'e' => stepper.ask(Prompt::Line(line)),
-        'w' => stepper.ask(Prompt::File),
+        'u' => stepper.open_prompt(Prompt::Condition),
+        ':' => stepper.open_prompt(Prompt::Command),
+        'e' => stepper.open_prompt(Prompt::Line(line)),
+        'w' => stepper.open_prompt(Prompt::File),
         't' => stepper.mode = Mode::Text { line },
         'z' => stepper.undo(),
         '?' => stepper.mode = help(),
@@ -160,10 +160,10 @@ fn press_letter(stepper: &mut Stepper, letter: char, times: usize) -> Option<Exi
     None
 }
 
-fn whole_event(stepper: &Stepper) -> Mode {
+fn event_details(stepper: &Stepper) -> Mode {
     Mode::Page {
-        title: stepper.play.headline(stepper.at).1,
-        lines: super::changes::lines(&stepper.play, stepper.at),
+        title: stepper.play.headline(stepper.cursor).1,
+        lines: super::changes::lines(&stepper.play, stepper.cursor),
         from: 0,
     }
 }

@@ -33,20 +33,20 @@ impl fmt::Display for Lane {
     }
 }
 
-/// For each node, its states with the first stop of each.
+/// For each node, its state changes, each with the index of the debugger stop at which it happens.
 pub(super) struct Lanes(Vec<(NodeId, Vec<(usize, Lane)>)>);
 
 impl Lanes {
     pub(super) fn of(history: &History) -> Self {
         let nodes = history.outcome().left.iter();
         let mut lanes: Vec<(NodeId, Vec<(usize, Lane)>)> =
-            nodes.map(|left| (left.node, vec![(0, DOWN)])).collect();
+            nodes.map(|state| (state.node, vec![(0, DOWN)])).collect();
         for (number, stop) in history.stops().iter().enumerate() {
             for entry in &history.outcome().journal[stop.entries.clone()] {
                 let lane = lanes.iter_mut().find(|(id, _)| Some(*id) == entry.node);
                 let Some((_, states)) = lane else { continue };
                 let last = states.last().map_or(DOWN, |(_, lane)| *lane);
-                let next = after(last, &entry.what);
+                let next = apply_event(last, &entry.what);
                 if next != last {
                     states.push((number, next));
                 }
@@ -77,13 +77,13 @@ impl Lanes {
     }
 }
 
-fn after(lane: Lane, what: &JournalEvent) -> Lane {
+fn apply_event(lane: Lane, event: &JournalEvent) -> Lane {
     let role = |name: &str, epoch| Lane {
         role: name.chars().next(),
         epoch,
         is_active: false,
     };
-    match what {
+    match event {
         JournalEvent::Ended(_) | JournalEvent::Refused(_) => DOWN,
         JournalEvent::Role(name, epoch) => role(name, *epoch),
         JournalEvent::Leads(epoch) => role(raft::Role::Leader.name(), *epoch),

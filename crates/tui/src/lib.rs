@@ -52,9 +52,10 @@ pub fn run(
         }
     };
     // After this, a panic restores the terminal, too.
-    let shown = ratatui::try_init().and_then(|mut terminal| show(&mut terminal, &mut stepper));
+    let result =
+        ratatui::try_init().and_then(|mut terminal| event_loop(&mut terminal, &mut stepper));
     let restored = ratatui::try_restore();
-    let exit = shown.map_err(|error| terminal_error(&error))?;
+    let exit = result.map_err(|error| terminal_error(&error))?;
     restored.map_err(|error| terminal_error(&error))?;
     Ok(exit)
 }
@@ -69,7 +70,7 @@ fn terminal_error(error: &io::Error) -> Diagnosis {
 }
 
 /// Exits after a signal if the event loop does not. When the terminal window is closed, crossterm loops on EOF.
-fn end_without_terminal(interrupt: Interrupt) {
+fn exit_watchdog(interrupt: Interrupt) {
     while !interrupt.is_received() {
         thread::sleep(POLL_INTERVAL);
     }
@@ -80,9 +81,9 @@ fn end_without_terminal(interrupt: Interrupt) {
 }
 
 /// Draws, and waits for the next key, until the user quits or a signal arrives.
-fn show(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exit> {
+fn event_loop(terminal: &mut DefaultTerminal, stepper: &mut Stepper) -> io::Result<Exit> {
     let interrupt = Interrupt::install();
-    thread::spawn(move || end_without_terminal(interrupt));
+    thread::spawn(move || exit_watchdog(interrupt));
     loop {
         terminal.draw(|frame| view::draw(frame, stepper))?;
         while !event::poll(POLL_INTERVAL)? {

@@ -15,6 +15,7 @@ use super::lanes::Lanes;
 use files::json::Secrets;
 use files::loader::Loader;
 
+/// A finished run. A *stop* is a point in it at which the debugger can pause; methods take its index.
 pub(super) struct Play {
     /// The text without the output of the commands.
     pub(super) text: String,
@@ -23,7 +24,7 @@ pub(super) struct Play {
     pub(super) judgement: Judgement,
     pub(super) lanes: Lanes,
     pub(super) secrets: Secrets,
-    roles: Roles,
+    id_placeholders: Roles,
 }
 
 impl Play {
@@ -48,7 +49,7 @@ impl Play {
         Ok(Play {
             judgement,
             lanes: Lanes::of(&history),
-            roles: history.state(last).roles().clone(),
+            id_placeholders: history.state(last).roles().clone(),
             text,
             scenario,
             history,
@@ -56,7 +57,7 @@ impl Play {
         })
     }
 
-    /// Text of the scenario as the screen may show it.
+    /// Masks the secrets in `text`, unless `--show-secrets` is given.
     pub(super) fn shown(&self, text: &str) -> String {
         match self.secrets {
             Secrets::Shown => text.to_owned(),
@@ -96,7 +97,7 @@ impl Play {
         &self.history.outcome().journal[self.stops()[stop].entries.clone()]
     }
 
-    /// Whether the stop contains more than messages.
+    /// Whether the stop is still listed when network messages are hidden.
     pub(super) fn has_more_than_messages(&self, stop: usize) -> bool {
         let entries = self.entries(stop);
         entries.is_empty() || entries.iter().any(|entry| importance(entry) > 0)
@@ -126,7 +127,7 @@ impl Play {
         let main = entries.iter().rev().max_by_key(|entry| importance(entry));
         let command = &self.statement(stop).command.value;
         let text = match main {
-            Some(main) if matches!(command, Command::Timing(_)) => self.words(main),
+            Some(main) if matches!(command, Command::Timing(_)) => self.describe(main),
             _ => self.shown(&command.to_string()),
         };
         let more = entries.len().saturating_sub(1);
@@ -138,9 +139,9 @@ impl Play {
         (main.and_then(|entry| entry.node), text + &more)
     }
 
-    pub(super) fn words(&self, entry: &JournalEntry) -> String {
+    pub(super) fn describe(&self, entry: &JournalEntry) -> String {
         let line = entry.description();
-        self.roles.replace(&visible(&line))
+        self.id_placeholders.replace(&visible(&line))
     }
 
     /// The state before a stop; `None` before the first one.

@@ -50,8 +50,8 @@ pub(super) struct Stepper {
     /// The name of the file without its directory.
     pub(super) name: String,
     pub(super) play: Play,
-    /// The current stop.
-    pub(super) at: usize,
+    /// The index of the current stop, a point at which the debugger can pause.
+    pub(super) cursor: usize,
     /// The selected node, by its position in the lanes.
     pub(super) node: usize,
     pub(super) shows_messages: bool,
@@ -59,7 +59,7 @@ pub(super) struct Stepper {
     /// The status message after the last key press.
     pub(super) message: String,
     /// The repeat count for the next key.
-    pub(super) times: usize,
+    pub(super) repeat_count: usize,
     load: Loader,
     /// The undo history: earlier texts, with their stops.
     undo_stack: Vec<(String, usize)>,
@@ -89,50 +89,50 @@ impl Stepper {
                 .display()
                 .to_string(),
             play,
-            at: 0,
+            cursor: 0,
             node: 0,
             shows_messages: false,
             mode: Mode::Run,
             message: message.to_owned(),
-            times: 0,
+            repeat_count: 0,
             load,
             undo_stack: Vec::new(),
         })
     }
 
-    // ── Moving ──────────────────────────────────────────────────────────────────────────────────────────────────────
-
     /// Whether a stop is in the list of events.
-    pub(super) fn shows(&self, stop: usize) -> bool {
+    pub(super) fn is_visible(&self, stop: usize) -> bool {
         self.shows_messages || self.play.has_more_than_messages(stop)
     }
 
-    /// The next stops in the list, from the current one on.
-    pub(super) fn later(&self) -> impl Iterator<Item = usize> {
-        (self.at + 1..self.play.stops().len()).filter(move |stop| self.shows(*stop))
+    /// The visible stops after the current one.
+    pub(super) fn later_stops(&self) -> impl Iterator<Item = usize> {
+        (self.cursor + 1..self.play.stops().len()).filter(move |stop| self.is_visible(*stop))
     }
 
     /// The stops in the list before the current one, the nearest first.
-    pub(super) fn earlier(&self) -> impl Iterator<Item = usize> {
-        (0..self.at).rev().filter(move |stop| self.shows(*stop))
+    pub(super) fn earlier_stops(&self) -> impl Iterator<Item = usize> {
+        (0..self.cursor)
+            .rev()
+            .filter(move |stop| self.is_visible(*stop))
     }
 
     pub(super) fn forward(&mut self, times: usize) {
-        match self.later().take(times).last() {
-            Some(stop) => self.at = stop,
+        match self.later_stops().take(times).last() {
+            Some(stop) => self.cursor = stop,
             None => "this is the last event".clone_into(&mut self.message),
         }
     }
 
     pub(super) fn back(&mut self, times: usize) {
-        match self.earlier().take(times).last() {
-            Some(stop) => self.at = stop,
+        match self.earlier_stops().take(times).last() {
+            Some(stop) => self.cursor = stop,
             None => "this is the first event".clone_into(&mut self.message),
         }
     }
 
     pub(super) fn go_to_end(&mut self) {
-        self.at = self.play.stops().len() - 1;
+        self.cursor = self.play.stops().len() - 1;
     }
 
     pub(super) fn selected(&self) -> NodeId {
@@ -142,42 +142,48 @@ impl Stepper {
 
     pub(super) fn next_of_node(&mut self) {
         let node = self.selected();
-        let found = self.later().find(|stop| self.play.concerns(*stop, node));
-        self.go(found, &format!("later event of node {node}"));
+        let found = self
+            .later_stops()
+            .find(|stop| self.play.concerns(*stop, node));
+        self.jump_to(found, &format!("later event of node {node}"));
     }
 
     pub(super) fn previous_of_node(&mut self) {
         let node = self.selected();
-        let found = self.earlier().find(|stop| self.play.concerns(*stop, node));
-        self.go(found, &format!("earlier event of node {node}"));
+        let found = self
+            .earlier_stops()
+            .find(|stop| self.play.concerns(*stop, node));
+        self.jump_to(found, &format!("earlier event of node {node}"));
     }
 
     pub(super) fn next_role(&mut self) {
-        let found = self.later().find(|stop| self.play.lanes.changes_at(*stop));
-        self.go(found, "later role change");
+        let found = self
+            .later_stops()
+            .find(|stop| self.play.lanes.changes_at(*stop));
+        self.jump_to(found, "later role change");
     }
 
     pub(super) fn next_violation(&mut self) {
-        let found = self.later().find(|stop| self.play.has_violation(*stop));
-        self.go(found, "later violation");
+        let found = self
+            .later_stops()
+            .find(|stop| self.play.has_violation(*stop));
+        self.jump_to(found, "later violation");
     }
 
-    fn go(&mut self, found: Option<usize>, wanted: &str) {
+    fn jump_to(&mut self, found: Option<usize>, wanted: &str) {
         match found {
-            Some(stop) => self.at = stop,
+            Some(stop) => self.cursor = stop,
             None => self.message = format!("there is no {wanted}"),
         }
     }
 
-    // ── Writing ─────────────────────────────────────────────────────────────────────────────────────────────────────
-
-    pub(super) fn ask(&mut self, question: Prompt) {
-        let text = match question {
+    pub(super) fn open_prompt(&mut self, prompt: Prompt) {
+        let text = match prompt {
             Prompt::Line(line) => self.play.text.lines().nth(line).unwrap_or_default(),
             _ => "",
         };
         // Editing the masked line would replace the password by its mask.
-        if let Prompt::Line(line) = question
+        if let Prompt::Line(line) = prompt
             && self
                 .play
                 .shown(&self.play.text)
@@ -189,12 +195,12 @@ impl Stepper {
                 .clone_into(&mut self.message);
             return;
         }
-        self.mode = Mode::Prompt(question, Input::new(text.to_owned()));
+        self.mode = Mode::Prompt(prompt, Input::new(text.to_owned()));
     }
 
     /// Executes the input of a prompt. After an error, the prompt stays open.
-    pub(super) fn answer(&mut self, question: Prompt, text: &str) {
-        let done = match question {
+    pub(super) fn submit(&mut self, prompt: Prompt, text: &str) {
+        let done = match prompt {
             Prompt::Command => self.command(text),
             Prompt::Line(line) => self.replace_line(line, text),
             Prompt::Condition => self.run_until(text),
@@ -206,57 +212,60 @@ impl Stepper {
         }
     }
 
-    /// Shows something, or adds a command to the scenario. While a command runs, the new one is added with `after step`.
+    /// Runs a query such as `log 1`, or inserts a command into the scenario. In the middle of another command, the new line uses
+    /// `after step`.
     fn command(&mut self, text: &str) -> Result<Mode, String> {
         let command = parse_command(text).map_err(|problem| describe(&problem))?;
-        let stop = self.play.stops()[self.at].clone();
-        let statement = self.play.statement(self.at);
+        let stop = self.play.stops()[self.cursor].clone();
+        let statement = self.play.statement(self.cursor);
         // Time can pass between the last event of a `run` and the next line.
         let interrupts = matches!(
             (&statement.command.value, &command),
             (Command::Timing(Timing::RunFor(_)), Command::Action(_))
         );
-        let ends = self.play.ends_command(self.at) && !interrupts;
-        let (place, line) = if ends {
+        let goes_after = self.play.ends_command(self.cursor) && !interrupts;
+        let (position, line) = if goes_after {
             (statement.expected.span.end, text.trim().to_owned())
         } else {
             let start = statement.command.span.start;
-            let begin = self.play.text[..start].rfind('\n').map_or(0, |end| end + 1);
+            let begin = self.play.text[..start]
+                .rfind('\n')
+                .map_or(0, |index| index + 1);
             (begin, format!("after step {} {}", stop.step, text.trim()))
         };
-        let (before, after) = self.play.text.split_at(place);
-        let end = if before.is_empty() || before.ends_with('\n') {
+        let (before, after) = self.play.text.split_at(position);
+        let newline = if before.is_empty() || before.ends_with('\n') {
             ""
         } else {
             "\n"
         };
-        let changed = format!("{before}{end}{line}\n{after}");
+        let changed = format!("{before}{newline}{line}\n{after}");
         if let Command::Looking(looking) = command {
-            let changed = if ends {
+            let changed = if goes_after {
                 changed
             } else {
                 format!("{}\n{}\n", self.play.text, text)
             };
             check_text(&changed)?;
-            let run = self.play.history.state_with_journal(self.at);
+            let run = self.play.history.state_with_journal(self.cursor);
             return Ok(Mode::Page {
                 title: text.trim().to_owned(),
                 lines: look(&run, &looking),
                 from: 0,
             });
         }
-        self.change(&changed)?;
+        self.apply_edit(&changed)?;
         let stops = self.play.stops();
-        self.at = if ends {
+        self.cursor = if goes_after {
             let added = stops
                 .iter()
                 .position(|later| later.statement > stop.statement);
             added.unwrap_or(stops.len() - 1)
         } else {
             // The command has become a part of the current stop.
-            self.at.min(stops.len() - 1)
+            self.cursor.min(stops.len() - 1)
         };
-        let number = Place::of(&self.play.text, place + end.len()).line;
+        let number = Place::of(&self.play.text, position + newline.len()).line;
         self.message = format!("line {number} is new: {}", self.play.shown(&line));
         Ok(Mode::Run)
     }
@@ -270,21 +279,21 @@ impl Stepper {
             lines[line] = text;
         }
         let changed = lines.join("\n") + "\n";
-        self.change(&changed)?;
+        self.apply_edit(&changed)?;
         self.go_to_line(line);
         self.message = format!("line {} is changed", line + 1);
         Ok(Mode::Run)
     }
 
     /// Runs the changed scenario. If it cannot run, nothing changes.
-    fn change(&mut self, text: &str) -> Result<(), String> {
+    fn apply_edit(&mut self, text: &str) -> Result<(), String> {
         let play = Play::of(text, self.play.secrets, &mut self.load);
         let play = play.map_err(|problem| {
             let line = Place::of(text, problem.span.start).line;
             format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
         let before = std::mem::replace(&mut self.play, play);
-        self.undo_stack.push((before.text, self.at));
+        self.undo_stack.push((before.text, self.cursor));
         Ok(())
     }
 
@@ -294,7 +303,7 @@ impl Stepper {
             return;
         };
         match Play::of(&text, self.play.secrets, &mut self.load) {
-            Ok(play) => (self.play, self.at) = (play, at),
+            Ok(play) => (self.play, self.cursor) = (play, at),
             Err(problem) => self.message = describe(&problem),
         }
     }
@@ -304,7 +313,7 @@ impl Stepper {
         let stops = 0..self.play.stops().len();
         let mut begins = stops.filter(|stop| self.play.begins_command(*stop));
         let found = begins.find(|stop| self.play.line(*stop) >= line);
-        self.at = found.unwrap_or(self.play.stops().len() - 1);
+        self.cursor = found.unwrap_or(self.play.stops().len() - 1);
     }
 
     fn run_until(&mut self, text: &str) -> Result<Mode, String> {
@@ -314,9 +323,9 @@ impl Stepper {
             return Err(format!("`{text}` is not a condition"));
         };
         check_text(&format!("{}\n{line}\n", self.play.text))?;
-        match self.play.history.next_where(&condition, self.at) {
+        match self.play.history.next_where(&condition, self.cursor) {
             Some(stop) => {
-                self.at = stop;
+                self.cursor = stop;
                 self.message = format!("`{condition}` holds now");
             }
             None => self.message = format!("`{condition}` does not begin to hold later"),
@@ -324,7 +333,6 @@ impl Stepper {
         Ok(Mode::Run)
     }
 
-    /// Whether the text has unsaved changes.
     pub(super) fn has_unsaved_changes(&self) -> bool {
         self.play.text != self.written
     }

@@ -19,16 +19,16 @@ const TEXT: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3\nse
                     format all\n| old output\nstart all\n# Node 1 wins the first election.\nrun until active within 10s\nrun 2s\n";
 
 fn stepper(text: &str) -> Stepper {
-    named("three.scenario", text.to_owned())
+    stepper_for_file("three.scenario", text.to_owned())
 }
 
 /// Opens a file below `simulations`.
-fn opened(path: &str) -> Stepper {
+fn open_scenario(path: &str) -> Stepper {
     let path = format!("../../simulations/{path}");
-    named(&path, std::fs::read_to_string(&path).unwrap())
+    stepper_for_file(&path, std::fs::read_to_string(&path).unwrap())
 }
 
-fn named(path: &str, text: String) -> Stepper {
+fn stepper_for_file(path: &str, text: String) -> Stepper {
     let source = ScenarioText {
         path: PathBuf::from(path),
         name: path.to_owned(),
@@ -43,16 +43,16 @@ fn key(stepper: &mut Stepper, code: KeyCode) -> Option<Exit> {
     press(stepper, KeyEvent::new(code, KeyModifiers::NONE))
 }
 
-fn write(stepper: &mut Stepper, letters: &str) {
+fn type_text(stepper: &mut Stepper, letters: &str) {
     for letter in letters.chars() {
         key(stepper, KeyCode::Char(letter));
     }
 }
 
 /// Writes a line after a key, and presses Enter.
-fn answer(stepper: &mut Stepper, letter: char, text: &str) {
+fn submit(stepper: &mut Stepper, letter: char, text: &str) {
     key(stepper, KeyCode::Char(letter));
-    write(stepper, text);
+    type_text(stepper, text);
     key(stepper, KeyCode::Enter);
 }
 
@@ -79,8 +79,8 @@ fn hash(text: &str) -> u64 {
 
 #[test]
 fn the_documentation_shows_the_screen() {
-    let mut stepper = opened("tours/05-an-interrupted-activation.scenario");
-    answer(&mut stepper, 'u', "down 1");
+    let mut stepper = open_scenario("tours/05-an-interrupted-activation.scenario");
+    submit(&mut stepper, 'u', "down 1");
     let screen = screen(&stepper, 80, 24);
     let path = "../../docs/debugging.md";
     let mut page = std::fs::read_to_string(path).unwrap();
@@ -152,43 +152,43 @@ fn forward_and_back_end_in_the_same_state() {
     assert_eq!(screen(&stepper, 100, 30), first);
     key(&mut stepper, KeyCode::End);
     assert_eq!(screen(&stepper, 100, 30), last);
-    write(&mut stepper, &stops.to_string());
+    type_text(&mut stepper, &stops.to_string());
     key(&mut stepper, KeyCode::Left);
     assert_eq!(screen(&stepper, 100, 30), first);
 }
 
 #[test]
 fn jumps_find_the_node_the_role_and_the_violation() {
-    let mut stepper = opened("museum/KAFKA-20839.scenario");
+    let mut stepper = open_scenario("museum/KAFKA-20839.scenario");
     key(&mut stepper, KeyCode::Char('v'));
-    assert!(stepper.play.has_violation(stepper.at));
+    assert!(stepper.play.has_violation(stepper.cursor));
     key(&mut stepper, KeyCode::Home);
     key(&mut stepper, KeyCode::Char('r'));
-    assert!(stepper.play.lanes.changes_at(stepper.at));
+    assert!(stepper.play.lanes.changes_at(stepper.cursor));
     key(&mut stepper, KeyCode::Down);
     let node = stepper.selected();
     key(&mut stepper, KeyCode::Char('n'));
-    assert!(stepper.play.concerns(stepper.at, node));
-    let there = stepper.at;
+    assert!(stepper.play.concerns(stepper.cursor, node));
+    let first_match = stepper.cursor;
     key(&mut stepper, KeyCode::Char('n'));
-    assert!(stepper.at > there);
+    assert!(stepper.cursor > first_match);
     key(&mut stepper, KeyCode::Char('N'));
-    assert_eq!(stepper.at, there);
+    assert_eq!(stepper.cursor, first_match);
 }
 
 #[test]
 fn an_added_command_acts_at_this_moment() {
     let mut stepper = stepper(TEXT);
-    answer(&mut stepper, 'u', "claimed 1");
-    let time = stepper.play.stops()[stepper.at].at;
-    answer(&mut stepper, ':', "crash 1");
+    submit(&mut stepper, 'u', "claimed 1");
+    let time = stepper.play.stops()[stepper.cursor].at;
+    submit(&mut stepper, ':', "crash 1");
     assert!(
         stepper.message.starts_with("line 7 is new: after step "),
         "{}",
         stepper.message
     );
-    assert_eq!(stepper.play.stops()[stepper.at].at, time);
-    let state = stepper.play.history.state(stepper.at);
+    assert_eq!(stepper.play.stops()[stepper.cursor].at, time);
+    let state = stepper.play.history.state(stepper.cursor);
     assert!(!state.is_up(stepper.selected()));
     assert_eq!(
         stepper.play.history.outcome().hash,
@@ -202,7 +202,7 @@ fn an_added_command_acts_at_this_moment() {
     );
     // After the last event of a command, the new command is the next line.
     key(&mut stepper, KeyCode::End);
-    answer(&mut stepper, ':', "restart 2");
+    submit(&mut stepper, ':', "restart 2");
     assert!(
         stepper.play.text.ends_with("run 2s\nrestart 2\n"),
         "{}",
@@ -214,7 +214,7 @@ fn an_added_command_acts_at_this_moment() {
 fn a_line_is_edited_and_a_mistake_changes_nothing() {
     let mut stepper = stepper(TEXT);
     key(&mut stepper, KeyCode::Char('e'));
-    write(&mut stepper, " with 4.3.9");
+    type_text(&mut stepper, " with 4.3.9");
     key(&mut stepper, KeyCode::Enter);
     assert!(
         stepper.message.starts_with("line 4: "),
@@ -224,7 +224,7 @@ fn a_line_is_edited_and_a_mistake_changes_nothing() {
     assert!(matches!(stepper.mode, Mode::Prompt(..)));
     assert!(!stepper.play.text.contains("4.3.9"));
     key(&mut stepper, KeyCode::Backspace);
-    write(&mut stepper, "1");
+    type_text(&mut stepper, "1");
     key(&mut stepper, KeyCode::Enter);
     assert_eq!(stepper.message, "line 4 is changed");
     assert!(stepper.play.text.contains("format all with 4.3.1\n"));
@@ -232,11 +232,11 @@ fn a_line_is_edited_and_a_mistake_changes_nothing() {
 }
 
 #[test]
-fn a_command_that_shows_something_changes_nothing() {
+fn a_query_does_not_change_the_scenario() {
     let mut stepper = stepper(TEXT);
     key(&mut stepper, KeyCode::End);
     let text = stepper.play.text.clone();
-    answer(&mut stepper, ':', "log 1");
+    submit(&mut stepper, ':', "log 1");
     let Mode::Page { lines, .. } = &stepper.mode else {
         panic!("{}", stepper.message);
     };
@@ -248,7 +248,7 @@ fn a_command_that_shows_something_changes_nothing() {
     );
     assert_eq!(stepper.play.text, text);
     key(&mut stepper, KeyCode::Esc);
-    answer(&mut stepper, ':', "files 7");
+    submit(&mut stepper, ':', "files 7");
     assert!(stepper.message.contains('7'), "{}", stepper.message);
 }
 
@@ -257,10 +257,10 @@ fn a_count_before_a_key_goes_back_that_many_events() {
     let mut stepper = stepper(&TEXT.replace("run 2s", "run 3min"));
     key(&mut stepper, KeyCode::Char('m'));
     key(&mut stepper, KeyCode::End);
-    let from = stepper.at;
-    write(&mut stepper, "1000");
+    let from = stepper.cursor;
+    type_text(&mut stepper, "1000");
     key(&mut stepper, KeyCode::Left);
-    assert_eq!(stepper.at, from - 1000);
+    assert_eq!(stepper.cursor, from - 1000);
 }
 
 #[test]
@@ -276,7 +276,7 @@ fn control_c_and_q_quit() {
 #[test]
 fn quitting_with_unsaved_changes_needs_confirmation() {
     let mut stepper = stepper(TEXT);
-    answer(&mut stepper, ':', "crash 1");
+    submit(&mut stepper, ':', "crash 1");
     for last in ['q', 'y'] {
         assert_eq!(key(&mut stepper, KeyCode::Char('q')), None);
         assert!(screen(&stepper, 80, 24).contains("w writes them, q quits without them"));
@@ -287,7 +287,7 @@ fn quitting_with_unsaved_changes_needs_confirmation() {
     }
     let folder = tempfile::tempdir().unwrap();
     let file = folder.path().join("changed.scenario");
-    answer(&mut stepper, 'w', file.to_str().unwrap());
+    submit(&mut stepper, 'w', file.to_str().unwrap());
     assert!(std::fs::read_to_string(&file).unwrap().contains("crash 1"));
     assert_eq!(key(&mut stepper, KeyCode::Char('q')), Some(Exit::Held));
     key(&mut stepper, KeyCode::Char('z'));
@@ -319,7 +319,7 @@ fn a_password_is_edited_only_if_secrets_are_shown() {
 #[test]
 fn a_failed_save_is_explained_in_full() {
     let mut stepper = stepper(TEXT);
-    answer(&mut stepper, 'w', "");
+    submit(&mut stepper, 'w', "");
     assert!(screen(&stepper, 80, 24).contains("type a file name"));
     stepper.message = "a long error ".repeat(12) + "END";
     assert!(screen(&stepper, 80, 24).contains("END"));

@@ -26,16 +26,16 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
         frame.render_widget(Paragraph::new(text).wrap(Wrap::default()), area);
         return;
     }
-    let is_asking = matches!(stepper.mode, Mode::Prompt(..));
-    let error = Some(&stepper.message).filter(|message| is_asking && !message.is_empty());
+    let has_prompt = matches!(stepper.mode, Mode::Prompt(..));
+    let error = Some(&stepper.message).filter(|message| has_prompt && !message.is_empty());
     let error = wrapped(error.into_iter(), area.width);
-    let [head, body, foot] = parts(area, [1, 0, 1 + u16::from(!error.is_empty())]);
+    let [head, body, foot] = split_rows(area, [1, 0, 1 + u16::from(!error.is_empty())]);
     draw_header(frame, head, stepper);
     match &stepper.mode {
         Mode::Run | Mode::Prompt(..) => draw_run(frame, body, stepper),
         Mode::Page { title, lines, from } => {
-            let [top, rest] = parts(body, [1, 0]);
-            frame.render_widget(rule(title, top.width), top);
+            let [top, rest] = split_rows(body, [1, 0]);
+            frame.render_widget(title_bar(title, top.width), top);
             let lines = wrapped(lines.iter().skip(*from), rest.width);
             frame.render_widget(Paragraph::new(lines), rest);
         }
@@ -50,7 +50,7 @@ pub(super) fn draw(frame: &mut Frame, stepper: &Stepper) {
 }
 
 /// Splits an area from top to bottom. The part with the height 0 gets the rest.
-fn parts<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
+fn split_rows<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
     let constraint = |height| match height {
         0 => Constraint::Fill(1),
         height => Constraint::Length(height),
@@ -59,16 +59,16 @@ fn parts<const N: usize>(area: Rect, heights: [u16; N]) -> [Rect; N] {
 }
 
 /// A line with a title above a part of the screen.
-fn rule(title: &str, width: u16) -> Line<'static> {
+fn title_bar(title: &str, width: u16) -> Line<'static> {
     let title = format!("── {title} ");
     let rest = usize::from(width).saturating_sub(title.chars().count());
     Line::from(title + &"─".repeat(rest)).dim()
 }
 
 fn draw_header(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let (play, at) = (&stepper.play, stepper.at);
-    let number = stepper.earlier().count() + 1;
-    let count = number + stepper.later().count();
+    let (play, at) = (&stepper.play, stepper.cursor);
+    let number = stepper.earlier_stops().count() + 1;
+    let count = number + stepper.later_stops().count();
     let right = format!(" event {number} of {count} ");
     let command = play.shown(&play.statement(at).command.value.to_string());
     let left = format!(" {}:{}  {command}", stepper.name, play.line(at) + 1);
@@ -86,13 +86,13 @@ fn draw_run(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let nodes = stepper.play.lanes.nodes().count();
     let log_rows = nodes.min(usize::from(area.height / 5)) as u16;
     let rest = area.height - (log_rows + 1);
-    let [top, middle, bottom] = parts(area, [rest / 2 + rest % 2, log_rows + 1, 0]);
+    let [top, middle, bottom] = split_rows(area, [rest / 2 + rest % 2, log_rows + 1, 0]);
     events::draw(frame, top, stepper);
     logs::draw(frame, middle, stepper);
-    let [title, bottom] = parts(bottom, [1, 0]);
-    let time = stepper.play.stops()[stepper.at].at;
-    frame.render_widget(rule(&format!("at {time}"), title.width), title);
-    let lines = changes::lines(&stepper.play, stepper.at);
+    let [title, bottom] = split_rows(bottom, [1, 0]);
+    let time = stepper.play.stops()[stepper.cursor].at;
+    frame.render_widget(title_bar(&format!("at {time}"), title.width), title);
+    let lines = changes::lines(&stepper.play, stepper.cursor);
     let mut lines = wrapped(lines.iter(), bottom.width);
     let capacity = usize::from(bottom.height);
     if lines.len() > capacity {
@@ -112,12 +112,12 @@ fn wrapped<'a>(lines: impl Iterator<Item = &'a String>, width: u16) -> Vec<Line<
 }
 
 fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) {
-    let [top, rest] = parts(area, [1, 0]);
-    frame.render_widget(rule("The scenario", top.width), top);
+    let [top, rest] = split_rows(area, [1, 0]);
+    frame.render_widget(title_bar("The scenario", top.width), top);
     let text = stepper.play.shown(&stepper.play.text);
     let capacity = usize::from(rest.height);
     let from = selected.saturating_sub(capacity / 2);
-    let current = stepper.play.line(stepper.at);
+    let current = stepper.play.line(stepper.cursor);
     let lines = text
         .lines()
         .enumerate()
@@ -136,13 +136,13 @@ fn draw_text(frame: &mut Frame, area: Rect, stepper: &Stepper, selected: usize) 
 }
 
 fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let Mode::Prompt(question, input) = &stepper.mode else {
+    let Mode::Prompt(prompt, input) = &stepper.mode else {
         let keys = match &stepper.mode {
             Mode::Page { .. } => " ↑ ↓ scroll  Esc back",
             Mode::Text { .. } => " Enter goes to this line  e edits it  Esc back",
             Mode::Run | Mode::Prompt(..) => " ? keys  q quit",
         };
-        let text = match (stepper.message.as_str(), stepper.times) {
+        let text = match (stepper.message.as_str(), stepper.repeat_count) {
             ("", 0) => keys.to_owned(),
             ("", times) => format!(" {times}"),
             (message, _) => format!(" {message}"),
@@ -155,11 +155,11 @@ fn draw_footer(frame: &mut Frame, area: Rect, stepper: &Stepper) {
         height: 1,
         ..area
     };
-    draw_prompt(frame, last, *question, input);
+    draw_prompt(frame, last, *prompt, input);
 }
 
-fn draw_prompt(frame: &mut Frame, area: Rect, question: Prompt, input: &Input) {
-    let label = match question {
+fn draw_prompt(frame: &mut Frame, area: Rect, prompt: Prompt, input: &Input) {
+    let label = match prompt {
         Prompt::Command => " command: ",
         Prompt::Line(_) => " line: ",
         Prompt::Condition => " run until: ",

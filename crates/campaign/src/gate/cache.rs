@@ -1,4 +1,4 @@
-//! The seeds of a baseline, as a file with a line for each. It only saves time, so every error counts as a miss.
+//! Caches the baseline's results, one JSON line per seed. Any I/O or parse error counts as a miss.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File};
@@ -11,7 +11,7 @@ use crate::result::BuildRun;
 
 #[derive(Debug, Default)]
 pub(super) struct Cache {
-    known: BTreeMap<u64, BuildRun>,
+    runs: BTreeMap<u64, BuildRun>,
     file: Option<File>,
 }
 
@@ -22,7 +22,7 @@ impl Cache {
         let bytes = disk::regular::read(path, MAX_SHARD_BYTES).unwrap_or_default();
         let lines = bytes.split(|byte| *byte == b'\n');
         Cache {
-            known: lines
+            runs: lines
                 .filter_map(|line| serde_json::from_slice(line).ok())
                 .collect(),
             file: File::options().create(true).append(true).open(path).ok(),
@@ -30,10 +30,10 @@ impl Cache {
     }
 
     pub(super) fn get(&self, seed: u64) -> Option<BuildRun> {
-        self.known.get(&seed).cloned()
+        self.runs.get(&seed).cloned()
     }
 
-    /// A single append keeps the lines of concurrent commands apart, and its line break ends a torn line.
+    /// Appends with one write, so that concurrent commands do not interleave. The leading newline terminates a torn line.
     pub(super) fn add(&self, seed: u64, build_run: &BuildRun) {
         if let (Some(mut file), Ok(line)) = (
             self.file.as_ref(),

@@ -22,16 +22,17 @@ use crate::summary::Summary;
 /// The shrinking budget in events, for a possibly new failure and for a known one. A real node runs a few thousand events a second.
 const EFFORT: [u64; 2] = [60_000, 10_000];
 
-/// A release of jars in both builds. Each pair has the patched build first.
+/// A patched build and the baseline build that replaces it. Both arrays are `[patched, baseline]`.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct Replacement {
     releases: [Release; 2],
+    /// Each release name, bound to the jars of the other build.
     swapped: [Release; 2],
 }
 
 impl Replacement {
-    /// `bind` returns its first release with the jars of its second.
+    /// `bind(name, jars)` must return the release `name`, bound to the jars of the release `jars`.
     pub fn new(
         patched: Release,
         baseline: Release,
@@ -44,7 +45,7 @@ impl Replacement {
     }
 }
 
-/// The baseline of a campaign.
+/// A regression gate: compares the failures of a campaign with those of a baseline build.
 #[derive(Debug)]
 pub struct Gate {
     pub(crate) baseline: Campaign,
@@ -78,7 +79,7 @@ impl Gate {
         result.baseline = Some(build_run);
     }
 
-    /// Decides each failure once, and lets the seeds with an introduced one fail. The searches end at about `until`.
+    /// Classifies each failure, and fails the seeds whose failure the patch introduced. Reproduction stops at about `until`.
     pub fn conclude(
         &self,
         campaign: &Campaign,
@@ -140,31 +141,29 @@ impl Gate {
         until: Option<Instant>,
     ) {
         let (build, common) = (failure.build(), failure.common_seeds);
-        let (mut campaigns, mut seeds) = (
-            [campaign, &self.baseline],
-            [
-                failure.seeds - common,
-                failure.baseline_seeds - common,
-                common,
-            ],
-        );
+        let mut campaigns = [campaign, &self.baseline];
+        let mut seeds = [
+            failure.seeds - common,
+            failure.baseline_seeds - common,
+            common,
+        ];
         campaigns.swap(0, build);
         seeds.swap(0, build);
         let is_known = build == BASELINE || !failure.violation.probably.is_empty();
-        // The rest of the time is for the other failures.
+        // Shrinking may use 20% of the remaining time, and the whole search 70%. The rest is left for other failures.
         let start = Instant::now();
-        let is_past = |percent| {
+        let has_used_percent = |percent| {
             until.is_some_and(|until| {
                 start.elapsed() >= until.saturating_duration_since(start) * percent / 100
             })
         };
         let probe = LazyCell::new(|| {
             let effort = EFFORT[usize::from(is_known || failure.baseline_seeds > 0)];
-            Probe::around(
+            Probe::from_seed(
                 campaigns,
                 &self.translation(build),
                 (failure.example_seed, &failure.signature),
-                (effort, &|| is_past(20)),
+                (effort, &|| has_used_percent(20)),
             )
         });
         let mut was_first = false;
@@ -174,7 +173,7 @@ impl Gate {
             is_known,
         }
         .decide(|schedule, is_needed| {
-            if is_past(70) && !is_needed
+            if has_used_percent(70) && !is_needed
                 || campaigns
                     .iter()
                     .any(|campaign| campaign.has_driver_failure())
@@ -189,12 +188,12 @@ impl Gate {
                         .position(|violation| signature(violation) == failure.signature),
                 )
             };
-            // A new failure on a path that the baseline cannot take is the patch's, but a known one need not be.
+            // If the baseline cannot run this path, that counts as a pass there, but only for a failure that is new.
             let other =
                 position(1).or((!is_known && failure.baseline_seeds == 0).then_some(None))?;
-            let own = position(0)?;
-            was_first |= own == Some(0);
-            Some([own.is_some(), other.is_some()])
+            let suspected = position(0)?;
+            was_first |= suspected == Some(0);
+            Some([suspected.is_some(), other.is_some()])
         });
         failure.follows.take_if(|_| was_first);
         failure.search = attempts;
@@ -208,20 +207,20 @@ impl Gate {
     }
 
     fn translation(&self, from: usize) -> Translation {
-        let all = self.replacements.iter();
+        let replacements = self.replacements.iter();
         Translation {
-            releases: all
+            releases: replacements
                 .clone()
                 .map(|pair| (pair.releases[from], pair.releases[1 - from]))
                 .collect(),
-            bindings: all.map(|pair| pair.swapped[from]).collect(),
+            bindings: replacements.map(|pair| pair.swapped[from]).collect(),
         }
     }
 }
 
 /// Keeps only the violations that the patch introduced, and lists the shared and the fixed ones.
 pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
-    let is = |change, record: &ViolationRecord| {
+    let has_change = |change, record: &ViolationRecord| {
         decided
             .iter()
             .any(|failure| failure.result == change && failure.signature == record.signature)
@@ -231,7 +230,7 @@ pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
             .violations
             .iter()
             .chain(result.on_baseline())
-            .filter(|record| is(change, record));
+            .filter(|record| has_change(change, record));
         Vec::from_iter(
             records
                 .map(ViolationRecord::label)
@@ -240,6 +239,6 @@ pub(super) fn apply(decided: &[ComparedFailure], result: &mut SeedResult) {
     };
     (result.shared, result.fixed) = (labels(Change::Shared), labels(Change::Fixed));
     let mut introduced = result.violations.clone();
-    introduced.retain(|record| is(Change::Introduced, record));
+    introduced.retain(|record| has_change(Change::Introduced, record));
     result.keep_violations(introduced);
 }

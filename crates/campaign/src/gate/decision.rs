@@ -7,95 +7,92 @@
 use crate::compared::{Attempts, Change};
 
 /// The significance level for a failure that the other build has never shown, and that resembles nothing known.
-const IF_NEW: f64 = 0.02;
-/// The level for all others. Every campaign has a dozen of those, and tests each of them repeatedly.
-const IF_KNOWN: f64 = 0.0005;
+const ALPHA_NEW: f64 = 0.02;
+/// The significance level for other failures. It is stricter because each campaign tests about a dozen of them repeatedly.
+const ALPHA_KNOWN: f64 = 0.0005;
 /// Above this probability, a difference between the seeds of the builds is not worth a search.
-const WORTH_A_SEARCH: f64 = 0.13;
+const MAX_P_TO_SEARCH: f64 = 0.13;
 /// The number of rounds before a search can say that the other build lacks a failure.
 const MIN_ROUNDS: u64 = 4;
 const MAX_ROUNDS: u64 = 200;
 
-/// What the seeds say about one failure, from the side of the build that is suspected of it.
+/// How often one failure occurred on the suspected build and on the other build.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Evidence {
-    /// The number of seeds that have it only on this build, only on the other, and on both.
+    /// The number of failing seeds: only on the suspected build, only on the other build, and on both.
     pub(super) seeds: [u64; 3],
     /// The share of all seeds whose runs differ between the builds.
     pub(super) diverged: f64,
-    /// Whether it resembles a known failure, or is one of the baseline.
+    /// Whether the failure resembles a known bug, or the suspected build is the baseline.
     pub(super) is_known: bool,
 }
 
 impl Evidence {
-    /// Returns [`Change::Introduced`] if it belongs to the suspected build. `round` runs another schedule on this build and on the other,
-    /// and returns whether each had the failure; `None` if there is no time for that. Its flag says that the verdict may depend on it.
+    /// Returns [`Change::Introduced`] if the failure is specific to the suspected build. `round(schedule, is_needed)` runs both
+    /// builds and returns whether each failed, or `None` if it cannot run. `is_needed` asks it to ignore the time limit.
     pub(super) fn decide(
         self,
         mut round: impl FnMut(u64, bool) -> Option<[bool; 2]>,
     ) -> (Change, Attempts) {
-        let [own, other, both] = self.seeds;
+        let [suspected, other, both] = self.seeds;
         let mut attempts = Attempts::default();
         let is_on_both = other + both > 0;
-        let of_seeds = sign_test(own, other);
-        // A patch that keeps the timing changes few runs, and a failure of both builds would rarely pick one of those.
-        let of_divergence = if other == 0 && own > 0 {
+        let p_seeds = sign_test(suspected, other);
+        // If few runs diverge, a failure common to both builds is unlikely to occur only in a diverged run.
+        let p_divergence = if other == 0 && suspected > 0 {
             self.diverged
         } else {
             1.0
         };
-        if is_on_both && of_seeds <= IF_KNOWN {
+        if is_on_both && p_seeds <= ALPHA_KNOWN {
             return (Change::Introduced, attempts);
         } else if is_on_both
-            && (own == 0
-                || self.is_known && of_seeds * of_divergence > WORTH_A_SEARCH
-                || own <= other)
+            && (suspected == 0
+                || self.is_known && p_seeds * p_divergence > MAX_P_TO_SEARCH
+                || suspected <= other)
         {
             return (Change::Shared, attempts);
         }
         let is_new = !self.is_known && !is_on_both;
         // The first failing seed prompted the test, so it does not count as evidence.
-        let prior = (2.0 * of_seeds).min(1.0) * if is_new { of_divergence } else { 1.0 };
+        let prior = (2.0 * p_seeds).min(1.0) * if is_new { p_divergence } else { 1.0 };
         let mut is_explained = false;
         while attempts.runs < MAX_ROUNDS
-            && let Some([has, other_has]) = round(
+            && let Some([fails, other_fails]) = round(
                 attempts.runs + 1,
-                attempts.runs < MIN_ROUNDS && (is_new || prior <= IF_KNOWN),
+                attempts.runs < MIN_ROUNDS && (is_new || prior <= ALPHA_KNOWN),
             )
         {
             attempts.runs += 1;
-            attempts.failed += u64::from(has);
-            attempts.failed_on_other_build += u64::from(other_has);
+            attempts.failed += u64::from(fails);
+            attempts.failed_on_other_build += u64::from(other_fails);
             let Attempts {
                 runs,
                 failed,
                 failed_on_other_build,
             } = attempts;
-            let is_clear = match failed_on_other_build {
-                0 => prior * fisher_test(attempts) <= if is_new { IF_NEW } else { IF_KNOWN },
-                _ => of_seeds.min(fisher_test(attempts)) <= IF_KNOWN,
+            let is_significant = match failed_on_other_build {
+                0 => prior * fisher_test(attempts) <= if is_new { ALPHA_NEW } else { ALPHA_KNOWN },
+                _ => p_seeds.min(fisher_test(attempts)) <= ALPHA_KNOWN,
             };
-            if is_clear && runs >= MIN_ROUNDS {
+            if is_significant && runs >= MIN_ROUNDS {
                 return (Change::Introduced, attempts);
             }
-            let is_even = failed_on_other_build > 0 && failed <= 3 * failed_on_other_build;
+            let has_similar_rate = failed_on_other_build > 0 && failed <= 3 * failed_on_other_build;
             let is_too_rare = !is_new && runs >= MIN_ROUNDS * (failed + 1);
-            if !is_clear && (is_even || is_too_rare) {
+            if !is_significant && (has_similar_rate || is_too_rare) {
                 is_explained = true;
                 break;
             }
         }
-        // A rate that may have risen is not cleared by a search that had no time to end.
+        // If the failure rate may have risen, an unfinished search leaves the failure undecided.
         let is_shared = (is_on_both || attempts.failed_on_other_build > 0)
-            && (is_explained || of_seeds > WORTH_A_SEARCH);
-        (
-            if is_shared {
-                Change::Shared
-            } else {
-                Change::Undecided
-            },
-            attempts,
-        )
+            && (is_explained || p_seeds > MAX_P_TO_SEARCH);
+        if is_shared {
+            (Change::Shared, attempts)
+        } else {
+            (Change::Undecided, attempts)
+        }
     }
 }
 
@@ -118,16 +115,11 @@ fn sign_test(more: u64, fewer: u64) -> f64 {
 }
 
 /// Fisher's exact test, one-sided: the probability that at most so many of the failed runs fall to the other build.
-fn fisher_test(
-    Attempts {
-        runs,
-        failed,
-        failed_on_other_build,
-    }: Attempts,
-) -> f64 {
-    let all = failed + failed_on_other_build;
+fn fisher_test(attempts: Attempts) -> f64 {
+    let runs = attempts.runs;
+    let all = attempts.failed + attempts.failed_on_other_build;
     let term = |k| (ln_choose(runs, k) + ln_choose(runs, all - k) - ln_choose(2 * runs, all)).exp();
-    (all.saturating_sub(runs)..=failed_on_other_build)
+    (all.saturating_sub(runs)..=attempts.failed_on_other_build)
         .map(term)
         .sum()
 }

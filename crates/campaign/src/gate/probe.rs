@@ -1,4 +1,4 @@
-//! The runs around one failure: its shrunk scenario or path under other schedules, on either build.
+//! Reproduces one failure: runs its shrunk scenario or upgrade path under other schedules, on either build.
 
 use engine::judge::{Accepted, Judgement};
 use engine::playback::Options;
@@ -13,11 +13,12 @@ use search::{Given, shrink_until};
 
 use crate::campaign::Campaign;
 
-/// Each variant has the suspected build first.
+/// A reproducer for a failure. Each array is `[suspected build, other build]`.
 pub(super) enum Probe<'a> {
-    /// The scenario is missing if it cannot run on both builds, or only has the meaning of its seed under its own schedule.
+    /// The explorations, the seed, and its shrunk scenario. The scenario is `None` if it cannot run on both builds, or is valid
+    /// only under the original schedule.
     Faults([&'a Exploration; 2], u64, Option<[Scenario; 2]>),
-    /// The other build may lack a feature level of the path.
+    /// The second path is `None` if the other build lacks one of its feature levels.
     Path(Checker, Box<[Option<UpgradePath>; 2]>),
 }
 
@@ -30,13 +31,13 @@ pub(super) struct Translation {
 
 impl<'a> Probe<'a> {
     /// Shrinks the failure of a seed for about `effort` events.
-    pub(super) fn around(
-        [own, other]: [&'a Campaign; 2],
+    pub(super) fn from_seed(
+        [suspected, other]: [&'a Campaign; 2],
         translation: &Translation,
         (seed, wanted): (u64, &str),
         (effort, is_over): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
-        if let Some(paths) = own.upgrades() {
+        if let Some(paths) = suspected.upgrades() {
             let checker = paths.checker(&Accepted::All);
             let path = checker
                 .shrink_to(paths.verdict(seed, &Accepted::All), wanted, effort, is_over)
@@ -44,7 +45,7 @@ impl<'a> Probe<'a> {
             let translated = path.on_releases(&translation.releases);
             return Some(Probe::Path(checker, Box::new([Some(path), translated])));
         }
-        let explorations = [own.exploration(seed)?, other.exploration(seed)?];
+        let explorations = [suspected.exploration(seed)?, other.exploration(seed)?];
         let outcome = explorations[0].seed(seed);
         let violation = outcome
             .all_violations()
@@ -55,9 +56,9 @@ impl<'a> Probe<'a> {
             let first_of = |count, fails: &(dyn Fn(usize) -> bool + Sync)| {
                 (0..count).find(|at| !is_endless && !is_over() && fails(*at))
             };
-            let whole = outcome.scenario_with_all_violations();
+            let original = outcome.scenario_with_all_violations();
             let shrunk = shrink_until(
-                &whole,
+                &original,
                 TrialEnd::like(violation),
                 &Given::new(),
                 &first_of,
@@ -77,7 +78,7 @@ impl<'a> Probe<'a> {
         Some(Probe::Faults(explorations, seed, scenarios))
     }
 
-    /// `None` if this build cannot run it.
+    /// Runs one schedule; `None` if this build cannot run the reproducer.
     pub(super) fn run(&self, build: usize, schedule: u64) -> Option<Judgement> {
         match self {
             Probe::Faults(_, _, Some(scenarios)) => play(&scenarios[build].with_schedule(schedule)),

@@ -32,23 +32,27 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             }
         }
     }
-    let failures = occurrences.into_iter().filter_map(|(signature, all)| {
-        let &((.., example_seed), violation, first) = all.iter().min_by_key(|(rank, ..)| *rank)?;
-        let on = |wanted| {
-            all.iter()
+    let failures = occurrences.into_iter().filter_map(|(signature, examples)| {
+        let &((.., example_seed), violation, first) =
+            examples.iter().min_by_key(|(rank, ..)| *rank)?;
+        let ranks_on = |wanted| {
+            examples
+                .iter()
                 .map(|(rank, ..)| *rank)
                 .filter(move |(build, ..)| *build == wanted)
         };
         Some(ComparedFailure {
             signature: signature.to_owned(),
             result: Change::Undecided,
-            seeds: on(PATCHED).count() as u64,
-            baseline_seeds: on(BASELINE).count() as u64,
-            common_seeds: on(PATCHED).filter(|(_, is_common, ..)| *is_common).count() as u64,
+            seeds: ranks_on(PATCHED).count() as u64,
+            baseline_seeds: ranks_on(BASELINE).count() as u64,
+            common_seeds: ranks_on(PATCHED)
+                .filter(|(_, is_common, ..)| *is_common)
+                .count() as u64,
             example_seed,
             violation: violation.clone(),
-            follows: on(PATCHED)
-                .chain(on(BASELINE))
+            follows: ranks_on(PATCHED)
+                .chain(ranks_on(BASELINE))
                 .all(|(_, _, is_later, ..)| is_later)
                 .then(|| first.signature.clone())
                 // A failure with its own known cause is not a consequence of the first one.

@@ -8,12 +8,13 @@ use super::tally::tally;
 use crate::result::BuildRun;
 use crate::{Change, SeedResult, Summary, ViolationRecord};
 
-/// In how many of 1,000 campaigns of 200 seeds a failure is called introduced. The rates of both builds are per thousand runs.
-fn alarms(of_seeds: [u64; 2], of_search: [u64; 2], is_known: bool) -> usize {
+/// Counts the campaigns, out of 1,000 with 200 seeds each, that classify a failure as introduced. The failure rates are per
+/// thousand runs, as `[patched, baseline]`.
+fn alarms(seed_rates: [u64; 2], search_rates: [u64; 2], is_known: bool) -> usize {
     let mut rng = Rng::from_seed(1);
     let mut campaign = || {
         let runs: Vec<_> = (0..200)
-            .map(|_| of_seeds.map(|rate| rng.chance(rate as _, 1000)))
+            .map(|_| seed_rates.map(|rate| rng.chance(rate as _, 1000)))
             .collect();
         let seeds = [[true, false], [false, true], [true, true]]
             .map(|kind| runs.iter().filter(|run| **run == kind).count() as u64);
@@ -24,11 +25,21 @@ fn alarms(of_seeds: [u64; 2], of_search: [u64; 2], is_known: bool) -> usize {
         };
         seeds[0] > 0
             && evidence
-                .decide(|_, _| Some(of_search.map(|rate| rng.chance(rate as _, 1000))))
+                .decide(|_, _| Some(search_rates.map(|rate| rng.chance(rate as _, 1000))))
                 .0
                 == Change::Introduced
     };
     (0..1000).filter(|_| campaign()).count()
+}
+
+/// Classifies a new failure for which every search round returns `round`.
+fn decide_new(seeds: [u64; 3], diverged: f64, round: Option<[bool; 2]>) -> Change {
+    let evidence = Evidence {
+        seeds,
+        diverged,
+        is_known: false,
+    };
+    evidence.decide(|_, _| round).0
 }
 
 #[test]
@@ -43,7 +54,7 @@ fn a_failure_of_both_builds_is_rarely_called_introduced() {
 }
 
 #[test]
-fn a_new_failure_and_a_risen_rate_are_introduced() {
+fn new_and_more_frequent_failures_are_introduced() {
     assert!(alarms([20, 0], [100, 0], false) > 960);
     assert!(alarms([20, 0], [900, 0], true) > 960);
     assert!(alarms([200, 20], [500, 500], true) > 960);
@@ -51,15 +62,7 @@ fn a_new_failure_and_a_risen_rate_are_introduced() {
 
 #[test]
 fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_changed() {
-    let decide = |diverged, round| {
-        Evidence {
-            seeds: [1, 0, 0],
-            diverged,
-            is_known: false,
-        }
-        .decide(|_, _| round)
-        .0
-    };
+    let decide = |diverged, round| decide_new([1, 0, 0], diverged, round);
     assert_eq!(decide(1.0, Some([false, false])), Change::Undecided);
     assert_eq!(decide(0.01, Some([false, false])), Change::Introduced);
     assert_eq!(decide(0.01, Some([false, true])), Change::Shared);
@@ -68,15 +71,7 @@ fn a_failure_that_does_not_repeat_is_undecided_unless_hardly_any_other_run_has_c
 
 #[test]
 fn a_suspicious_rate_without_a_search_is_undecided() {
-    let decide = |seeds| {
-        Evidence {
-            seeds,
-            diverged: 1.0,
-            is_known: false,
-        }
-        .decide(|_, _| None)
-        .0
-    };
+    let decide = |seeds| decide_new(seeds, 1.0, None);
     assert_eq!(
         [[4, 0, 1], [2, 1, 1]].map(decide),
         [Change::Undecided, Change::Shared]
@@ -100,15 +95,15 @@ fn run(signatures: &str) -> BuildRun {
 }
 
 #[test]
-fn seeds_fail_only_after_the_comparison_also_through_a_shard_file() {
+fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
     let mut summary = Summary::default();
-    for ((own, other), seed) in [("ab", ""), ("", "a"), ("ac", "a"), ("c", ""), ("", "")]
+    for ((patched, other), seed) in [("ab", ""), ("", "a"), ("ac", "a"), ("c", ""), ("", "")]
         .into_iter()
         .zip(1..)
     {
         let result = SeedResult {
             seed,
-            violations: run(own).violations,
+            violations: run(patched).violations,
             baseline: Some(run(other)),
             ..SeedResult::default()
         };
@@ -133,7 +128,7 @@ fn seeds_fail_only_after_the_comparison_also_through_a_shard_file() {
 }
 
 #[test]
-fn accepting_a_change_leaves_the_rest_of_its_invariant() {
+fn accepting_a_signature_keeps_other_violations() {
     let mut build_run = run("ab");
     assert!(build_run.accept(&Accepted::All).is_empty());
     assert_eq!(

@@ -8,24 +8,24 @@ use ratatui::widgets::Paragraph;
 
 use super::super::stepper::Stepper;
 
-/// The columns of a lane, and those that are not for lanes.
-const LANE: usize = 6;
-const TIME: usize = 13;
-const TEXT: usize = 30;
+/// Column widths, in characters.
+const LANE_WIDTH: usize = 6;
+const TIME_WIDTH: usize = 13;
+const TEXT_WIDTH: usize = 30;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     let nodes = stepper.play.lanes.nodes().count();
-    let capacity = (usize::from(area.width) - TIME - TEXT) / LANE;
-    let lanes = around(stepper.node, nodes, capacity);
+    let capacity = (usize::from(area.width) - TIME_WIDTH - TEXT_WIDTH) / LANE_WIDTH;
+    let lanes = scroll_window(stepper.node, nodes, capacity);
     let rows = usize::from(area.height) - 1;
-    let before: Vec<usize> = stepper.earlier().take(rows - 1).collect();
-    let after: Vec<usize> = stepper.later().take(rows - 1).collect();
+    let before: Vec<usize> = stepper.earlier_stops().take(rows - 1).collect();
+    let after: Vec<usize> = stepper.later_stops().take(rows - 1).collect();
     // The current event is in the middle, unless there are few events on one side.
     let above = (rows / 2)
         .max((rows - 1).saturating_sub(after.len()))
         .min(before.len());
     let mut stops: Vec<usize> = before[..above].iter().rev().copied().collect();
-    stops.push(stepper.at);
+    stops.push(stepper.cursor);
     stops.extend(after.into_iter().take(rows - 1 - above));
     let mut table = vec![heading(stepper, lanes.clone())];
     table.extend(
@@ -37,14 +37,18 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
 }
 
 /// A window of at most `capacity` of `count` items that contains the selected one.
-pub(super) fn around(selected: usize, count: usize, capacity: usize) -> std::ops::Range<usize> {
+pub(super) fn scroll_window(
+    selected: usize,
+    count: usize,
+    capacity: usize,
+) -> std::ops::Range<usize> {
     let capacity = capacity.min(count);
     let from = selected.saturating_sub(capacity / 2).min(count - capacity);
     from..from + capacity
 }
 
 fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {
-    let mut spans = vec![Span::raw(format!("{:<TIME$}", "  time"))];
+    let mut spans = vec![Span::raw(format!("{:<TIME_WIDTH$}", "  time"))];
     for (number, node) in stepper.play.lanes.nodes().enumerate() {
         if !lanes.contains(&number) {
             continue;
@@ -55,7 +59,7 @@ fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {
         } else {
             format!(" {node}")
         };
-        let span = Span::raw(format!("{text:<LANE$}"));
+        let span = Span::raw(format!("{text:<LANE_WIDTH$}"));
         spans.push(if is_selected { span.bold() } else { span });
     }
     Line::from(spans)
@@ -64,18 +68,21 @@ fn heading(stepper: &Stepper, lanes: std::ops::Range<usize>) -> Line<'static> {
 fn row(stepper: &Stepper, stop: usize, lanes: std::ops::Range<usize>) -> Line<'static> {
     let play = &stepper.play;
     let (node, text) = play.headline(stop);
-    let mark = if stop == stepper.at { '>' } else { ' ' };
+    let mark = if stop == stepper.cursor { '>' } else { ' ' };
     let time = play.stops()[stop].at;
-    let mut spans = vec![Span::raw(format!("{:<TIME$}", format!("{mark} {time}")))];
+    let mut spans = vec![Span::raw(format!(
+        "{:<TIME_WIDTH$}",
+        format!("{mark} {time}")
+    ))];
     for (number, id) in play.lanes.nodes().enumerate() {
         if !lanes.contains(&number) {
             continue;
         }
         let lane = play.lanes.after(number, stop).to_string();
-        let here = if node == Some(id) { '•' } else { ' ' };
+        let dot = if node == Some(id) { '•' } else { ' ' };
         let style = style(&lane);
         spans.push(Span::styled(
-            format!("{:<LANE$}", format!("{here}{lane}")),
+            format!("{:<LANE_WIDTH$}", format!("{dot}{lane}")),
             style,
         ));
     }
@@ -86,7 +93,7 @@ fn row(stepper: &Stepper, stop: usize, lanes: std::ops::Range<usize>) -> Line<'s
         text
     });
     let line = Line::from(spans);
-    if stop == stepper.at {
+    if stop == stepper.cursor {
         line.reversed()
     } else {
         line

@@ -9,7 +9,7 @@ use world::Machine;
 
 use super::super::log_row::LogRow;
 use super::super::stepper::Stepper;
-use super::events::around;
+use super::events::scroll_window;
 
 /// The colours of the epochs, in turn.
 const COLOURS: [Color; 6] = [
@@ -20,13 +20,13 @@ const COLOURS: [Color; 6] = [
     Color::Blue,
     Color::Red,
 ];
-/// Columns of an offset: its epoch, and a mark after it.
-const CELL: usize = 2;
+/// The width of one offset: the last digit of its epoch, and a mark.
+const CELL_WIDTH: usize = 2;
 
 pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
-    let run = stepper.play.history.state(stepper.at);
+    let run = stepper.play.history.state(stepper.cursor);
     let machines: Vec<&Machine> = run.world().machines().collect();
-    let rows = around(stepper.node, machines.len(), usize::from(area.height) - 1);
+    let rows = scroll_window(stepper.node, machines.len(), usize::from(area.height) - 1);
     let rows: Vec<LogRow> = machines[rows]
         .iter()
         .map(|machine| LogRow::of(machine))
@@ -35,20 +35,20 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
         "{:<5}{:>7}{:>8}{:>7}{:>12}  ",
         "log", "start", "commit", "end", "snapshot"
     );
-    let capacity = (usize::from(area.width) - heading.len()) / CELL;
+    let capacity = (usize::from(area.width) - heading.len()) / CELL_WIDTH;
     let end = rows.iter().map(|row| row.end).max().unwrap_or(0);
     let first = (end - capacity as i64).max(0);
     let offsets = first..first + capacity as i64;
     let mut ruler = String::new();
     for offset in offsets.clone().filter(|offset| offset % 5 == 0) {
-        let column = (offset - first) as usize * CELL;
-        if column >= ruler.len() && column + offset.to_string().len() <= capacity * CELL {
+        let column = (offset - first) as usize * CELL_WIDTH;
+        if column >= ruler.len() && column + offset.to_string().len() <= capacity * CELL_WIDTH {
             ruler = format!("{ruler:<column$}{offset} ");
         }
     }
     let mut lines = vec![Line::from(heading + &ruler).dim()];
     for row in &rows {
-        let mut spans = vec![Span::raw(numbers(row))];
+        let mut spans = vec![Span::raw(offset_columns(row))];
         for offset in offsets.clone() {
             let Some(epoch) = row.epoch(offset) else {
                 spans.push(Span::raw("  "));
@@ -66,7 +66,7 @@ pub(super) fn draw(frame: &mut Frame, area: Rect, stepper: &Stepper) {
     frame.render_widget(Paragraph::new(lines), area);
 }
 
-fn numbers(row: &LogRow) -> String {
+fn offset_columns(row: &LogRow) -> String {
     let committed = row
         .committed
         .map_or_else(|| "-".to_owned(), |offset| offset.to_string());
