@@ -1,4 +1,4 @@
-//! [`Builds`]: the builds of Kafka that one command names, wherever it takes a release.
+//! [`Builds`]: the real Kafka builds (`jars:DIR`) among the releases of a command.
 
 use std::io;
 
@@ -14,15 +14,15 @@ use crate::jars_args::{self, JarsArgs, JarsInUse, PREFIX};
 use crate::output::print_line;
 
 /// Reads `jars:DIR`, the name of a release, or a rule-set file.
-pub(crate) fn release(text: &str) -> Result<Release, String> {
+pub(crate) fn parse_release(text: &str) -> Result<Release, String> {
     if text.starts_with(PREFIX) {
-        jars_args::release(text)
+        jars_args::parse_jars(text)
     } else {
         files::rule_files::release(text)
     }
 }
 
-/// The quoted argument that [`release`] parses to this release.
+/// The quoted argument that [`parse_release`] parses to this release.
 pub(crate) fn argument(release: Release) -> String {
     match Jars::of(release) {
         Some(jars) => shell::path(format!("{PREFIX}{}", jars.path().display())),
@@ -46,19 +46,19 @@ pub(crate) fn requested(matches: &ArgMatches) -> Result<JarsArgs, clap::Error> {
 }
 
 /// The error for `--with`, `--without` and `--rule`, which would otherwise turn jars into their modelled base release.
-pub(crate) fn unchangeable() -> Diagnosis {
+pub(crate) fn overrides_on_jars_error() -> Diagnosis {
     Diagnosis::new("known bugs and rules cannot be switched in jars")
         .advice("leave out --with, --without and --rule, or name a modelled release")
 }
 
-/// The releases of jars that a command runs. Their JVMs end when this is dropped.
+/// The releases of a command that run real Kafka jars. Dropping this stops their JVMs.
 pub(crate) struct Builds {
     releases: Vec<Release>,
     in_use: JarsInUse,
 }
 
 impl Builds {
-    /// Keeps only the releases that are jars.
+    /// Ignores modelled releases.
     pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
         let releases: Vec<_> = releases
             .into_iter()
@@ -68,25 +68,23 @@ impl Builds {
         Builds { releases, in_use }
     }
 
-    /// Makes every mention of the same jars the same release, and gives different jars different names.
-    pub(crate) fn unify<'a>(mentions: impl IntoIterator<Item = &'a mut Release>) -> Self {
+    /// Rebinds the releases so that equal class paths share one release name, and different class paths get different names.
+    pub(crate) fn unify<'a>(releases: impl IntoIterator<Item = &'a mut Release>) -> Self {
         let mut known: Vec<(&Jars, Release)> = Vec::new();
-        for mention in mentions {
-            let Some(jars) = Jars::of(*mention) else {
+        for release in releases {
+            let Some(jars) = Jars::of(*release) else {
                 continue;
             };
             if let Some((_, same)) = known.iter().find(|(other, _)| other.path() == jars.path()) {
-                *mention = *same;
+                *release = *same;
             } else {
                 let earlier = known
                     .iter()
                     .filter(|(other, _)| other.base() == jars.base())
                     .count();
-                *mention = jars.bind(
-                    jars.base()
-                        .of_jars(u8::try_from(earlier + 1).unwrap_or(u8::MAX)),
-                );
-                known.push((jars, *mention));
+                let number = u8::try_from(earlier + 1).unwrap_or(u8::MAX);
+                *release = jars.bind(jars.base().of_jars(number));
+                known.push((jars, *release));
             }
         }
         Builds::of(known.into_iter().map(|(_, release)| release))
@@ -100,12 +98,12 @@ impl Builds {
         self.releases.is_empty()
     }
 
-    /// Fails if any of them could not be driven.
+    /// Fails if the JVM driver of any build has failed.
     pub(crate) fn check(&self) -> Result<(), Diagnosis> {
-        jars_args::check(self.releases.iter().copied())
+        jars_args::check_drivers(self.releases.iter().copied())
     }
 
-    /// Like [`Self::check`], and fails if any of them has not run, because the result would be that of the model.
+    /// Like [`Self::check`], but also fails if a build never ran, because the result would then describe only the model.
     pub(crate) fn check_used(&self) -> Result<(), Diagnosis> {
         self.check()?;
         let is_unused =
@@ -124,15 +122,15 @@ impl Builds {
 
     /// Prints the notes about the jars on standard error.
     pub(crate) fn print_notes(&self, console: &mut Console) -> io::Result<()> {
-        self.in_use.print_limits(console)
+        self.in_use.print_notes(console)
     }
 
-    /// Prints what does not apply to real nodes.
-    pub(crate) fn print_limits(&self, console: &mut Console) -> io::Result<()> {
+    /// Prints the checks and faults that do not apply to real nodes.
+    pub(crate) fn print_limitations(&self, console: &mut Console) -> io::Result<()> {
         if self.is_empty() {
             return Ok(());
         }
-        let line = jars_args::not_applied().join(" ");
+        let line = jars_args::limitations().join(" ");
         print_line(console, Tone::Faint, &line)
     }
 
@@ -141,7 +139,7 @@ impl Builds {
         if self.is_empty() {
             return Ok(());
         }
-        let options = jars_args::options(&self.releases);
+        let options = jars_args::binding_flags(&self.releases);
         writeln!(
             console.err,
             "note: run a written scenario with: kraftsim run FILE{options}"
@@ -164,7 +162,7 @@ pub(crate) struct JarsCaveats {
 impl JarsCaveats {
     pub(crate) fn of(releases: impl IntoIterator<Item = Release>) -> Self {
         JarsCaveats {
-            not_on_real_nodes: jars_args::not_applied(),
+            not_on_real_nodes: jars_args::limitations(),
             jars_notes: jars_args::notes(releases),
         }
     }

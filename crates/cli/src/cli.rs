@@ -96,12 +96,8 @@ pub enum CliCommand {
 impl CliCommand {
     /// Runs the subcommand. Its output goes to `console`.
     pub fn run(&self, console: &mut Console) -> Result<Exit, CommandError> {
-        self.run_with(
-            Secrets::Redacted,
-            &RerunArgs::default(),
-            &JarsArgs::default(),
-            console,
-        )
+        let (rerun, jars) = (RerunArgs::default(), JarsArgs::default());
+        self.run_with(Secrets::Redacted, &rerun, &jars, console)
     }
 
     /// Like [`Self::run`], with the options that are not fields of the released argument structs.
@@ -146,14 +142,16 @@ impl CliCommand {
             CliCommand::FeatureDependencies(args) => feature_dependencies::run(args, console),
             CliCommand::Explain(args) => explain::run(args, console),
             CliCommand::Bench(args) => bench::run(args, console),
-            CliCommand::Completions(args) => completions::run(args, &mut advertised(), console),
-            CliCommand::Man(args) => man::run(args, advertised(), console),
+            CliCommand::Completions(args) => {
+                completions::run(args, &mut visible_commands(), console)
+            }
+            CliCommand::Man(args) => man::run(args, visible_commands(), console),
         }
     }
 }
 
 /// The commands that this build can run, for man pages and completions.
-fn advertised() -> clap::Command {
+fn visible_commands() -> clap::Command {
     help::without_hidden(&help::for_this_build(Cli::command()))
 }
 

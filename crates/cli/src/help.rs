@@ -10,7 +10,7 @@ use clap::{Arg, ArgAction, Command};
 /// Commands that serve one task.
 struct Group {
     heading: &'static str,
-    /// The commands that both helps list.
+    /// The commands that both `--help` and `--help-all` list.
     main: &'static [&'static str],
     /// The commands that only `--help-all` lists.
     more: &'static [&'static str],
@@ -151,16 +151,12 @@ pub(crate) fn grouped(root: Command, listing: Listing) -> Command {
     for (group, commands) in groups.iter().filter(|(_, commands)| !commands.is_empty()) {
         let rows = commands.iter().map(|command| {
             let about = command.get_about().expect("each command has a description");
-            textwrap::fill(
-                &format!("  {:name_width$}  {about}", command.get_name()),
-                &options,
-            )
+            let row = format!("  {:name_width$}  {about}", command.get_name());
+            textwrap::fill(&row, &options)
         });
         let note = group.note.map(|note| {
-            format!(
-                "\n{}",
-                textwrap::indent(&textwrap::fill(note, WIDTH - 2), "  ")
-            )
+            let filled = textwrap::fill(note, WIDTH - 2);
+            format!("\n{}", textwrap::indent(&filled, "  "))
         });
         let lines = rows.chain(note).collect::<Vec<_>>().join("\n");
         writeln!(template, "\n{style}{}:{style:#}\n{lines}", group.heading)
@@ -210,7 +206,7 @@ mod tests {
     }
 
     /// The commands that this build can run.
-    fn working() -> Vec<String> {
+    fn available_commands() -> Vec<String> {
         let root = Cli::command();
         let names = root
             .get_subcommands()
@@ -234,7 +230,7 @@ mod tests {
     }
 
     #[test]
-    fn the_short_help_fits_one_screen_and_the_long_one_has_every_option_under_a_heading() {
+    fn short_help_fits_one_screen_and_long_help_is_complete() {
         let root = for_this_build(Cli::command());
         for name in ["explore", "rehearse"] {
             let mut command = root
@@ -281,7 +277,7 @@ mod tests {
     #[test]
     fn the_longer_help_lists_every_command_that_works() {
         let help = output(&["--help-all"]);
-        let (mut found, mut expected) = (listed(&help), working());
+        let (mut found, mut expected) = (listed(&help), available_commands());
         found.sort_unstable();
         expected.sort_unstable();
         assert_eq!(found, expected);
@@ -289,11 +285,9 @@ mod tests {
 
     #[test]
     fn man_pages_and_completions_cover_every_command_that_works() {
-        let (page, script) = (
-            output(&["man"]).replace('\\', ""),
-            output(&["completions", "fish"]),
-        );
-        for name in working() {
+        let page = output(&["man"]).replace('\\', "");
+        let script = output(&["completions", "fish"]);
+        for name in available_commands() {
             assert!(page.contains(&format!("kraftsim-{name}(1)")), "{name}");
             assert!(script.contains(&format!("-a \"{name}\"")), "{name}");
             assert!(output(&["man", &name]).contains(".SH NAME"), "{name}");

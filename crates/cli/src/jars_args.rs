@@ -1,4 +1,4 @@
-//! The options that bind releases to builds of Kafka, and what every command with real nodes does about them.
+//! The `--jars` option, and helpers for commands that run real Kafka nodes.
 
 use std::io::Write as _;
 use std::path::Path;
@@ -46,18 +46,16 @@ fn binding(text: &str) -> Result<Release, String> {
 }
 
 /// The release for a class path, with or without [`PREFIX`].
-pub(crate) fn release(text: &str) -> Result<Release, String> {
+pub(crate) fn parse_jars(text: &str) -> Result<Release, String> {
     let jars = open(text.strip_prefix(PREFIX).unwrap_or(text))?;
     Ok(jars.bind(jars.base().of_jars(1)))
 }
 
-/// The options that bind these releases again, each after a space.
-pub(crate) fn options(releases: &[Release]) -> String {
+/// The `--jars` flags that reproduce these bindings, each preceded by a space.
+pub(crate) fn binding_flags(releases: &[Release]) -> String {
     let bindings = releases.iter().filter_map(|release| {
-        Some(format!(
-            "{release}={}",
-            Jars::of(*release)?.path().display()
-        ))
+        let path = Jars::of(*release)?.path();
+        Some(format!("{release}={}", path.display()))
     });
     bindings
         .flat_map(|binding| [" --jars ".to_owned(), shell::path(binding)])
@@ -73,15 +71,11 @@ impl JarsInUse {
     }
 
     /// Prints what the verdict does not cover.
-    pub(crate) fn print_limits(&self, console: &mut Console) -> std::io::Result<()> {
+    pub(crate) fn print_notes(&self, console: &mut Console) -> std::io::Result<()> {
         for jars in &self.0 {
+            let path = jars.path().to_string_lossy();
             for note in jars.notes() {
-                writeln!(
-                    console.err,
-                    "note: {}: {}",
-                    visible(&jars.path().to_string_lossy()),
-                    visible(&note)
-                )?;
+                writeln!(console.err, "note: {}: {}", visible(&path), visible(&note))?;
             }
         }
         Ok(())
@@ -94,7 +88,7 @@ impl Drop for JarsInUse {
     }
 }
 
-/// What the runs so far have shown about these jars, besides the verdict.
+/// The warnings that the runs so far have produced about these jars.
 pub(crate) fn notes(releases: impl IntoIterator<Item = Release>) -> Vec<String> {
     releases
         .into_iter()
@@ -104,24 +98,22 @@ pub(crate) fn notes(releases: impl IntoIterator<Item = Release>) -> Vec<String> 
 }
 
 /// The checks and the faults that do not apply to real nodes.
-pub(crate) fn not_applied() -> [&'static str; 2] {
+pub(crate) fn limitations() -> [&'static str; 2] {
     [Skip::RealNode.reason(), Skip::RealFault.reason()]
 }
 
-/// Fails if any of these jars could not be driven. No verdict may be printed then.
-pub(crate) fn check(releases: impl IntoIterator<Item = Release>) -> Result<(), Diagnosis> {
-    releases
-        .into_iter()
-        .filter_map(Jars::of)
-        .try_for_each(|jars| {
-            jars.check().map_err(|error| {
-                Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
-                    .at(jars.path().display().to_string())
-                    .found(error.to_string())
-                    .advice(
-                        "docs/real-nodes.md says what a build needs; \
+/// Fails if the JVM driver of any release has failed, in which case no verdict may be printed.
+pub(crate) fn check_drivers(releases: impl IntoIterator<Item = Release>) -> Result<(), Diagnosis> {
+    for jars in releases.into_iter().filter_map(Jars::of) {
+        jars.check().map_err(|error| {
+            Diagnosis::new("kraftsim cannot drive these jars, so there is no verdict")
+                .at(jars.path().display().to_string())
+                .found(error.to_string())
+                .advice(
+                    "docs/real-nodes.md says what a build needs; \
                          KRAFTSIM_JAVA_OPTS=-ea shows the JVM's output",
-                    )
-            })
-        })
+                )
+        })?;
+    }
+    Ok(())
 }

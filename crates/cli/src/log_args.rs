@@ -37,13 +37,13 @@ fn directive(text: &str) -> Result<(String, LevelFilter), String> {
     let Some((crate_name, level)) = text.split_once('=') else {
         return Err("expected CRATE=LEVEL, for example raft=debug".to_owned());
     };
-    known(crate_name, &CRATES, "crate")?;
-    known(level, &LEVELS, "level")?;
+    check_one_of(crate_name, &CRATES, "crate")?;
+    check_one_of(level, &LEVELS, "level")?;
     let level = level.parse().expect("it is one of the levels");
     Ok((crate_name.to_owned(), level))
 }
 
-fn known(word: &str, words: &[&str], what: &str) -> Result<(), String> {
+fn check_one_of(word: &str, words: &[&str], what: &str) -> Result<(), String> {
     if words.contains(&word) {
         return Ok(());
     }
@@ -57,8 +57,8 @@ fn known(word: &str, words: &[&str], what: &str) -> Result<(), String> {
     ))
 }
 
-/// A subscriber that prints nothing. If there is only one subscriber, `tracing` asks it on the thread that first reaches a place in
-/// the code. Another thread has no subscriber, and then the place stays silent on all threads.
+/// A second, no-op subscriber. With only one subscriber, `tracing` caches a callsite's interest from the first thread that hits
+/// it, so a thread without a subscriber would disable the callsite everywhere.
 static SILENT: OnceLock<Dispatch> = OnceLock::new();
 
 impl LogArgs {
@@ -67,7 +67,7 @@ impl LogArgs {
         self.log.is_empty()
     }
 
-    /// Begins to print on this thread, until the guard is dropped. `None` if the option was not given.
+    /// Enables logging on this thread until the guard is dropped. `None` without `--log`.
     pub fn begin(&self) -> Option<DefaultGuard> {
         (!self.is_empty()).then(|| self.begin_on(io::stderr))
     }
@@ -101,8 +101,8 @@ where
         event: &Event<'_>,
     ) -> fmt::Result {
         for span in context.event_scope().into_iter().flatten() {
-            if let Some(when_and_who) = span.extensions().get::<FormattedFields<N>>() {
-                write!(writer, "{when_and_who}  ")?;
+            if let Some(time_and_node) = span.extensions().get::<FormattedFields<N>>() {
+                write!(writer, "{time_and_node}  ")?;
             }
         }
         let metadata = event.metadata();
@@ -124,15 +124,15 @@ mod tests {
     use super::*;
 
     #[derive(Parser)]
-    struct Line {
+    struct TestCli {
         #[command(flatten)]
         log: LogArgs,
     }
 
     #[derive(Clone, Default)]
-    struct Lines(Arc<Mutex<Vec<u8>>>);
+    struct SharedBuffer(Arc<Mutex<Vec<u8>>>);
 
-    impl io::Write for Lines {
+    impl io::Write for SharedBuffer {
         fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
             self.0.lock().unwrap().write(bytes)
         }
@@ -146,8 +146,8 @@ mod tests {
     fn logged(log: &str) -> (String, u64) {
         let text = "title \"One controller\"\ncontrollers 1\nrelease 4.4.0\nformat 1 standalone\nstart 1\nrun 1s\n";
         let scenario = parse(text).unwrap();
-        let line = Line::try_parse_from(["kraftsim", "--log", log]).unwrap();
-        let lines = Lines::default();
+        let line = TestCli::try_parse_from(["kraftsim", "--log", log]).unwrap();
+        let lines = SharedBuffer::default();
         let writer = lines.clone();
         let guard = line.log.begin_on(move || writer.clone());
         let outcome = run(&scenario, &Options::default(), &mut |_| unreachable!());
@@ -170,7 +170,7 @@ mod tests {
     #[test]
     fn lines_have_the_simulated_time_the_node_and_the_crate() {
         let (lines, hash) = logged("raft=info,quorum_controller=info");
-        let (nothing, same) = logged("image=error");
+        let (nothing, quiet_hash) = logged("image=error");
         expect_test::expect![[r#"
             log:
                0.000000s  node 1   INFO raft: takes a role role=Unattached epoch=0
@@ -181,7 +181,7 @@ mod tests {
                0.000080s  node 1   INFO quorum_controller: activates: the log is empty: 6 bootstrap record(s) at metadata.version 4.4-IV2 from the zero checkpoint, in a metadata transaction epoch=1 log=Empty bootstrap_records=6 metadata_version="4.4-IV2"
         "#]].assert_eq(&format!("log:\n{lines}"));
         assert_eq!(nothing, "");
-        assert_eq!(hash, same, "logging must not change a run");
+        assert_eq!(hash, quiet_hash, "logging must not change a run");
     }
 
     #[test]
@@ -191,7 +191,7 @@ mod tests {
             ("raft=dbug", "did you mean debug?"),
             ("raft", "raft=debug"),
         ] {
-            let Err(error) = Line::try_parse_from(["kraftsim", "--log", given]) else {
+            let Err(error) = TestCli::try_parse_from(["kraftsim", "--log", given]) else {
                 panic!("{given} was taken");
             };
             assert!(error.to_string().contains(advice), "{error}");

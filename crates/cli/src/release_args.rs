@@ -71,16 +71,16 @@ impl QuirkArgs {
             .collect()
     }
 
-    fn check_applies(&self, release: Release) -> Result<(), Diagnosis> {
+    fn reject_overrides_on_jars(&self, release: Release) -> Result<(), Diagnosis> {
         if release.is_jars() && !self.quirks()?.is_empty() {
-            return Err(crate::builds::unchangeable());
+            return Err(crate::builds::overrides_on_jars_error());
         }
         Ok(())
     }
 
     /// The rules of a release with all these options.
     pub(crate) fn rules_of(&self, release: Release) -> Result<Rules, Diagnosis> {
-        self.check_applies(release)?;
+        self.reject_overrides_on_jars(release)?;
         let rules = self
             .quirks()?
             .rules(release)
@@ -92,26 +92,21 @@ impl QuirkArgs {
     }
 
     /// The release with the changes of `--rule`.
-    pub(crate) fn changed(&self, release: Release) -> Result<Release, Diagnosis> {
-        self.check_applies(release)?;
+    pub(crate) fn apply_rules(&self, release: Release) -> Result<Release, Diagnosis> {
+        self.reject_overrides_on_jars(release)?;
         release
             .with_rules(&self.rules)
             .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))
     }
 
-    /// The options of a scenario. With `--kafka`, `--rule` leaves the releases of the formatters as they are.
+    /// The options for running a scenario. With `--kafka`, `--rule` changes only that release, not the releases that format.
     pub(crate) fn options(&self, kafka: Option<Release>) -> Result<Options, Diagnosis> {
-        let release = kafka.map(|release| self.changed(release)).transpose()?;
-        let rules = if release.is_some() {
-            Vec::new()
-        } else {
-            self.rules.clone()
-        };
-        let quirks = QuirkArgs {
-            rules,
-            ..self.clone()
+        let release = kafka.map(|release| self.apply_rules(release)).transpose()?;
+        let mut overrides = self.clone();
+        if release.is_some() {
+            overrides.rules.clear();
         }
-        .quirks()?;
+        let quirks = overrides.quirks()?;
         Ok(Options {
             release,
             quirks,
@@ -121,23 +116,15 @@ impl QuirkArgs {
 }
 
 /// The options that add and remove these bugs and rules.
-pub(crate) fn options_of(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> Vec<String> {
+pub(crate) fn override_flags(with: &[impl AsRef<str>], without: &[impl AsRef<str>]) -> Vec<String> {
     let with = with.iter().map(AsRef::as_ref).map(|id| {
-        format!(
-            "--{} {id}",
-            if id.parse::<RuleChange>().is_ok() {
-                "rule"
-            } else {
-                "with"
-            }
-        )
+        let is_rule = id.parse::<RuleChange>().is_ok();
+        format!("--{} {id}", if is_rule { "rule" } else { "with" })
     });
-    with.chain(
-        without
-            .iter()
-            .map(|id| format!("--without {}", id.as_ref())),
-    )
-    .collect()
+    let without = without
+        .iter()
+        .map(|id| format!("--without {}", id.as_ref()));
+    with.chain(without).collect()
 }
 
 /// Reads the name of a release, or a rule-set file. Shells can complete it, and an error suggests the most similar name.
@@ -147,7 +134,7 @@ pub fn release_parser() -> impl TypedValueParser<Value = Release> {
 
 /// Like [`release_parser`], and reads `jars:DIR`.
 pub(crate) fn build_parser() -> impl TypedValueParser<Value = Release> {
-    ReleaseParser(crate::builds::release)
+    ReleaseParser(crate::builds::parse_release)
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -169,11 +156,8 @@ impl TypedValueParser for ReleaseParser {
     }
 
     fn possible_values(&self) -> Option<Box<dyn Iterator<Item = PossibleValue> + '_>> {
-        Some(Box::new(
-            Release::ALL
-                .into_iter()
-                .map(|release| PossibleValue::new(release.name())),
-        ))
+        let names = Release::ALL.map(Release::name);
+        Some(Box::new(names.into_iter().map(PossibleValue::new)))
     }
 }
 

@@ -1,5 +1,4 @@
-//! `--show-secrets` of the commands whose structs of arguments have no field for it. Callers build these structs with
-//! literals, so they cannot get one.
+//! `--show-secrets` as a standalone flag. Adding a field to a released argument struct would break callers' struct literals.
 
 use clap::{Arg, ArgAction, ArgMatches};
 use files::json::Secrets;

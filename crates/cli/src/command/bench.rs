@@ -86,15 +86,17 @@ impl Work {
     }
 
     /// Runs the seeds 1 to `runs`.
-    fn run(self, runs: u64, voters: u64, mut take: impl FnMut(&Measured)) {
+    fn run(self, runs: u64, voters: u64, mut on_run: impl FnMut(&Measured)) {
         match self {
-            Work::Fixed(workload) => (1..=runs).for_each(|seed| take(&workload.run(seed, voters))),
+            Work::Fixed(workload) => {
+                (1..=runs).for_each(|seed| on_run(&workload.run(seed, voters)))
+            }
             Work::Profile(name) => {
                 let releases = [Release::V4_3_1, Release::V4_4_0];
                 let exploration =
                     Exploration::of_recipe(shipped(name), &releases, BugOverrides::default());
                 let exploration = exploration.expect("the profile comes with the program");
-                (1..=runs).for_each(|seed| take(&Measured::of(&exploration.seed(seed))));
+                (1..=runs).for_each(|seed| on_run(&Measured::of(&exploration.seed(seed))));
             }
             Work::All | Work::Upgrade => {
                 let campaign = if self == Work::All {
@@ -104,7 +106,7 @@ impl Work {
                 };
                 for seed in 1..=runs {
                     let result = campaign.seed(seed, &[]);
-                    take(&Measured {
+                    on_run(&Measured {
                         events: result.events,
                         messages: result.messages,
                         simulated: Time::from_micros(result.simulated_us),
@@ -125,16 +127,13 @@ fn upgrades() -> Campaign {
 
 fn all_profiles() -> Campaign {
     let (mix, releases) = (SeedKind::mix(), [Release::V4_4_0]);
-    let turns = mix.iter().map(|(profile, turns)| {
+    let profiles = mix.iter().map(|(profile, slots)| {
         let exploration =
-            super::explore::exploration_of(profile, &releases, BugOverrides::default());
-        (
-            profile.name(),
-            exploration.expect("the profile comes with the program"),
-            *turns,
-        )
+            super::explore::exploration_of(profile, &releases, BugOverrides::default())
+                .expect("the profile comes with the program");
+        (profile.name(), exploration, *slots)
     });
-    Campaign::of_several(turns.collect(), false)
+    Campaign::of_several(profiles.collect(), false)
 }
 
 fn workload_parser() -> impl clap::builder::TypedValueParser<Value = Work> {
@@ -179,10 +178,10 @@ pub fn run(args: &BenchArgs, console: &mut Console) -> Result<Exit, CommandError
             &[USUAL_VOTERS]
         };
         for voters in voters {
-            let line = measure((work, *voters), runs, args.times);
+            let result = measure((work, *voters), runs, args.times);
             let line = match args.output.form() {
-                OutputForm::Json => serde_json::to_string(&line).map_err(std::io::Error::from)?,
-                OutputForm::Text => text(work, &line),
+                OutputForm::Json => serde_json::to_string(&result).map_err(std::io::Error::from)?,
+                OutputForm::Text => text(work, &result),
             };
             writeln!(console.out, "{line}")?;
             console.out.flush()?;
@@ -222,18 +221,22 @@ fn measure((workload, voters): (Work, u64), runs: u64, times: u64) -> Measuremen
     }
 }
 
-fn text(work: Work, line: &Measurement) -> String {
-    let (median, fastest, slowest) = (line.cpu_us, line.least_cpu_us, line.most_cpu_us);
+fn text(work: Work, measurement: &Measurement) -> String {
+    let (median, fastest, slowest) = (
+        measurement.cpu_us,
+        measurement.least_cpu_us,
+        measurement.most_cpu_us,
+    );
     let cpu = median.max(1);
     let spread = if fastest == slowest {
         String::new()
     } else {
         format!(" ({} to {})", fastest / 1_000, slowest / 1_000)
     };
-    let peak = line
+    let peak = measurement
         .peak_rss_bytes
         .map_or_else(|| "?".to_owned(), |bytes| (bytes >> 20).to_string());
-    let voters = match line.voters {
+    let voters = match measurement.voters {
         None | Some(USUAL_VOTERS) => String::new(),
         Some(voters) => format!("{}, ", counted(voters, "controller")),
     };
@@ -241,14 +244,14 @@ fn text(work: Work, line: &Measurement) -> String {
         "{:<10} {voters}{}, {} events, {} messages, {} ms{spread} of CPU, {} MiB at most: {} runs/s, {} events/s, {} x real time, \
          hash {}",
         work.label(),
-        counted(line.runs, "run"),
-        line.events,
-        line.messages,
+        counted(measurement.runs, "run"),
+        measurement.events,
+        measurement.messages,
         median / 1_000,
         peak,
-        line.runs * 1_000_000 / cpu,
-        line.events * 1_000_000 / cpu,
-        line.simulated_us / cpu,
-        line.hash
+        measurement.runs * 1_000_000 / cpu,
+        measurement.events * 1_000_000 / cpu,
+        measurement.simulated_us / cpu,
+        measurement.hash
     )
 }

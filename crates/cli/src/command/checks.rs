@@ -69,7 +69,7 @@ const TOPICS: [(&str, &str); 15] = [
     ("TXN-", "transactions"),
 ];
 
-/// Describes in words what was not checked, or only in part. `option` is the flag that lists the invariants.
+/// Lists the topics whose invariants were not checked, or only partly. `option` is the flag that prints the details.
 pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
     let results = checks.results();
     let is_unchecked = |result: &CheckResult| matches!(result, CheckResult::NotChecked(_));
@@ -79,10 +79,13 @@ pub(crate) fn gaps(checks: &Checks, option: &str) -> Vec<String> {
     };
     let (mut unchecked, mut partial) = (Vec::new(), Vec::new());
     for (prefix, topic) in TOPICS {
-        let mut of_topic = results.iter().filter(|(id, _)| id.starts_with(prefix));
-        if of_topic.clone().all(|(_, result)| is_unchecked(result)) {
+        let mut topic_results = results.iter().filter(|(id, _)| id.starts_with(prefix));
+        if topic_results
+            .clone()
+            .all(|(_, result)| is_unchecked(result))
+        {
             unchecked.push(topic);
-        } else if of_topic.any(|(_, result)| has_gap(result)) {
+        } else if topic_results.any(|(_, result)| has_gap(result)) {
             partial.push(topic);
         }
     }

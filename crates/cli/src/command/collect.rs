@@ -10,8 +10,9 @@ use files::new_folder::{Access, check_new_file, not_written};
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-/// Progress is printed as lines, because `kubectl exec` and `ssh` give the command no terminal.
-const FOLDERS_PER_LINE: usize = 4000;
+/// The number of partition folders between two progress lines. There is no bar, because `kubectl exec` and `ssh` have no
+/// terminal.
+const PROGRESS_INTERVAL: usize = 4000;
 
 const AFTER_HELP: &str = "\
 Run it on each Kafka host, as a user who can read the log directories. The server may be running: collect only reads, and takes \
@@ -37,17 +38,17 @@ pub struct CollectArgs {
 /// Runs the command. `console.out` must pass binary data unchanged.
 pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandError> {
     let collector = Collector::new(&args.config)?;
-    let mut shown = 0;
+    let mut last_reported = 0;
     let mut progress = |done: usize, total: usize| {
-        if done >= shown + FOLDERS_PER_LINE {
-            shown = done;
+        if done >= last_reported + PROGRESS_INTERVAL {
+            last_reported = done;
             // A closed standard error must not stop the collection.
             let _ = writeln!(console.err, "read {done} of {total} partition folders");
         }
     };
     let path = args.output.as_path();
     let report = if path != Path::new("-") {
-        check_outside(path, collector.directories())?;
+        check_outside_log_dirs(path, collector.directories())?;
         check_new_file(path, "--output")?;
         let mut file = Access::OwnerOnly.new_file(path, "--output")?;
         let written = collector.write(&mut file, &mut progress);
@@ -73,7 +74,7 @@ pub fn run(args: &CollectArgs, console: &mut Console) -> Result<Exit, CommandErr
     Ok(Exit::Held)
 }
 
-fn check_outside(path: &Path, dirs: &[String]) -> Result<(), Diagnosis> {
+fn check_outside_log_dirs(path: &Path, dirs: &[String]) -> Result<(), Diagnosis> {
     let folder = Path::new(".")
         .join(path)
         .parent()

@@ -9,8 +9,8 @@ use clap::Args;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
 
-use self::deployment::Files;
-use super::rehearse::given::Given;
+use self::deployment::NodeFiles;
+use super::rehearse::cluster::LoadedCluster;
 use super::rehearse::runner::Runner;
 use super::rehearse::{CopiesArgs, exit, no_result};
 use crate::log_args::LogArgs;
@@ -51,14 +51,19 @@ pub struct DiagnoseArgs {
 
 /// Runs the command.
 pub fn run(args: &DiagnoseArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let given = Given::without_steps(&args.copies, console)?;
-    let (inputs, _log) = (&given.inputs, args.log.begin());
+    let cluster = LoadedCluster::without_steps(&args.copies, console)?;
+    let (inputs, _log) = (&cluster.inputs, args.log.begin());
     let runner = Runner::new(inputs.inventory(), args.copies.jobs)?;
     let Some(runs) = runner.seeds(inputs.plans(), &args.copies, None) else {
         runner.finish();
         return no_result(console);
     };
-    let mut diagnosis = Diagnosis::of(inputs, &runs.per_plan[0], &Files(&given.subjects), &runner);
+    let mut diagnosis = Diagnosis::of(
+        inputs,
+        &runs.per_plan[0],
+        &NodeFiles(&cluster.subjects),
+        &runner,
+    );
     diagnosis.verdict.notes.extend(runs.note());
     if runner.finish() {
         diagnosis.verdict.add([ProblemKind::Interrupted.into()]);

@@ -1,4 +1,4 @@
-//! Runs schedules step by step, like the driver of Kafka's own classes.
+//! `kraftsim drive`: runs a schedule, a list of JSON commands, on the model. The Java test driver accepts the same commands.
 
 use std::io;
 

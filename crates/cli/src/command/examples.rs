@@ -16,6 +16,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit};
 use super::run::{RunArgs, run_sources};
 use crate::output_args::{OutputArgs, OutputForm};
 
+/// A bundled file: its relative path and its content.
 type File = (&'static str, &'static [u8]);
 
 const SAMPLE_CLUSTER: &str = "upgrades";
@@ -69,7 +70,7 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
         Some(Action::List(args)) => list(args, console),
         Some(Action::Run(args)) => run_scenarios(args, console),
         Some(Action::Write { dir, names }) => {
-            let files = with_inputs(&chosen(names)?);
+            let files = with_inputs(&select(names)?);
             write(dir, &files)?;
             writeln!(console.out, "wrote {}", counted(files.len() as u64, "file"))?;
             if files.iter().any(|(name, _)| is_scenario(name)) {
@@ -85,12 +86,9 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
                 };
                 writeln!(console.err, "note: {caveat}")?;
             }
-            for (name, _) in files.iter().filter(|(name, _)| is_path(name)) {
-                writeln!(
-                    console.out,
-                    "  kraftsim rehearse --path {}",
-                    shell::path(dir.join(name))
-                )?;
+            for (name, _) in files.iter().filter(|(name, _)| is_path_file(name)) {
+                let file = shell::path(dir.join(name));
+                writeln!(console.out, "  kraftsim rehearse --path {file}")?;
             }
             Ok(Exit::Held)
         }
@@ -98,15 +96,11 @@ pub fn run(args: &ExamplesArgs, console: &mut Console) -> Result<Exit, CommandEr
 }
 
 fn is_scenario(name: &str) -> bool {
-    Path::new(name)
-        .extension()
-        .is_some_and(|extension| extension == "scenario")
+    Path::new(name).extension() == Some("scenario".as_ref())
 }
 
-fn is_path(name: &str) -> bool {
-    Path::new(name)
-        .extension()
-        .is_some_and(|extension| extension == "path")
+fn is_path_file(name: &str) -> bool {
+    Path::new(name).extension() == Some("path".as_ref())
 }
 
 fn folder(name: &str) -> &str {
@@ -114,7 +108,7 @@ fn folder(name: &str) -> &str {
 }
 
 /// The files with these names, with or without their extension, and those in folders with these names.
-fn chosen(names: &[String]) -> Result<Vec<File>, Diagnosis> {
+fn select(names: &[String]) -> Result<Vec<File>, Diagnosis> {
     let is_match = |name: &str, file: &str| {
         !name.is_empty()
             && (Path::new(file).starts_with(name)
@@ -148,7 +142,7 @@ fn chosen(names: &[String]) -> Result<Vec<File>, Diagnosis> {
 fn with_inputs(files: &[File]) -> Vec<File> {
     let all = simulations::FILES.iter().copied();
     all.filter(|(name, _)| {
-        let is_input = !is_scenario(name) && !is_path(name);
+        let is_input = !is_scenario(name) && !is_path_file(name);
         files
             .iter()
             .any(|(chosen, _)| chosen == name || (is_input && folder(chosen) == folder(name)))
@@ -156,7 +150,7 @@ fn with_inputs(files: &[File]) -> Vec<File> {
     .collect()
 }
 
-/// The title of a scenario, or the first comment of a path.
+/// The title of a scenario, or the first comment of a path file.
 fn title(content: &[u8]) -> String {
     let text = String::from_utf8_lossy(content);
     let first = |mark: &str| text.lines().find_map(|line| line.strip_prefix(mark));
@@ -171,8 +165,8 @@ struct Example {
 }
 
 fn list(args: &ListArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let mut files = chosen(&args.names)?;
-    files.retain(|(name, _)| is_scenario(name) || is_path(name));
+    let mut files = select(&args.names)?;
+    files.retain(|(name, _)| is_scenario(name) || is_path_file(name));
     if args.output.form() == OutputForm::Json {
         let rows = files.iter().map(|(name, content)| Example {
             name,
@@ -209,7 +203,7 @@ fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
     NewFolder::for_option(dir, OPTION, |new| {
         let root = std::path::absolute(dir).map_err(|error| not_written(&error))?;
         files.iter().try_for_each(|(name, content)| {
-            let moved = moved_config(name, content, &root);
+            let moved = relocated_config(name, content, &root);
             new.file(name, moved.as_deref().unwrap_or(content))
                 .map_err(|error| error.of_option(OPTION))
         })
@@ -218,7 +212,7 @@ fn write(dir: &Path, files: &[File]) -> Result<(), Diagnosis> {
 
 /// A configuration of the sample cluster that points to the written directory. A comma would split `log.dirs`; in that case the file
 /// is left unchanged, and only the path files find the directory.
-fn moved_config(name: &str, content: &'static [u8], root: &Path) -> Option<bytes::Bytes> {
+fn relocated_config(name: &str, content: &'static [u8], root: &Path) -> Option<bytes::Bytes> {
     let data = root
         .join(name.strip_suffix("server.properties")?)
         .join("data");
@@ -244,7 +238,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
         .map(|path| path.display().to_string())
         .collect();
     for name in &names {
-        if !chosen(std::slice::from_ref(name))?
+        if !select(std::slice::from_ref(name))?
             .iter()
             .any(|(file, _)| is_scenario(file))
         {
@@ -257,7 +251,7 @@ fn run_scenarios(args: &RunArgs, console: &mut Console) -> Result<Exit, CommandE
                 .into());
         }
     }
-    let mut files = chosen(&names)?;
+    let mut files = select(&names)?;
     files.retain(|(name, _)| is_scenario(name));
     // A minimal container has no /tmp.
     let temporary = tempfile::tempdir().or_else(|_| tempfile::tempdir_in("."));

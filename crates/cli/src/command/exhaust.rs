@@ -22,7 +22,7 @@ use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_inter
 use self::page::{Limit, Outcome};
 use super::bench::process::peak_bytes;
 use super::outcomes;
-use super::run::page::warnings_of_search;
+use super::run::page::print_search_warnings;
 use super::run::report::{RunReport, reproducer, with_text};
 use crate::output::{reject, strings};
 use crate::output_args::OutputArgs;
@@ -48,28 +48,28 @@ pub struct ExhaustArgs {
     #[arg(value_name = "FILE")]
     pub scenario: PathBuf,
     /// How often a process is killed: before any disk operation, or after it has written or sent something
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count())]
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub crashes: u32,
     /// How often a node loses power at such a point, and with it all unsynced data
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub power_losses: u32,
     /// How many messages are lost
-    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count())]
+    #[arg(long, value_name = "N", default_value_t = 1, value_parser = count_parser())]
     pub drops: u32,
     /// How often a message is overtaken by another message or a timer of its receiver
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub reorderings: u32,
     /// How often the raft timers of a node expire early
-    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count())]
+    #[arg(long, value_name = "N", default_value_t = 0, value_parser = count_parser())]
     pub timeouts: u32,
     /// How long a killed process stays down
-    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = simulated)]
+    #[arg(long, value_name = "TIME", default_value = "1s", value_parser = parse_delay)]
     pub restart_after: Time,
     /// Try faults for at least this simulated time, even if the cluster has settled
-    #[arg(long, value_name = "TIME", value_parser = simulated)]
+    #[arg(long, value_name = "TIME", value_parser = parse_delay)]
     pub window: Option<Time>,
     /// Stop as incomplete after this time
-    #[arg(long = "for", value_name = "TIME", default_value = "5min", value_parser = super::explore::length)]
+    #[arg(long = "for", value_name = "TIME", default_value = "5min", value_parser = super::explore::parse_time_limit)]
     pub length: Duration,
     /// Stop as incomplete if the process has used more memory (on Linux)
     #[arg(long, value_name = "MIB", default_value_t = 4096, value_parser = clap::value_parser!(u64).range(1..=1 << 30))]
@@ -94,12 +94,12 @@ pub struct ExhaustArgs {
     pub output: OutputArgs,
 }
 
-fn count() -> impl clap::builder::TypedValueParser<Value = u32> {
+fn count_parser() -> impl clap::builder::TypedValueParser<Value = u32> {
     clap::value_parser!(u32).range(0..=9)
 }
 
 /// A process must restart in time for the cluster to settle within the bound of LIVE-1.
-fn simulated(text: &str) -> Result<Time, String> {
+fn parse_delay(text: &str) -> Result<Time, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     let is_possible = (Time::from_millis(1)..=Time::from_secs(30)).contains(&time);
     is_possible
@@ -125,14 +125,14 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         .iter()
         .try_for_each(|file| check_new_file(file, "--write"))?;
     let source = scenarios::find_one(&args.scenario)?;
-    let (jobs, began) = (Jobs::new(args.jobs)?, Instant::now());
+    let (jobs, started_at) = (Jobs::new(args.jobs)?, Instant::now());
     let options = args.quirks.options(args.kafka)?;
-    let (scenario, given) = match with_files(&source) {
+    let (scenario, loaded) = match with_files(&source) {
         Ok(read) => read,
         Err(problem) => return reject(console, &problem),
     };
     let search_with = |options: &Options| {
-        until_interrupted(|| Exhaustion::of(&scenario, options, &given, args.bounds()))
+        until_interrupted(|| Exhaustion::of(&scenario, options, &loaded, args.bounds()))
     };
     let mut search = match search_with(&options) {
         None => return Ok(Exit::Interrupted),
@@ -142,31 +142,31 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
         }
         Some(Err(other)) => return Err(cannot_start(&source, &other).into()),
     };
-    super::run::page::warnings(console, &source, &search.warnings)?;
+    super::run::page::print_warnings(console, &source, &search.warnings)?;
     if args.no_reductions {
         search.reductions = Reductions::Off;
     }
-    let mut outcome = search_by_depth(args, &search, &jobs, began, args.bounds().depth());
+    let mut outcome = search_by_depth(args, &search, &jobs, started_at, args.bounds().depth());
     let warnings = &outcome.searched.warnings;
-    warnings_of_search(console, (&source, &scenario), &search.warnings, warnings)?;
-    let line = search
+    print_search_warnings(console, (&source, &scenario), &search.warnings, warnings)?;
+    let expect_line = search
         .expectations
         .first()
         .map(|expectation| Place::of(&source.text, expectation.span.start).line);
     outcome.rows = page::rows(&outcome.searched, &source.shown(), |commands| {
-        outcomes::with_inserted((&source, &scenario), &options, &[(line, commands)])
+        outcomes::insert_command((&source, &scenario), &options, &[(expect_line, commands)])
     });
-    outcome.not_consulted = not_consulted(
+    outcome.unused_rules = unused_rules(
         args,
         (&search, &outcome),
         outcomes::changed_by(&source.text, &options),
         &jobs,
         |id| search_with(&outcomes::without(&options, id))?.ok(),
     );
-    outcomes::warn_not_consulted(console, &outcome.not_consulted, "every path is")?;
+    outcomes::warn_unused_rules(console, &outcome.unused_rules, "every path is")?;
     let found = outcome.searched.counterexample.as_ref();
     let report = found
-        .map(|found| replayed(&source, found, &options, line))
+        .map(|found| replay_counterexample(&source, found, &options, expect_line))
         .transpose()?;
     if let Some(report) = &report {
         outcome.searched.checks.merge(report.checks());
@@ -174,28 +174,28 @@ pub fn run(args: &ExhaustArgs, console: &mut Console) -> Result<Exit, CommandErr
     let failing = report
         .as_ref()
         .map(|report| report.source.text.clone())
-        .or_else(|| failing_scenario(&source, &outcome, line));
+        .or_else(|| failing_scenario(&source, &outcome, expect_line));
     let written = args
         .write
         .as_ref()
         .zip(failing)
-        .map(|(file, text)| write(file, (&source, &text), &options, &given));
+        .map(|(file, text)| write(file, (&source, &text), &options, &loaded));
     let file = args
         .write
         .as_deref()
         .filter(|_| matches!(written, Some(Ok(()))));
-    let again = file.map(|file| command_to_run(file, &options));
+    let repeat_command = file.map(|file| command_to_run(file, &options));
     page::print(
         console,
         args.output.form(),
         (&source.name, args.bounds()),
         &outcome,
         report.as_ref(),
-        again.as_deref(),
+        repeat_command.as_deref(),
     )?;
     written.transpose()?;
     Ok(
-        Exit::failed_if(u64::from(found.is_some()) + outcome.unmet())
+        Exit::failed_if(u64::from(found.is_some()) + outcome.failed_paths())
             .max(Exit::interrupted_if(outcome.limit.is_some())),
     )
 }
@@ -212,20 +212,20 @@ fn command_to_run(file: &Path, options: &Options) -> String {
     format!("kraftsim run {file}{}", outcomes::flags(options))
 }
 
-/// `without` makes the same search with one change switched off.
-fn not_consulted(
+/// The changed rules that do not affect the search. `without(id)` builds the same search with that change reverted.
+fn unused_rules(
     args: &ExhaustArgs,
     (search, outcome): (&Exhaustion, &Outcome),
     changes: Vec<releases::RuleChange>,
     jobs: &Jobs,
     without: impl Fn(&str) -> Option<Exhaustion>,
 ) -> Vec<String> {
-    outcomes::not_consulted(changes, |id| {
+    outcomes::unused_rules(changes, |id| {
         let Some(mut base) = without(id).filter(|_| outcome.limit.is_none()) else {
             return true;
         };
         base.reductions = search.reductions;
-        // Most rules that matter do so without any fault.
+        // Compare the fault-free paths first: they are cheap, and usually differ already.
         let hash = |search, depth| {
             search_by_depth(args, search, jobs, Instant::now(), depth)
                 .searched
@@ -240,7 +240,7 @@ fn not_consulted(
 fn failing_scenario(
     source: &ScenarioText,
     outcome: &Outcome,
-    line: Option<usize>,
+    expect_line: Option<usize>,
 ) -> Option<String> {
     let (_, (_, commands)) = outcome
         .searched
@@ -248,25 +248,25 @@ fn failing_scenario(
         .iter()
         .find(|(end, _)| !end.failed_lines.is_empty())?;
     let mut lines: Vec<String> = source.text.lines().map(str::to_owned).collect();
-    let at = line.map_or(lines.len(), |line| line - 1);
+    let at = expect_line.map_or(lines.len(), |line| line - 1);
     lines.splice(at..at, commands.iter().map(ToString::to_string));
     Some(lines.join("\n") + "\n")
 }
 
-/// Writes a failing path. A file with changed rules needs no option.
+/// Writes a failing path as a scenario. Changed rules are written into the file, so that it runs without `--rule`.
 fn write(
     file: &Path,
     (source, text): (&ScenarioText, &str),
     options: &Options,
-    given: &search::Given,
+    loaded: &search::Given,
 ) -> Result<(), Diagnosis> {
     let has_rules = !outcomes::changed_rules(options.release, &options.quirks).is_empty();
     let text = match scenario::parse(text) {
         Ok(parsed) if has_rules => {
             let changed = viewer::with_options(&parsed, options);
-            reproducer(&changed, &changed.to_string(), &Options::default(), given)
+            reproducer(&changed, &changed.to_string(), &Options::default(), loaded)
         }
-        Ok(parsed) => reproducer(&parsed, text, options, given),
+        Ok(parsed) => reproducer(&parsed, text, options, loaded),
         Err(_) => scenario::versioned(text),
     };
     scenarios::write_new(
@@ -281,7 +281,7 @@ fn search_by_depth(
     args: &ExhaustArgs,
     search: &Exhaustion,
     jobs: &Jobs,
-    began: Instant,
+    started_at: Instant,
     max_depth: u32,
 ) -> Outcome {
     let limit = OnceLock::new();
@@ -289,7 +289,7 @@ fn search_by_depth(
         let reached = if jobs.interrupted() {
             Some(Limit::Signal)
         } else {
-            (began.elapsed() > args.length).then_some(Limit::Time)
+            (started_at.elapsed() > args.length).then_some(Limit::Time)
         };
         reached
             .map(|reached| limit.get_or_init(|| reached))
@@ -302,7 +302,7 @@ fn search_by_depth(
             search.tasks() as u64,
             &format!("paths with {depth} faults {{bar:30}} {{pos}}/{{len}} {{elapsed}}"),
         );
-        let taken = jobs.stream(
+        let completed = jobs.stream(
             0..search.tasks() as u64,
             || !must_stop(),
             |task| search.search(depth, task as usize, &must_stop),
@@ -312,7 +312,7 @@ fn search_by_depth(
                 if peak_bytes().is_some_and(|bytes| bytes >> 20 >= args.max_memory) {
                     limit.get_or_init(|| Limit::Memory);
                 }
-                // Tasks are in the order of time, so no later one has an earlier first fault.
+                // Tasks are ordered by the time of their first fault, so the first counterexample is the earliest.
                 if outcome.searched.counterexample.is_some() {
                     ControlFlow::Break(())
                 } else {
@@ -324,7 +324,7 @@ fn search_by_depth(
         if outcome.searched.counterexample.is_some() {
             break;
         }
-        if taken < search.tasks() as u64 || outcome.searched.is_incomplete {
+        if completed < search.tasks() as u64 || outcome.searched.is_incomplete {
             outcome.limit = Some(limit.get().copied().unwrap_or(Limit::Signal));
             break;
         }
@@ -334,18 +334,18 @@ fn search_by_depth(
 }
 
 /// Runs the counterexample as a scenario, and checks that it reproduces.
-fn replayed(
+fn replay_counterexample(
     source: &ScenarioText,
     found: &Counterexample,
     options: &Options,
-    line: Option<usize>,
+    expect_line: Option<usize>,
 ) -> Result<RunReport, Diagnosis> {
     let commands = strings(&found.commands);
     // The expectations are for the end of a path, which this one does not reach.
     let before: Vec<&str> = source
         .text
         .lines()
-        .take(line.map_or(usize::MAX, |line| line - 1))
+        .take(expect_line.map_or(usize::MAX, |line| line - 1))
         .collect();
     let text = format!(
         "{}\n\n# Found by `kraftsim exhaust`. To repeat it: kraftsim run FILE{}\n{}\n",

@@ -47,7 +47,7 @@ enum Subject {
     Release(Release),
     Rule(Vec<RuleRow>),
     Activation(Vec<RuleRow>),
-    /// With its introduction, if it has one.
+    /// An optional introduction, and the rules that differ.
     Comparison(Option<&'static str>, compare::Comparison),
     KnownBug(&'static KnownBug),
     Mutant(Mutant),
@@ -56,8 +56,8 @@ enum Subject {
     Ticket(tickets::Ticket),
     Skip(Skip),
     Invariants(Vec<ExplainedInvariant>),
-    Errors(errors::Explained),
-    Conditions(conditions::Explained),
+    Errors(errors::Explanation),
+    Conditions(conditions::Explanation),
 }
 
 /// Id, description and source.
@@ -101,19 +101,13 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
         Err(_) => {}
     }
     if name.eq_ignore_ascii_case("activation") {
-        return Ok(Subject::Activation(
-            any_rules()
-                .rows()
-                .into_iter()
-                .filter(compare::decides_activation)
-                .collect(),
-        ));
+        let mut rows = any_rules().rows();
+        rows.retain(compare::decides_activation);
+        return Ok(Subject::Activation(rows));
     }
     if name.eq_ignore_ascii_case("KIP-1170") {
-        return Ok(Subject::Comparison(
-            Some(compare::KIP_1170),
-            compare::Comparison::of_kip_1170(),
-        ));
+        let comparison = compare::Comparison::of_kip_1170();
+        return Ok(Subject::Comparison(Some(compare::KIP_1170), comparison));
     }
     if let Ok(bug) = KnownBug::named(name) {
         return Ok(Subject::KnownBug(bug));
@@ -137,11 +131,8 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
     if !invariants.is_empty() {
         return Ok(Subject::Invariants(invariants));
     }
-    let rules: Vec<RuleRow> = any_rules()
-        .rows()
-        .into_iter()
-        .filter(|row| row.name == name || row.full_name() == name)
-        .collect();
+    let mut rules = any_rules().rows();
+    rules.retain(|row| row.name == name || row.full_name() == name);
     if !rules.is_empty() {
         return Ok(Subject::Rule(rules));
     }
@@ -157,26 +148,24 @@ fn find(subject: Option<&str>) -> Result<Subject, Diagnosis> {
 }
 
 fn unknown_name(name: &str) -> Diagnosis {
-    // The name that is nearest to a whole sentence has nothing to do with it.
+    // A long argument is probably a log line, for which a spelling suggestion is useless.
     if name.split_whitespace().count() > 3 {
         return Diagnosis::new("this line contains no known error")
             .found(name)
             .advice("`kraftsim explain errors` lists the known ones");
     }
-    let mut names: Vec<String> = any_rules().rows().iter().map(RuleRow::full_name).collect();
-    names.extend(any_rules().rows().iter().map(|row| row.name.to_owned()));
-    names.extend(Release::ALL.map(|release| release.name().to_owned()));
-    names.extend(KNOWN_BUGS.iter().map(|bug| bug.id.to_owned()));
-    names.extend(
-        Invariants::catalogue()
-            .iter()
-            .map(|(id, ..)| (*id).to_owned()),
-    );
-    names.extend(["invariants", "conditions", "activation", "KIP-1170"].map(str::to_owned));
-    names.extend(findings().map(|(name, _)| name.to_owned()));
-    names.extend(tickets::all().map(|ticket| ticket.id.to_owned()));
-    names.extend(errors::names().map(str::to_owned));
-    let nearest = releases::nearest(name, names.iter().map(String::as_str));
+    let rows = any_rules().rows();
+    let full_names: Vec<String> = rows.iter().map(RuleRow::full_name).collect();
+    let mut names: Vec<&str> = full_names.iter().map(String::as_str).collect();
+    names.extend(rows.iter().map(|row| row.name));
+    names.extend(Release::ALL.map(Release::name));
+    names.extend(KNOWN_BUGS.iter().map(|bug| bug.id));
+    names.extend(Invariants::catalogue().iter().map(|(id, ..)| *id));
+    names.extend(["invariants", "conditions", "activation", "KIP-1170"]);
+    names.extend(findings().map(|(name, _)| name));
+    names.extend(tickets::all().map(|ticket| ticket.id));
+    names.append(&mut errors::names().collect::<Vec<_>>());
+    let nearest = releases::nearest(name, names.iter().copied());
     Diagnosis::new("no release, rule, known bug, invariant or error has this name")
         .found(name)
         .advice(format!(
@@ -234,11 +223,8 @@ fn print(subject: &Subject, console: &mut Console) -> io::Result<()> {
 
 fn print_invariants(invariants: &[ExplainedInvariant], console: &mut Console) -> io::Result<()> {
     for (id, description, source) in invariants {
-        writeln!(
-            console.out,
-            "{}: {description}",
-            console.paint(Tone::Strong, id)
-        )?;
+        let id = console.paint(Tone::Strong, id);
+        writeln!(console.out, "{id}: {description}")?;
         if let [_] = invariants {
             writeln!(console.out, "  source: {source}")?;
         }
@@ -248,24 +234,16 @@ fn print_invariants(invariants: &[ExplainedInvariant], console: &mut Console) ->
 
 fn print_everything(console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, "releases")?;
-    writeln!(
-        console.out,
-        "  {}",
-        Release::ALL.map(Release::name).join(" ")
-    )?;
+    let releases = Release::ALL.map(Release::name).join(" ");
+    writeln!(console.out, "  {releases}")?;
     print_line(console, Tone::Strong, "rules")?;
     for row in any_rules().rows() {
         writeln!(console.out, "  {:<44} {}", row.full_name(), row.question)?;
     }
     print_line(console, Tone::Strong, "known bugs")?;
     for bug in KNOWN_BUGS {
-        writeln!(
-            console.out,
-            "  {:<12} {}: {}",
-            bug.id,
-            affected(bug),
-            bug.summary
-        )?;
+        let releases = affected(bug);
+        writeln!(console.out, "  {:<12} {releases}: {}", bug.id, bug.summary)?;
     }
     print_line(console, Tone::Strong, "invariants")?;
     for (id, description, _) in Invariants::catalogue() {
@@ -309,13 +287,11 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
     }
     let bugs: Vec<&KnownBug> = rules.active_bugs().collect();
     if !bugs.is_empty() {
-        writeln!(
-            console.out,
-            "\n{}",
-            console.paint(Tone::Strong, "known bugs")
-        )?;
+        writeln!(console.out)?;
+        print_line(console, Tone::Strong, "known bugs")?;
         for bug in bugs {
-            writeln!(console.out, "  {}: {}", bug.id, bug.summary)?;
+            let name = console.paint(Tone::Strong, &row.full_name());
+            writeln!(console.out, "{name}: {}", row.question)?;
         }
     }
     Ok(())
@@ -329,18 +305,13 @@ fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
         row.question
     )?;
     for behaviour in row.behaviours {
-        let release_names = listed(&releases_with(row, behaviour));
+        let release_names = join_releases(&releases_with(row, behaviour));
         writeln!(console.out, "  {} ({release_names})", behaviour.name)?;
         writeln!(console.out, "    {}", behaviour.sentence)?;
     }
     for bug in KNOWN_BUGS.iter().filter(|bug| bug.field == row.full_name()) {
-        writeln!(
-            console.out,
-            "  {} ({}) {}",
-            bug.id,
-            affected(bug),
-            bug.summary
-        )?;
+        let releases = affected(bug);
+        writeln!(console.out, "  {} ({releases}) {}", bug.id, bug.summary)?;
     }
     writeln!(console.out, "  source: {}", row.source)?;
     Ok(())
@@ -365,10 +336,10 @@ fn print_known_bug(bug: &KnownBug, console: &mut Console) -> io::Result<()> {
 
 fn affected(bug: &KnownBug) -> String {
     let names: Vec<&str> = bug.affects.iter().map(|release| release.name()).collect();
-    listed(&names)
+    join_releases(&names)
 }
 
-fn listed(names: &[&str]) -> String {
+fn join_releases(names: &[&str]) -> String {
     if names.is_empty() {
         "no release".to_owned()
     } else {

@@ -4,7 +4,7 @@ mod accept;
 mod arguments;
 mod as_scenario;
 mod baseline;
-mod chosen;
+mod build_campaign;
 mod comparison;
 mod coverage;
 mod document;
@@ -26,7 +26,7 @@ mod upgrade_args;
 mod upgrade_table;
 mod verdict;
 
-pub(crate) use chosen::exploration_of;
+pub(crate) use build_campaign::exploration_of;
 
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
@@ -36,7 +36,7 @@ use search::explore::{Profile, Reached};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub use self::arguments::ExploreArgs;
-pub(crate) use self::arguments::length;
+pub(crate) use self::arguments::parse_time_limit;
 use crate::output_args::OutputForm;
 
 /// Refuses options that do not fit together, and files that cannot be written later.
@@ -68,7 +68,7 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         return Err(Diagnosis::new(what).advice("leave out --resume"));
     }
     let is_upgrade = args.profile == SeedKind::UpgradePath;
-    // That profile was released without failure folders, so it must still pass in a read-only directory.
+    // The `upgrade` profile was released without failure folders, so it must still pass in a read-only directory.
     if args.writes_failures() && !is_upgrade {
         check_folder(&args.failures, "--failures").map_err(|error| {
             error.advice("name another folder, or write no failures with --no-failures")
@@ -106,10 +106,10 @@ fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
 pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandError> {
     check(args)?;
     jars::check(args)?;
-    let args = &args.with_default_release()?;
+    let args = &args.resolve_releases()?;
     let in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
     let mut runner = Runner::new(args.jobs, args.length)?;
-    runner.on_slow_seed = page::slow_seed;
+    runner.on_slow_seed = page::warn_slow_seed;
     if args.writes_failures() || args.baseline.is_some() && args.shard.is_none() {
         runner.for_shrinking = args.length.unwrap_or_default() / 4;
     }
@@ -117,7 +117,7 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.table {
         return table::run(args, &runner, console);
     }
-    let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
+    let releases = args.kafka_releases();
     let campaign = args.campaign(&releases, &args.selection())?;
     runner.gate = args.gate()?;
     for bug in args.already_present(&releases) {
@@ -132,11 +132,11 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
     if args.counting.rules
         && let Some(path) = &args.counting.coverage
     {
-        let earlier = CoverageFile::read(path)?;
+        let coverage = CoverageFile::read(path)?;
         runner.rules = campaign.rules();
         runner
             .rules
-            .retain(|rule| !earlier.has(&Reached::from(*rule).into()));
+            .retain(|rule| !coverage.has(&Reached::from(*rule).into()));
     }
     let mut to_reach = campaign.to_reach();
     to_reach.extend(runner.rules.iter().map(|rule| Reached::from(*rule).into()));
@@ -147,14 +147,9 @@ pub fn run(args: &ExploreArgs, console: &mut Console) -> Result<Exit, CommandErr
         .then(|| (args.failures.clone(), args.resume_key()));
     files.coverage.clone_from(&args.counting.coverage);
     files.writes_failures = args.writes_failures();
-    let exit = explore(
-        args,
-        &campaign,
-        &runner,
-        Ledger::begin(files, to_reach)?,
-        console,
-    );
-    in_use.print_limits(console)?;
+    let ledger = Ledger::begin(files, to_reach)?;
+    let exit = explore(args, &campaign, &runner, ledger, console);
+    in_use.print_notes(console)?;
     exit
 }
 
@@ -167,9 +162,9 @@ fn explore(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let seeds = ledger.remaining(args.seeds);
-    let earlier = ledger.failed_before(args.seeds);
-    print_resumed(console, args, &seeds, &earlier)?;
-    let earlier_exit = Exit::failed_if(earlier.len() as u64);
+    let failed_earlier = ledger.failed_before(args.seeds);
+    print_resumed(console, args, &seeds, &failed_earlier)?;
+    let earlier_exit = Exit::failed_if(failed_earlier.len() as u64);
     if seeds.is_empty() && args.output.form() == OutputForm::Text {
         return Ok(earlier_exit);
     }
@@ -184,30 +179,24 @@ fn explore(
     progress.finish_and_clear();
     args.check_jars()?;
     summary.changed_classes = args.changed_classes()?;
-    report::conclude(
-        args,
-        campaign,
-        runner,
-        ledger,
-        (summary, ended, &earlier),
-        console,
-    )
+    let result = (summary, ended, &failed_earlier[..]);
+    report::conclude(args, campaign, runner, ledger, result, console)
 }
 
-/// Reports what earlier runs with `--resume` have done. `seeds` are left to run, and `earlier` failed.
+/// Reports what earlier runs with `--resume` have done. `seeds` are the remaining seeds.
 fn print_resumed(
     console: &mut Console,
     args: &ExploreArgs,
     seeds: &[Seeds],
-    earlier: &[Seeds],
+    failed_earlier: &[Seeds],
 ) -> std::io::Result<()> {
     if seeds.is_empty() {
         let what = "earlier runs with --resume ran all of these seeds; --seeds names more";
         writeln!(console.err, "{what}")?;
     }
-    if let Some(first) = earlier.first() {
+    if let Some(first) = failed_earlier.first() {
         let again = args.repeat_command(first.from);
-        let seeds: Vec<String> = earlier.iter().map(Seeds::to_string).collect();
+        let seeds: Vec<String> = failed_earlier.iter().map(Seeds::to_string).collect();
         let (seeds, folder) = (seeds.join(" "), args.failures.display());
         writeln!(
             console.err,

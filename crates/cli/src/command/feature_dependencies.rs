@@ -57,7 +57,7 @@ pub fn run(args: &FeatureDependenciesArgs, console: &mut Console) -> Result<Exit
 }
 
 fn print(dependencies: &FeatureDependencies, console: &mut Console) -> Result<(), CommandError> {
-    let name = named(
+    let name = describe_level(
         &dependencies.name,
         dependencies.level,
         dependencies.metadata_version,
@@ -68,16 +68,13 @@ fn print(dependencies: &FeatureDependencies, console: &mut Console) -> Result<()
     }
     writeln!(console.out, "{name} requires:")?;
     for (needed, level, metadata_version) in &dependencies.needs {
-        writeln!(
-            console.out,
-            "    {}",
-            named(needed, *level, *metadata_version)
-        )?;
+        let requirement = describe_level(needed, *level, *metadata_version);
+        writeln!(console.out, "    {requirement}")?;
     }
     Ok(())
 }
 
-fn named(name: &str, level: i16, metadata_version: Option<&str>) -> String {
+fn describe_level(name: &str, level: i16, metadata_version: Option<&str>) -> String {
     metadata_version.map_or_else(
         || format!("{name}={level}"),
         |version| format!("{name}={level} ({version})"),

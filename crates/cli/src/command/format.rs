@@ -143,15 +143,15 @@ impl FormatArgs {
                 None => draws.next_directory(*id),
             }
         }
-        for reading in &self.timestamps_ms {
-            draws.reading(*reading);
+        for timestamp_ms in &self.timestamps_ms {
+            draws.reading(*timestamp_ms);
         }
         draws
     }
 }
 
-/// Converts the command line of `format`, with any form of the options of kafka-storage, to a single form. Other commands are
-/// returned unchanged. An error is the message of the tool about its arguments; like a refusal, it is a result.
+/// Normalizes a `format` command line for clap, accepting every spelling that kafka-storage does. Other commands are returned
+/// unchanged. The error is the tool's usage message, which gives exit status 1.
 pub fn canonical(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
     if line.get(1).is_none_or(|command| command != "format") {
         return Ok(line);
@@ -159,11 +159,8 @@ pub fn canonical(line: Vec<OsString>) -> Result<Vec<OsString>, String> {
     let mut line = line.into_iter();
     let mut canonical: Vec<OsString> = line.by_ref().take(2).collect();
     let given = line.map(|argument| argument.to_string_lossy().into_owned());
-    canonical.extend(
-        arguments::canonical(given.collect())?
-            .into_iter()
-            .map(OsString::from),
-    );
+    let arguments = arguments::canonical(given.collect())?;
+    canonical.extend(arguments.into_iter().map(OsString::from));
     Ok(canonical)
 }
 
@@ -174,18 +171,19 @@ pub fn run(args: &FormatArgs, console: &mut Console) -> Result<Exit, CommandErro
         Ok(config) => config,
         Err(error) => {
             let message = format!("{}: {error}", args.config);
-            return refused(args, console, &message);
+            return print_refusal(args, console, &message);
         }
     };
     let mut disk = StdDisk::new();
     let mut draws = args.draws();
     match format(&rules, &config, &args.request(), &mut disk, &mut draws)? {
         Ok(plan) => print(args, &rules, &plan, &mut disk, console),
-        Err(error) => refused(args, console, &error.to_string()),
+        Err(error) => print_refusal(args, console, &error.to_string()),
     }
 }
 
-/// Formats the directories. If an id was given but is not needed, this is found before anything is written.
+/// Formats the directories. The inner error is one that kafka-storage would report. The outer error is an unused
+/// `--directory-id`, which is detected before anything is written.
 fn format(
     rules: &Rules,
     config: &ServerConfig,
@@ -221,7 +219,11 @@ fn format(
         .map_err(FormatError::from))
 }
 
-fn refused(args: &FormatArgs, console: &mut Console, why: &str) -> Result<Exit, CommandError> {
+fn print_refusal(
+    args: &FormatArgs,
+    console: &mut Console,
+    why: &str,
+) -> Result<Exit, CommandError> {
     match args.output.form() {
         OutputForm::Json => {
             let document = json!({ "release": args.release.kafka.name(), "refusal": why });
@@ -269,11 +271,8 @@ fn print_records(plan: &FormatPlan, console: &mut Console) -> Result<(), Command
     for record in &plan.bootstrap_records {
         match &record.record {
             MetadataRecord::FeatureLevel(feature) => {
-                writeln!(
-                    console.out,
-                    "  {} = {}",
-                    feature.name, feature.feature_level
-                )?;
+                let (name, level) = (&feature.name, feature.feature_level);
+                writeln!(console.out, "  {name} = {level}")?;
             }
             MetadataRecord::UserScramCredential(credential) => {
                 writeln!(console.out, "  SCRAM credential of {}", credential.name)?;

@@ -44,23 +44,23 @@ pub fn run(args: &InfoArgs, console: &mut Console) -> Result<Exit, CommandError>
             return Ok(Exit::Failed);
         }
     };
-    let found = info(&config, &mut StdDisk::new())
+    let report = info(&config, &mut StdDisk::new())
         .map_err(|error| Diagnosis::new(format!("cannot read the directories: {error}")))?;
     match args.output.form() {
         OutputForm::Json => {
             let document = Document {
-                directories: &found.found,
-                metadata: found.metadata,
-                problems: &found.problems,
+                directories: &report.found,
+                metadata: report.metadata,
+                problems: &report.problems,
             };
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => print(&found, console)?,
+        OutputForm::Text => print(&report, console)?,
     }
-    Ok(Exit::failed_if(found.problems.len() as u64))
+    Ok(Exit::failed_if(report.problems.len() as u64))
 }
 
-fn print(info: &DirectoryInfo, console: &mut Console) -> Result<(), CommandError> {
+fn print(info: &DirectoryInfo, console: &mut Console) -> std::io::Result<()> {
     print_list(console, ["log directory", "log directories"], &info.found)?;
     if let Some(metadata) = &info.metadata {
         let pairs: Vec<String> = metadata
@@ -69,11 +69,7 @@ fn print(info: &DirectoryInfo, console: &mut Console) -> Result<(), CommandError
             .collect();
         writeln!(console.out, "Found metadata: {{{}}}\n", pairs.join(", "))?;
     }
-    Ok(print_list(
-        console,
-        ["problem", "problems"],
-        &info.problems,
-    )?)
+    print_list(console, ["problem", "problems"], &info.problems)
 }
 
 /// `nouns` are the singular and the plural for the heading.

@@ -48,8 +48,7 @@ fn serve(
     release: Release,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let at = |diagnosis: Diagnosis| diagnosis.at(path.display().to_string());
-    let refused = |error: LiveError| {
+    let live_error = |error: LiveError| {
         let place = match (&error, &args.record) {
             (LiveError::Record(_), Some(recording)) => recording,
             _ => path,
@@ -61,7 +60,9 @@ fn serve(
     let quirks = args.quirks.quirks()?;
     let rules = args.quirks.rules_of(release)?;
     let config = read_config(&rules, path)?.map_err(|error| {
-        at(Diagnosis::new(error.to_string())).advice("correct the property; Kafka refuses it, too")
+        Diagnosis::new(error.to_string())
+            .at(path.display().to_string())
+            .advice("correct the property; Kafka refuses it, too")
     })?;
     args.record
         .iter()
@@ -69,7 +70,7 @@ fn serve(
     let mut options = Options::default();
     (options.allow_remote, options.allow_foreign_log) = (args.allow_remote, args.allow_foreign_log);
     let ignored = IgnoredProperties::of(&config);
-    let node = LiveNode::open(config, options).map_err(refused)?;
+    let node = LiveNode::open(config, options).map_err(live_error)?;
     let record = args
         .record
         .as_ref()
@@ -98,7 +99,7 @@ fn serve(
         Access::OwnerOnly.warn(file, console);
     }
     console.err.flush()?;
-    let ended = node.run(rules, start, record).map_err(refused)?;
+    let ended = node.run(rules, start, record).map_err(live_error)?;
     writeln!(console.err, "{ended}")?;
     Ok(Exit::failed_if((ended != Ended::Stopped).into()))
 }

@@ -51,21 +51,21 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
     let mut args = args.clone();
     let builds = Builds::unify(&mut args.kafka);
     if !builds.is_empty() && !args.rules.is_empty() {
-        return Err(builds::unchangeable().into());
+        return Err(builds::overrides_on_jars_error().into());
     }
-    let chosen = args.chosen()?;
-    let releases = if chosen.is_empty() {
+    let selected = args.selected()?;
+    let releases = if selected.is_empty() {
         &Release::ALL[..]
     } else {
-        &chosen
+        &selected
     };
     let matrix = jobs.install(|| Matrix::compute(releases));
     builds.check()?;
     let matrix = matrix.map_err(Diagnosis::new)?;
     if let Some(path) = &args.report {
-        jobs.install(|| report::save(path, &matrix, (&chosen, builds.releases()), typed))?;
+        jobs.install(|| report::save(path, &matrix, (&selected, builds.releases()), typed))?;
     }
-    outcomes::warn_not_consulted(console, &not_consulted(&matrix), "every cell is")?;
+    outcomes::warn_unused_rules(console, &unused_rules(&matrix), "every cell is")?;
     builds.print_notes(console)?;
     let real = RealCells::of(&matrix);
     match args.output.form() {
@@ -74,19 +74,14 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
             let document = document::document(&matrix, builds.caveats(), &real);
             files::json::print(console, &document)?;
         }
-        OutputForm::Text => table::print(
-            console,
-            &matrix,
-            if chosen.is_empty() {
-                table::Form::Codes
-            } else {
-                table::Form::Words
-            },
-        )?,
+        OutputForm::Text if selected.is_empty() => {
+            table::print(console, &matrix, table::Form::Codes)?
+        }
+        OutputForm::Text => table::print(console, &matrix, table::Form::Words)?,
     }
     if !builds.is_empty() && !args.csv && args.output.form() == OutputForm::Text {
         super::checks::print_gaps(console, &real.checks)?;
-        builds.print_limits(console)?;
+        builds.print_limitations(console)?;
     }
     for failure in &real.failures {
         writeln!(
@@ -100,38 +95,38 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
 
 impl MatrixArgs {
     /// The distinct releases of `--kafka` and `--rule`; empty without these options.
-    fn chosen(&self) -> Result<Vec<Release>, Diagnosis> {
+    fn selected(&self) -> Result<Vec<Release>, Diagnosis> {
         let newest = [Release::Kip1170.published()];
         let named = if self.kafka.is_empty() && !self.rules.is_empty() {
             &newest[..]
         } else {
             &self.kafka
         };
-        let mut chosen = Vec::new();
+        let mut selected = Vec::new();
         for release in named {
             let changed = release
                 .with_rules(&self.rules)
                 .map_err(|error| Diagnosis::new(error.to_string()).at("--rule"))?;
             for variant in [*release, changed] {
-                chosen.extend((!chosen.contains(&variant)).then_some(variant));
+                selected.extend((!selected.contains(&variant)).then_some(variant));
             }
         }
-        Ok(chosen)
+        Ok(selected)
     }
 }
 
-fn not_consulted(matrix: &Matrix) -> Vec<String> {
+fn unused_rules(matrix: &Matrix) -> Vec<String> {
     let changes = matrix
         .releases
         .iter()
         .flat_map(|release| release.changes())
         .copied();
-    outcomes::not_consulted(changes.collect(), |id| {
-        let mut users = matrix
+    outcomes::unused_rules(changes.collect(), |id| {
+        let mut affected = matrix
             .releases
             .iter()
             .filter(|release| release.changes().iter().any(|change| change.id() == id));
-        users.any(|release| {
+        affected.any(|release| {
             let others: Vec<RuleChange> = release
                 .changes()
                 .iter()

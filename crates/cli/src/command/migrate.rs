@@ -66,35 +66,34 @@ fn migrate(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let reseed = args.reseed;
+    let has_passed = run.status() == RunStatus::Passed;
     let name = visible(&run.source.name).into_owned();
     if let Some(version) = run.scenario.version().filter(|version| *version >= args.to) {
-        let state = if run.status() == RunStatus::Passed {
+        let state = if has_passed {
             ""
         } else {
             ", and fails: see `kraftsim run`"
         };
         writeln!(console.out, "{name}: has version {version} already{state}")?;
-        return Ok(Exit::failed_if(u64::from(
-            run.status() != RunStatus::Passed,
-        )));
+        return Ok(Exit::failed_if(u64::from(!has_passed)));
     }
-    let mut done = if run.status() == RunStatus::Passed {
+    let mut message = if has_passed {
         "passes unchanged"
     } else {
         "all expectations hold; the transcript is updated"
     }
     .to_owned();
     if run.scenario.demands_effects() && !run.outcome.mismatches.is_empty() {
-        return refuse(
-            &run,
-            "; its transcript differs, and `kraftsim run --bless` renews it",
-            console,
-        );
+        let advice = "; its transcript differs, and `kraftsim run --bless` renews it";
+        return refuse(&run, advice, console);
     }
     if !run.outcome.expectations_hold() && !is_fixed_by(args.to, &run) {
         // Another seed would only hide a violation.
         let may_reseed = run.outcome.unexpected_violations().next().is_none();
-        let Some((seed, passing)) = (reseed && may_reseed).then(|| reseeded(&run)).flatten() else {
+        let Some((seed, passing)) = (reseed && may_reseed)
+            .then(|| find_passing_seed(&run))
+            .flatten()
+        else {
             run.outcome.ignore_transcript();
             let advice = if may_reseed && !reseed {
                 "; if it depended on its seed, try --reseed"
@@ -103,7 +102,7 @@ fn migrate(
             };
             return refuse(&run, advice, console);
         };
-        done = format!(
+        message = format!(
             "its expectations depend on the seed, and hold with seed {seed}; the transcript is updated"
         );
         run = passing;
@@ -113,11 +112,11 @@ fn migrate(
         1 => versioned(&run.blessed()),
         _ => return convert(&run, args, console),
     };
-    write(&run, &text, &done, console)
+    write(&run, &text, &message, console)
 }
 
 fn refuse(run: &RunReport, advice: &str, console: &mut Console) -> Result<Exit, CommandError> {
-    page::details(console, run)?;
+    page::print_details(console, run)?;
     let name = visible(&run.source.name);
     writeln!(console.out, "{name}: NOT migrated{advice}")?;
     Ok(Exit::Failed)
@@ -126,7 +125,7 @@ fn refuse(run: &RunReport, advice: &str, console: &mut Console) -> Result<Exit, 
 fn write(
     run: &RunReport,
     text: &str,
-    done: &str,
+    message: &str,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let path = &run.source.path;
@@ -135,7 +134,7 @@ fn write(
             .at(&run.source.name)
             .advice("migrate needs the right to write to this file and to its folder")
     })?;
-    writeln!(console.out, "{}: {done}", visible(&run.source.name))?;
+    writeln!(console.out, "{}: {message}", visible(&run.source.name))?;
     Ok(Exit::Held)
 }
 
@@ -145,7 +144,7 @@ fn convert(
     args: &MigrateArgs,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
-    let (mut new, version) = (in_version(old, args.to)?, args.to);
+    let (mut new, version) = (run_in_version(old, args.to)?, args.to);
     let violated: BTreeSet<&str> = new
         .outcome
         .unexpected_violations()
@@ -160,11 +159,8 @@ fn convert(
         } else {
             ""
         };
-        return refuse(
-            &new,
-            &format!(", because it fails in version {version}{advice}"),
-            console,
-        );
+        let reason = format!(", because it fails in version {version}{advice}");
+        return refuse(&new, &reason, console);
     }
     let mut lines = vec![format!("has version {version} now")];
     if !old.outcome.mismatches.is_empty() {
@@ -177,16 +173,17 @@ fn convert(
     write(old, &new.source.text, &lines.join("\n  "), console)
 }
 
-/// Whether only assertions fail, and the defaults of this version make them hold, as a `roll` that waits for the ISRs can.
+/// Whether only assertions fail, and they pass after conversion to `version`. For example, `roll` waits for the ISRs from
+/// version 3 on.
 fn is_fixed_by(version: u32, run: &RunReport) -> bool {
     let judgement = &run.outcome.judgement;
     version >= 3
         && judgement.failures().next().is_none()
         && judgement.failed_commands().next().is_none()
-        && in_version(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
+        && run_in_version(run, version).is_ok_and(|new| new.status() == RunStatus::Passed)
 }
 
-fn in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
+fn run_in_version(old: &RunReport, version: u32) -> Result<RunReport, Diagnosis> {
     let mut load = |path: &str| old.loaded.get(path).cloned().ok_or_else(String::new);
     let invalid = |problem: scenario::Problem| Diagnosis::new(problem.message).at(&old.source.name);
     let mut text = migrated(&old.source.text, version, &mut load).map_err(invalid)?;
@@ -219,7 +216,7 @@ fn commands(run: &RunReport) -> impl Iterator<Item = &Statement> {
 
 /// The lines that got `try`, `refused` or `all of`, and the added ones. Each relaxes a check, so the user should review it.
 fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
-    let (mut before, text) = (commands(old), new.shown());
+    let (mut before, text) = (commands(old), new.display_text());
     let changed = commands(new).filter(|statement| {
         before.next().is_none_or(|old| {
             old.demand.value != statement.demand.value
@@ -228,16 +225,13 @@ fn changed_lines(old: &RunReport, new: &RunReport) -> Vec<String> {
     });
     let lines = changed.map(|statement| {
         let span = statement.demand.span.start..statement.command.span.end;
-        format!(
-            "check line {}: {}",
-            Place::of(&text, span.start).line,
-            visible(&text[span])
-        )
+        let line = Place::of(&text, span.start).line;
+        format!("check line {line}: {}", visible(&text[span]))
     });
     lines.collect()
 }
 
-fn reseeded(run: &RunReport) -> Option<(u64, RunReport)> {
+fn find_passing_seed(run: &RunReport) -> Option<(u64, RunReport)> {
     (0..=MAX_SEED).find_map(|seed| {
         let text = run
             .scenario

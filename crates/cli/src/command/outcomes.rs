@@ -57,7 +57,7 @@ pub(crate) struct Row {
     #[serde(flatten, serialize_with = "serialize")]
     pub(crate) outcome: BootstrapOutcome,
     pub(crate) count: u64,
-    /// What these runs fail, if the command groups by that too.
+    /// The failed expectations and invariants. Only `exhaust` fills this.
     pub(crate) failures: Vec<String>,
     /// The command that repeats one of them.
     pub(crate) again: String,
@@ -73,18 +73,15 @@ pub(crate) fn print(console: &mut Console, heading: &str, rows: &[Row]) -> io::R
         print_line(console, Tone::Strong, &visible(heading))?;
     }
     for row in rows {
-        let is_plain = row.outcome.differences.is_empty()
+        let is_clean = row.outcome.differences.is_empty()
             && row.outcome.exited.is_empty()
             && row.outcome.source.is_some();
-        let tone = if is_plain { Tone::Good } else { Tone::Warning };
+        let tone = if is_clean { Tone::Good } else { Tone::Warning };
         let text = console.paint(tone, &visible(&row.outcome.to_string()));
         writeln!(console.out, "{:>7}  {text}", row.count)?;
         for failure in &row.failures {
-            writeln!(
-                console.out,
-                "         {}",
-                console.paint(Tone::Bad, &visible(failure))
-            )?;
+            let failure = console.paint(Tone::Bad, &visible(failure));
+            writeln!(console.out, "         {failure}")?;
         }
         writeln!(console.out, "         {}", visible(&row.again))?;
     }
@@ -134,18 +131,16 @@ pub(crate) fn serialize<S: Serializer>(
     .serialize(serializer)
 }
 
-/// The options that changed a run, each after a space.
+/// The command-line flags that reproduce `options`, each preceded by a space.
 pub(crate) fn flags(options: &Options) -> String {
     let release = options
         .release
         .map(|release| format!("--kafka {}", crate::builds::argument(release)));
     let wire = options.wire.map(|wire| {
-        format!(
-            "--wire {}",
-            if wire == world::Wire::On { "on" } else { "off" }
-        )
+        let state = if wire == world::Wire::On { "on" } else { "off" };
+        format!("--wire {state}")
     });
-    let quirks = crate::release_args::options_of(&options.quirks.with, &options.quirks.without);
+    let quirks = crate::release_args::override_flags(&options.quirks.with, &options.quirks.without);
     release
         .into_iter()
         .chain(quirks)
@@ -154,8 +149,8 @@ pub(crate) fn flags(options: &Options) -> String {
         .collect()
 }
 
-/// The command that prints the run of a scenario with more commands before lines of its text, or at its end.
-pub(crate) fn with_inserted(
+/// The `kraftsim run --insert` command for these insertions. Each has a line number, or `None` for the end of the scenario.
+pub(crate) fn insert_command(
     (source, scenario): (&ScenarioText, &Scenario),
     options: &Options,
     insertions: &[(Option<usize>, &[Command])],
@@ -187,12 +182,13 @@ pub(crate) fn changed_rules(
     quirks: &BugOverrides,
 ) -> Vec<RuleChange> {
     let added = quirks.with.iter().filter_map(|id| id.parse().ok());
-    let own = releases
+    let from_releases = releases
         .into_iter()
         .chain(added)
         .flat_map(Release::changes)
         .copied();
-    own.chain(quirks.with.iter().filter_map(|id| id.parse().ok()))
+    from_releases
+        .chain(quirks.with.iter().filter_map(|id| id.parse().ok()))
         .collect()
 }
 
@@ -205,20 +201,24 @@ pub(crate) fn changed_by(text: &str, options: &Options) -> Vec<RuleChange> {
     .concat()
 }
 
-/// The changes for which `differs` finds no run that is different with the change switched off. It gets the id for `without`.
-pub(crate) fn not_consulted(
+/// The ids of the rule changes that have no effect. `differs(id)` returns whether reverting that change alters any run.
+pub(crate) fn unused_rules(
     mut changes: Vec<RuleChange>,
     differs: impl Fn(&'static str) -> bool,
 ) -> Vec<String> {
     changes.sort_unstable();
     changes.dedup();
     // Coupled rules are only valid together, so neither can be switched off alone.
-    let is_single =
+    let is_independent =
         |change: &&RuleChange| !changes.iter().any(|other| change.is_coupled_with(*other));
-    let ids = changes.iter().filter(is_single).map(|change| change.id());
+    let ids = changes
+        .iter()
+        .filter(is_independent)
+        .map(|change| change.id());
     ids.filter(|id| !differs(id)).map(str::to_owned).collect()
 }
 
+/// A copy of `options` with this rule change reverted.
 pub(crate) fn without(options: &Options, id: &str) -> Options {
     let mut options = options.clone();
     options.quirks.without.push(id.to_owned());
@@ -226,7 +226,7 @@ pub(crate) fn without(options: &Options, id: &str) -> Options {
 }
 
 /// `runs` says which runs were compared.
-pub(crate) fn warn_not_consulted(
+pub(crate) fn warn_unused_rules(
     console: &mut Console,
     ids: &[String],
     runs: &str,

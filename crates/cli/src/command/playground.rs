@@ -51,10 +51,7 @@ pub fn run(args: &PlaygroundArgs, console: &mut Console) -> Result<Exit, Command
     let mut out = BufWriter::new(new_file(&args.page, "PAGE")?);
     let written = viewer::write_playground(&mut out, &exercises).and_then(|()| out.flush());
     written.map_err(|error| not_completed(&args.page, &error))?;
-    writeln!(
-        console.out,
-        "{}",
-        counted(exercises.len() as u64, "scenario")
-    )?;
+    let count = counted(exercises.len() as u64, "scenario");
+    writeln!(console.out, "{count}")?;
     Ok(Exit::bad_input_if(u64::from(exercises.is_empty())))
 }

@@ -1,13 +1,13 @@
 //! `kraftsim rehearse`: starts copies of real controller directories, and reports the result.
 
 mod args;
-mod arguments;
+mod assignment;
+pub(super) mod cluster;
 pub(super) mod descriptions;
 mod document;
-pub(super) mod given;
+mod export;
 mod jars;
 mod junit;
-mod kept;
 mod logs;
 mod markdown;
 mod page;
@@ -29,14 +29,14 @@ use rehearse::verdict::{ProblemKind, Verdict};
 use scenario::moment;
 
 use self::args::ReportForm;
-use self::given::Given;
+use self::cluster::LoadedCluster;
 use self::runner::{Runner, Runs};
 use self::summary::{COUNTS_NOTE, Summary};
 use self::typed_step::TypedStep;
 use super::outcomes;
 use crate::builds::Builds;
 use crate::output::print_line;
-use files::given::{Subject, no_such_node};
+use files::cluster::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_file, check_new_folder};
@@ -50,15 +50,19 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     let mut args = args.clone();
     let builds = jars::builds(&mut args);
     let args = &args;
-    let given = Given::read(&args.copies, &args.path.steps, console)?;
-    check_options(args, &given)?;
-    jars::check_roles(&builds, &given.inputs.plans()[0])?;
+    let cluster = LoadedCluster::read(&args.copies, &args.path.steps, console)?;
+    check_options(args, &cluster)?;
+    jars::check_roles(&builds, &cluster.inputs.plans()[0])?;
     let _log = args.log.begin();
-    let runner = Runner::new(given.inputs.inventory(), args.copies.jobs)?;
+    let runner = Runner::new(cluster.inputs.inventory(), args.copies.jobs)?;
     let runs = if args.crash_each {
-        runner.crashes(&given.inputs.plans()[0])
+        runner.crashes(&cluster.inputs.plans()[0])
     } else {
-        runner.seeds(given.inputs.plans(), &args.copies, args.leader.map(NodeId))
+        runner.seeds(
+            cluster.inputs.plans(),
+            &args.copies,
+            args.leader.map(NodeId),
+        )
     };
     let is_interrupted = runner.finish();
     let Some(runs) = runs else {
@@ -66,68 +70,64 @@ pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandEr
     };
     builds.check()?;
     builds.print_notes(console)?;
-    let releases = given::rules_named(&args.copies, &args.path.steps)?
+    let releases = cluster::release_rules(&args.copies, &args.path.steps)?
         .into_iter()
         .map(|rules| rules.release);
-    let not_consulted = runs.not_consulted(
-        &given.inputs,
-        outcomes::changed_rules(releases, &given.inputs.plans()[0].quirks),
+    let unused_rules = runs.unused_rules(
+        &cluster.inputs,
+        outcomes::changed_rules(releases, &cluster.inputs.plans()[0].quirks),
     );
-    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
-    let verdicts = given
-        .inputs
-        .plans()
-        .iter()
-        .zip(&runs.per_plan)
-        .map(|(plan, results)| {
-            let mut verdict = Verdict::of(&given.inputs, plan, results);
-            verdict.notes.extend(runs.note());
-            verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
-            args.require
-                .iter()
-                .for_each(|requirement| verdict.require((*requirement).into()));
-            verdict
-        });
+    outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
+    let plans = cluster.inputs.plans();
+    let verdicts = plans.iter().zip(&runs.per_plan).map(|(plan, results)| {
+        let mut verdict = Verdict::of(&cluster.inputs, plan, results);
+        verdict.notes.extend(runs.note());
+        verdict.add(is_interrupted.then_some(ProblemKind::Interrupted.into()));
+        args.require
+            .iter()
+            .for_each(|requirement| verdict.require((*requirement).into()));
+        verdict
+    });
     let mut verdicts: Vec<Verdict> = verdicts.collect();
-    // Of several orders of a roll, the worst is the verdict of the command.
+    // If several roll orders were tried, the worst verdict decides.
     verdicts.sort_by_key(|verdict| std::cmp::Reverse(verdict.status()));
-    // A failed step can keep the later ones from reaching the jars.
+    // After a failed step, it is normal that the jars of later steps never ran.
     if exit(&verdicts[0]) == Exit::Held {
         builds.check_used()?;
     }
     let summaries: Vec<Summary> = verdicts
         .iter()
-        .map(|verdict| Summary::of(&given, verdict, &runs))
+        .map(|verdict| Summary::of(&cluster, verdict, &runs))
         .collect();
     // If something cannot be written, the results are printed first.
-    let written = write(args, console, (&given, &builds), &runs, &summaries[0]);
+    let written = write(args, console, (&cluster, &builds), &runs, &summaries[0]);
     if args.output.form() == ReportForm::Json {
         let secrets = Secrets::shown_if(args.show_secrets);
         let verdict = verdicts[0].report();
-        let document = document::document(&given, &runs, verdict, not_consulted, &builds, secrets);
+        let document = document::document(&cluster, &runs, verdict, unused_rules, &builds, secrets);
         json::print(console, &document)?;
     } else {
-        print(args, console, &given, &runs, &summaries)?;
+        print(args, console, &cluster, &runs, &summaries)?;
     }
     written?;
     Ok(exit(&verdicts[0]))
 }
 
 /// Refuses options that would fail only after all runs.
-fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
-    let nodes: Vec<NodeId> = given.subjects.iter().map(Subject::node).collect();
+fn check_options(args: &RehearseArgs, cluster: &LoadedCluster) -> Result<(), Diagnosis> {
+    let nodes: Vec<NodeId> = cluster.subjects.iter().map(Subject::node).collect();
     if let Some(unknown) = args.leader.map(NodeId).filter(|id| !nodes.contains(id)) {
         return Err(no_such_node(&nodes, unknown));
     }
-    check_absent_nodes(given, &nodes)?;
+    check_absent_nodes(cluster, &nodes)?;
     let is_controller = |id: &NodeId| {
-        given.subjects.iter().any(|subject| {
+        cluster.subjects.iter().any(|subject| {
             subject.node() == *id && subject.server().has_role(ProcessRole::Controller)
         })
     };
     let has_brokers = nodes
         .iter()
-        .chain(&given.inputs.inventory().brokers())
+        .chain(&cluster.inputs.inventory().brokers())
         .any(|id| !is_controller(id));
     if !has_brokers
         && args
@@ -147,23 +147,24 @@ fn check_options(args: &RehearseArgs, given: &Given) -> Result<(), Diagnosis> {
         ("--keep", &args.keep),
         ("--report", &args.report),
     ])?;
-    let (data, plans) = (&args.copies.nodes.data, given.inputs.plans());
+    let (data, plans) = (&args.copies.nodes.data, cluster.inputs.plans());
     for (option, target) in [("--write", &args.write), ("--keep", &args.keep)] {
         if let Some(target) = target {
-            kept::check_outside_data(option, target, data, plans)?;
+            export::check_outside_data(option, target, data, plans)?;
             check_new_folder(target, option)?;
         }
     }
     if let Some(file) = &args.report {
-        kept::check_outside_data("--report", file, data, plans)?;
+        export::check_outside_data("--report", file, data, plans)?;
         check_new_file(file, "--report")?;
     }
     Ok(())
 }
 
-/// A step can remove a voter or stop a broker that is not given, but only one that the given files name.
-fn check_absent_nodes(given: &Given, nodes: &[NodeId]) -> Result<(), Diagnosis> {
-    let plan = &given.inputs.plans()[0];
+/// Checks the steps that refer to a node without a configuration. It must be a voter or a broker that the other nodes' files
+/// know.
+fn check_absent_nodes(cluster: &LoadedCluster, nodes: &[NodeId]) -> Result<(), Diagnosis> {
+    let plan = &cluster.inputs.plans()[0];
     let is_voter = |id| {
         plan.nodes
             .iter()
@@ -172,7 +173,7 @@ fn check_absent_nodes(given: &Given, nodes: &[NodeId]) -> Result<(), Diagnosis> 
     let unknown = plan.steps.iter().find_map(|step| match step {
         Step::RemoveVoter(id) if !nodes.contains(id) && !is_voter(id) => Some(*id),
         Step::Stop(id)
-            if !nodes.contains(id) && !given.inputs.inventory().brokers().contains(id) =>
+            if !nodes.contains(id) && !cluster.inputs.inventory().brokers().contains(id) =>
         {
             Some(*id)
         }
@@ -184,42 +185,41 @@ fn check_absent_nodes(given: &Given, nodes: &[NodeId]) -> Result<(), Diagnosis> 
 fn write(
     args: &RehearseArgs,
     console: &mut Console,
-    (given, builds): (&Given, &Builds),
+    (cluster, builds): (&LoadedCluster, &Builds),
     runs: &Runs,
     summary: &Summary,
 ) -> Result<(), CommandError> {
-    let plans = given.inputs.plans();
+    let plans = cluster.inputs.plans();
     let mut typed = console.typed.clone();
     if args.copies.nodes.now.is_none() {
         typed.extend(["--now".to_owned(), moment::shown(plans[0].clock_ms)]);
     }
-    let page = kept::Page {
+    let page = export::Page {
         verdict: &summary.for_page(),
         secrets: Secrets::shown_if(args.show_secrets),
         typed: &typed,
         jars: builds.releases(),
     };
-    let written = args
-        .write
-        .as_deref()
-        .map_or(Ok(()), |dir| kept::write(plans, runs, dir, &page, console));
+    let written = args.write.as_deref().map_or(Ok(()), |dir| {
+        export::write(plans, runs, dir, &page, console)
+    });
     if args.write.is_some() && written.is_ok() {
         builds.print_bindings(console)?;
     }
     let reported = args.report.as_deref().map_or(Ok(()), |file| {
-        kept::report(plans, runs, file, &page, console)
+        export::report(plans, runs, file, &page, console)
     });
     let kept = args
         .keep
         .as_deref()
-        .map_or(Ok(()), |dir| kept::keep(plans, runs, dir, console));
+        .map_or(Ok(()), |dir| export::keep(plans, runs, dir, console));
     Ok(written.and(reported).and(kept)?)
 }
 
 fn print(
     args: &RehearseArgs,
     console: &mut Console,
-    given: &Given,
+    cluster: &LoadedCluster,
     runs: &Runs,
     summaries: &[Summary],
 ) -> std::io::Result<()> {
@@ -237,9 +237,12 @@ fn print(
                 .iter()
                 .try_for_each(|summary| text::print(console, summary))?;
             if args.verbose {
-                page::print(console, &given.subjects, &runs.first)?;
+                page::print(console, &cluster.subjects, &runs.first)?;
             }
-            let clock = format!("clock {}", moment::shown(given.inputs.plans()[0].clock_ms));
+            let clock = format!(
+                "clock {}",
+                moment::shown(cluster.inputs.plans()[0].clock_ms)
+            );
             let hash = format!("hash {:016x}", runs.first.hash);
             let mut lines = note.into_iter().chain([clock.as_str(), &hash]);
             lines.try_for_each(|line| print_line(console, Tone::Faint, line))

@@ -35,7 +35,7 @@ kraftsim run --trace --json FILE > run.json\n  kraftsim replay FILE --recorded r
 Exit status: 0 the events of both runs are the same; 1 they differ; 2 the scenario or the recording cannot be read.";
 
 /// How many common events are printed before the first difference.
-const MAX_BEFORE: usize = 3;
+const CONTEXT_EVENTS: usize = 3;
 
 /// Arguments of `kraftsim replay`.
 #[derive(Clone, Debug, Args)]
@@ -129,7 +129,7 @@ pub(crate) fn run_with(
         let advice = "say what differs with --kafka, --with, --without or --recorded";
         return Err(Diagnosis::new(what).advice(advice).into());
     }
-    let run = |options: &Options| -> Result<Replayed, Refusal> {
+    let run = |options: &Options| -> Result<Replayed, ReplayError> {
         let source = scenarios::find_one(&args.scenario)?;
         let report = run::report_with_secrets(source, options, secrets)?;
         Ok(Replayed::of(report))
@@ -144,41 +144,40 @@ pub(crate) fn run_with(
                 event.what = output_without_secrets(&event.what);
             }
         }
-        let as_detailed = Options {
+        let options = Options {
             detail: first.detail(),
             ..changed.clone()
         };
-        let second = run(&as_detailed)?;
+        let second = run(&options)?;
         if first.scenario != second.scenario {
             let what = "this is a recording of another scenario, or the scenario was changed since";
             let error = Diagnosis::new(what).at(path.display().to_string());
             let advice = "record it again with `kraftsim run --trace --json`";
-            return Err(Refusal::Input(error.advice(advice)));
+            return Err(ReplayError::Input(error.advice(advice)));
         }
         Ok((first, second))
     };
     match runs() {
         Ok((first, second)) => compare(&first, &second, args.output.form(), console),
-        Err(Refusal::Scenario(problem)) => reject(console, &problem),
-        Err(Refusal::Input(problem)) => Err(problem.into()),
+        Err(ReplayError::Scenario(problem)) => reject(console, &problem),
+        Err(ReplayError::Input(problem)) => Err(problem.into()),
     }
 }
 
-/// Why there is no run.
-enum Refusal {
+enum ReplayError {
     Scenario(LocatedProblem),
     Input(Diagnosis),
 }
 
-impl From<LocatedProblem> for Refusal {
+impl From<LocatedProblem> for ReplayError {
     fn from(problem: LocatedProblem) -> Self {
-        Refusal::Scenario(problem)
+        ReplayError::Scenario(problem)
     }
 }
 
-impl From<Diagnosis> for Refusal {
+impl From<Diagnosis> for ReplayError {
     fn from(problem: Diagnosis) -> Self {
-        Refusal::Input(problem)
+        ReplayError::Input(problem)
     }
 }
 
@@ -262,28 +261,28 @@ fn compare(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let events = first.trace.iter().zip(&second.trace);
-    let same = events
-        .take_while(|(left, right)| left.is_like(right))
+    let common = events
+        .take_while(|(left, right)| left.matches(right))
         .count();
-    let (left, right) = (first.trace.get(same), second.trace.get(same));
+    let (left, right) = (first.trace.get(common), second.trace.get(common));
     let identical = first.hash == second.hash && left.is_none() && right.is_none();
-    let new = |first: &[LineMessage], second: &[LineMessage]| -> Vec<LineMessage> {
-        let is_like = |left: &LineMessage, right: &LineMessage| {
+    let added = |first: &[LineMessage], second: &[LineMessage]| -> Vec<LineMessage> {
+        let matches = |left: &LineMessage, right: &LineMessage| {
             left.line == right.line && is_same_output(&left.message, &right.message)
         };
-        let new = second
+        let added = second
             .iter()
-            .filter(|problem| !first.iter().any(|old| is_like(old, problem)));
-        new.cloned().collect()
+            .filter(|problem| !first.iter().any(|old| matches(old, problem)));
+        added.cloned().collect()
     };
-    let releases = other_releases(&first.trace[..same], &second.trace[..same]);
-    let warnings = new(&first.warnings, &second.warnings);
-    let failures = new(&first.failures, &second.failures);
+    let releases = other_releases(&first.trace[..common], &second.trace[..common]);
+    let warnings = added(&first.warnings, &second.warnings);
+    let failures = added(&first.failures, &second.failures);
     let exit = Exit::failed_if(u64::from(!identical));
     if form == OutputForm::Json {
         let document = Comparison {
             identical,
-            same_events: same,
+            same_events: common,
             other_releases: releases,
             difference: (!identical).then_some([left, right]),
             without_effect: warnings,
@@ -293,11 +292,11 @@ fn compare(
         return Ok(exit);
     }
     if identical {
-        let same = counted(same as u64, "event");
+        let common = counted(common as u64, "event");
         let line = match releases.as_slice() {
-            [] => format!("identical: {same}, hash {}", first.hash),
+            [] => format!("identical: {common}, hash {}", first.hash),
             _ => format!(
-                "the same {same}, hash {}; only the releases differ: {}",
+                "the same {common}, hash {}; only the releases differ: {}",
                 first.hash,
                 releases.join(", ")
             ),
@@ -307,13 +306,13 @@ fn compare(
     }
     let heading = match (left, right) {
         (Some(left), Some(right)) => {
-            format!("event {} {}", same + 1, left.differs_from(right))
+            format!("event {} {}", common + 1, left.describe_difference(right))
         }
         (None, None) => "the same events, but messages or files differ".to_owned(),
-        _ => format!("one run has only {}", counted(same as u64, "event")),
+        _ => format!("one run has only {}", counted(common as u64, "event")),
     };
     print_line(console, Tone::Bad, &heading)?;
-    for event in &first.trace[same.saturating_sub(MAX_BEFORE)..same] {
+    for event in &first.trace[common.saturating_sub(CONTEXT_EVENTS)..common] {
         writeln!(console.out, "  both:    {event}")?;
     }
     for (name, event) in [("first: ", left), ("second:", right)] {
@@ -331,7 +330,7 @@ fn compare(
     Ok(exit)
 }
 
-/// The releases that started at the same moments: `4.4.0 is 4.3.1 in the second run`, each pair once.
+/// Describes each distinct pair of releases on which the same process start differs between the runs.
 fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<String> {
     let pairs = first
         .iter()
@@ -345,8 +344,8 @@ fn other_releases(first: &[ReplayedEvent], second: &[ReplayedEvent]) -> Vec<Stri
 }
 
 impl ReplayedEvent {
-    /// Whether both events are the same. Another release of a process that starts does not count: [`other_releases`] reports it.
-    fn is_like(&self, other: &ReplayedEvent) -> bool {
+    /// Whether the events are equal, ignoring the release on which a process starts. [`other_releases`] reports that separately.
+    fn matches(&self, other: &ReplayedEvent) -> bool {
         (self.at_us, self.node) == (other.at_us, other.node)
             && (is_same_output(&self.what, &other.what)
                 || self.release.is_some() && other.release.is_some())
@@ -356,8 +355,8 @@ impl ReplayedEvent {
         self.release.as_deref()
     }
 
-    /// The one field that differs, or that the events have nothing to do with each other.
-    fn differs_from(&self, other: &ReplayedEvent) -> &'static str {
+    /// Says whether the events differ only in time, only in text, or entirely.
+    fn describe_difference(&self, other: &ReplayedEvent) -> &'static str {
         if (self.node, &self.what) == (other.node, &other.what) {
             "differs in its time"
         } else if (self.at_us, self.node) == (other.at_us, other.node) {
@@ -370,11 +369,7 @@ impl ReplayedEvent {
 
 impl fmt::Display for ReplayedEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{}  {}",
-            Time::from_micros(self.at_us),
-            visible(&self.what)
-        )
+        let time = Time::from_micros(self.at_us);
+        write!(f, "{time}  {}", visible(&self.what))
     }
 }

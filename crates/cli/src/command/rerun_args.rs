@@ -1,4 +1,4 @@
-//! The options with which `step` and `shrink` take one run of `run --seeds`. They are spelled as in `run`.
+//! The options that make `step` and `shrink` reproduce one run of `run --seeds`.
 
 use clap::{Arg, ArgMatches, Args, Command, FromArgMatches as _};
 use engine::playback::Options;
@@ -48,7 +48,7 @@ impl RerunArgs {
         self.kafka.filter(|release| release.is_jars())
     }
 
-    /// Writes the options into the text, so that a file that is saved from it needs none.
+    /// Writes the options into the scenario text, so that a saved copy runs without them.
     pub(crate) fn apply(&self, mut source: ScenarioText) -> Result<ScenarioText, Diagnosis> {
         if let Some(commands) = &self.insert {
             inserted::insert(&mut source, commands)?;

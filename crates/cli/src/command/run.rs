@@ -77,11 +77,11 @@ pub struct RunArgs {
     /// In version 2, it also formats where a scenario names no release
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
-    /// The releases that are Kafka's own classes.
+    /// The releases that run real Kafka jars.
     #[command(flatten)]
     pub jars: JarsArgs,
     /// Also run each scenario on the jars in this directory, instead of those of --jars or --kafka. Only failures that they lack fail
-    #[arg(long, value_name = "DIR", value_parser = jars_args::release, conflicts_with_all = ["seeds", "schedule"])]
+    #[arg(long, value_name = "DIR", value_parser = jars_args::parse_jars, conflicts_with_all = ["seeds", "schedule"])]
     pub baseline: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]
@@ -144,11 +144,11 @@ pub(crate) fn run_sources(
         Some(seeds) => schedules::check(&mut reports, seeds, args.jobs)?,
         None => false,
     };
-    jars_args::check(args.all_jars())?;
-    in_use.print_limits(console)?;
-    let not_consulted = schedules::not_consulted(&reports, args.seeds.filter(|_| !is_interrupted));
-    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
-    if args.deny_warnings && !not_consulted.is_empty() {
+    jars_args::check_drivers(args.all_jars())?;
+    in_use.print_notes(console)?;
+    let unused_rules = schedules::unused_rules(&reports, args.seeds.filter(|_| !is_interrupted));
+    outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
+    if args.deny_warnings && !unused_rules.is_empty() {
         writeln!(console.err, "this fails because of --deny-warnings")?;
     }
     if args.bless {
@@ -165,7 +165,7 @@ pub(crate) fn run_sources(
     }
     let exit = Exit::failed_if(
         RunStatus::Failed.count(&reports) as u64
-            + u64::from(args.deny_warnings && !not_consulted.is_empty()),
+            + u64::from(args.deny_warnings && !unused_rules.is_empty()),
     )
     .max(Exit::interrupted_if(is_interrupted))
     .max(Exit::bad_input_if(unreadable as u64));
@@ -176,7 +176,7 @@ pub(crate) fn run_sources(
                 trace: args.trace.is_on(),
                 transcript: args.transcript,
             };
-            let document = document::document(&reports, unreadable, not_consulted, include);
+            let document = document::document(&reports, unreadable, unused_rules, include);
             json::print(console, &document)?;
         }
         OutputForm::Text => {
@@ -226,13 +226,13 @@ fn run_each(
             args.schedule,
             secrets,
         );
-        jars_args::check(args.all_jars())?;
+        jars_args::check_drivers(args.all_jars())?;
         match report {
             Ok(mut report) => {
-                explain(&mut report, load);
+                find_causes(&mut report, load);
                 report.outcome.judgement.policy.denies_warnings = args.deny_warnings;
                 report.inserted.clone_from(&args.insert);
-                // The shrunk scenario of a failure has no transcript, which version 1 would hold against the fixed build.
+                // A shrunk scenario has no transcript. In scenario version 1, that would count as a mismatch on the fixed build.
                 if args.insert.is_some()
                     || args.baseline.is_some() && !report.scenario.has_transcript()
                 {
@@ -284,12 +284,10 @@ fn options(args: &RunArgs) -> Result<Options, CommandError> {
         Some(_) => viewer::options(),
         None => Options::default(),
     };
-    let Options {
-        release, quirks, ..
-    } = args.quirks.options(args.kafka)?;
+    let overrides = args.quirks.options(args.kafka)?;
     Ok(Options {
-        release,
-        quirks,
+        release: overrides.release,
+        quirks: overrides.quirks,
         wire: args.wire,
         detail: args.trace.detail().and(for_output.detail),
         ..for_output
@@ -339,11 +337,10 @@ fn save_page(
 
 /// Parses and runs one scenario.
 pub(crate) fn report(source: ScenarioText, options: &Options) -> Result<RunReport, LocatedProblem> {
-    let load = Loader::beside(&source.path);
-    report_on(source, &[], options, load)
+    report_with_secrets(source, options, Secrets::Redacted)
 }
 
-/// Like [`report()`], with the files of this loader, and with these jars in the place of their names.
+/// Like [`report()`], but loads files through `load`, and binds release names to `jars`.
 pub(crate) fn report_on(
     source: ScenarioText,
     jars: &[Release],
@@ -351,7 +348,7 @@ pub(crate) fn report_on(
     mut load: Loader,
 ) -> Result<RunReport, LocatedProblem> {
     let mut report = run_once((source, jars), options, &mut load, None, Secrets::Redacted)?;
-    explain(&mut report, load);
+    find_causes(&mut report, load);
     Ok(report)
 }
 
@@ -363,14 +360,14 @@ pub(crate) fn report_with_secrets(
 ) -> Result<RunReport, LocatedProblem> {
     let mut load = Loader::beside(&source.path);
     let mut report = run_once((source, &[]), options, &mut load, None, secrets)?;
-    explain(&mut report, load);
+    find_causes(&mut report, load);
     Ok(report)
 }
 
 /// Finds the events that led to the first unexpected violation, and the known causes that the report does not have yet.
-pub(crate) fn explain(report: &mut RunReport, load: Loader) {
+pub(crate) fn find_causes(report: &mut RunReport, load: Loader) {
     if report.outcome.judgement.first_failure().is_some() {
-        report.cause = cause(&report.scenario, &report.options, &load);
+        report.cause = causal_events(&report.scenario, &report.options, &load);
     }
     report.loaded = load.loaded;
     let outcome = &mut report.outcome;
@@ -427,14 +424,14 @@ fn run_once(
 }
 
 /// Runs the scenario again, this time with its messages: they connect the events of different nodes.
-fn cause(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
+fn causal_events(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<JournalEntry> {
     let detail = Detail {
         messages: true,
         ..Detail::default()
     };
     let options = Options {
         detail,
-        // The journal names the commands only then.
+        // The journal includes the commands only if states are recorded.
         states: simulated::States::Recorded,
         ..options.clone()
     };
@@ -443,8 +440,8 @@ fn cause(scenario: &Scenario, options: &Options, loader: &Loader) -> Vec<Journal
     let outcome =
         simulated::run_with_shared_files(scenario, &options, &mut load, loader.shared.clone());
     let journal = outcome.map_or_else(|_| Vec::new(), |outcome| outcome.journal);
-    let places = cause_of_violation(&journal);
-    places.into_iter().map(|at| journal[at].clone()).collect()
+    let indices = cause_of_violation(&journal);
+    indices.into_iter().map(|at| journal[at].clone()).collect()
 }
 
 /// Rewrites the scenarios whose output has changed. They then count as successful.
@@ -455,15 +452,14 @@ fn bless(reports: &mut [RunReport], console: &mut Console) -> Result<(), Command
         if report.outcome.mismatches.is_empty() && is_written {
             continue;
         }
-        replace_file(
-            &report.source.path,
-            &files::rule_files::with_file_names(&blessed, &report.source.path),
-        )
-        .map_err(|error| {
-            Diagnosis::new(format!("the scenario cannot be written: {error}"))
-                .at(&report.source.name)
-                .advice("--bless needs the right to write to this file and to its folder")
-        })?;
+        let path = &report.source.path;
+        replace_file(path, &files::rule_files::with_file_names(&blessed, path)).map_err(
+            |error| {
+                Diagnosis::new(format!("the scenario cannot be written: {error}"))
+                    .at(&report.source.name)
+                    .advice("--bless needs the right to write to this file and to its folder")
+            },
+        )?;
         report.outcome.ignore_transcript();
         writeln!(console.err, "blessed {}", report.source.name)?;
     }

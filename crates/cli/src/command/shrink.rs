@@ -69,7 +69,7 @@ pub struct ShrinkArgs {
     /// How many runs happen at once; the default is the number of processors
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=MAX_JOBS))]
     pub jobs: Option<u16>,
-    /// The releases that are Kafka's own classes.
+    /// The releases that run real Kafka jars.
     #[command(flatten)]
     pub jars: JarsArgs,
     /// The search for shorter scenarios.
@@ -93,6 +93,7 @@ struct Shortest {
     commands_before: usize,
     commands: usize,
     runs: u64,
+    /// Whether nothing shorter was found, so that this is the input scenario.
     is_given: bool,
     /// The checks of the given scenario.
     checks: Checks,
@@ -100,18 +101,16 @@ struct Shortest {
 
 impl Shortest {
     fn of_violation(shrunk: &Shrunk, bugs: Vec<&'static str>, checks: Checks) -> Self {
+        let id = shrunk.violation.id;
         Shortest {
             checks,
-            text: commented(shrunk),
+            text: with_violation_comment(shrunk),
             verdict: if shrunk.scenario.has_jars() {
-                format!(
-                    "{}: known bugs are not identified in jars",
-                    shrunk.violation.id
-                )
+                format!("{id}: known bugs are not identified in jars")
             } else {
-                format!("{}: {}", shrunk.violation.id, describe_causes(&bugs))
+                format!("{id}: {}", describe_causes(&bugs))
             },
-            invariant: Some(shrunk.violation.id),
+            invariant: Some(id),
             violation: files::json::attributed(&shrunk.violation, &bugs),
             bugs,
             expectation: None,
@@ -160,7 +159,7 @@ pub(crate) fn run_with(
     let jars: &[Release] = &[&args.jars.bound, rerun.jars().as_slice()].concat();
     let _in_use = JarsInUse::of(jars.iter().copied());
     if args.scenario.is_dir() && args.write.is_none() && jars.is_empty() {
-        return table(args, rerun, console);
+        return shrink_folder(args, rerun, console);
     }
     if let Some(path) = &args.write {
         check_new_file(path, "--write")?;
@@ -168,7 +167,7 @@ pub(crate) fn run_with(
     let source = &rerun.apply(scenarios::find_one(&args.scenario)?)?;
     let jobs = Jobs::new(args.jobs)?;
     let shrunk = shrink(source, jars, &jobs, args.effort.effort);
-    jars_args::check(jars.iter().copied())?;
+    jars_args::check_drivers(jars.iter().copied())?;
     let shrunk = match shrunk {
         Ok(None) if jobs.interrupted() => return Ok(Exit::Interrupted),
         Ok(shrunk) => shrunk,
@@ -180,7 +179,7 @@ pub(crate) fn run_with(
     let text = if shrunk.is_given {
         source.text.clone()
     } else {
-        plain_run(source, jars, &shrunk.text)?.written()
+        plain_run(source, jars, &shrunk.text)?.file_text()
     };
     let written = match &args.write {
         Some(path) => moved(&text, &source.path, path)
@@ -271,12 +270,7 @@ fn nothing_to_shrink(
             )
         },
     );
-    writeln!(
-        console.err,
-        "{}: {}",
-        source.name,
-        engine::describe::visible(&why)
-    )?;
+    writeln!(console.err, "{}: {}", source.name, visible(&why))?;
     Ok(Exit::Failed)
 }
 
@@ -307,7 +301,7 @@ struct Row {
 }
 
 /// Shrinks all scenarios of a folder that fail, and prints a line for each.
-fn table(
+fn shrink_folder(
     args: &ShrinkArgs,
     rerun: &RerunArgs,
     console: &mut Console,
@@ -317,7 +311,7 @@ fn table(
     let mut rows = Vec::new();
     for source in sources {
         let source = &rerun.apply(source)?;
-        let began = Instant::now();
+        let started_at = Instant::now();
         let shrunk = match shrink(source, &[], &jobs, args.effort.effort) {
             Ok(shrunk) => shrunk,
             Err(problem) => return reject(console, &problem),
@@ -328,7 +322,7 @@ fn table(
         let Some(shrunk) = shrunk else {
             continue;
         };
-        let seconds = began.elapsed().as_secs_f64();
+        let seconds = started_at.elapsed().as_secs_f64();
         rows.push(Row {
             file: source.name.clone(),
             violation: shrunk.invariant,
@@ -354,18 +348,18 @@ fn table(
     Ok(Exit::Held)
 }
 
-/// The shortest scenario. `None` if Ctrl-C came before a failure, or there is none.
+/// The shortest scenario. `None` if nothing fails, or if Ctrl-C interrupted the first run.
 fn shrink(
     source: &ScenarioText,
     jars: &[Release],
     jobs: &Jobs,
     effort: u64,
 ) -> Result<Option<Shortest>, LocatedProblem> {
-    let (scenario, given) = with_files(source)?;
+    let (scenario, loaded) = with_files(source)?;
     let scenario = scenario.with_jars(jars);
     let located = |problem| LocatedProblem::new(source, problem);
     let options = Options::default();
-    let repeatable = Repeatable::new(&scenario, &options, &given);
+    let repeatable = Repeatable::new(&scenario, &options, &loaded);
     let Some(judgement) = until_interrupted(|| repeatable.judge_up_to_error()) else {
         return Ok(None);
     };
@@ -378,7 +372,7 @@ fn shrink(
         until: None,
         what,
     };
-    // A scenario that passes can still be the example of a violation that it expects.
+    // If the scenario passes, shrink a violation that it expects.
     let status = if judgement.assertions_hold() {
         Status::Expected
     } else {
@@ -388,13 +382,11 @@ fn shrink(
         .violations()
         .filter(|judged| judgement.status(judged) == status);
     let Some(target) = violations.min_by_key(|judged| {
-        (
-            judged.causes.iter().flatten().next().is_some(),
-            judged.violation.at,
-        )
+        let is_known = judged.causes.iter().flatten().next().is_some();
+        (is_known, judged.violation.at)
     }) else {
         let shrunk = search
-            .with_progress(|first_of| shrink_expectation(&scenario, &given, first_of, effort));
+            .with_progress(|first_of| shrink_expectation(&scenario, &loaded, first_of, effort));
         return match shrunk {
             // Ctrl-C ends the first run with an error.
             Err(_) if jobs.interrupted() => Ok(None),
@@ -405,7 +397,7 @@ fn shrink(
     };
     let bugs = target.causes.clone().unwrap_or_default();
     let shrunk = search
-        .run(&scenario, &given, (TrialEnd::at(&target.violation), &bugs))
+        .run(&scenario, &loaded, (TrialEnd::at(&target.violation), &bugs))
         .map_err(located)?;
     Ok(shrunk.map(|shrunk| Shortest::of_violation(&shrunk, bugs, checks)))
 }
@@ -418,7 +410,7 @@ pub(crate) fn report_of(
 ) -> Result<RunReport, Diagnosis> {
     let source = &original.source;
     let report = run::report_without_causes(
-        with_text(source, &commented(shrunk)),
+        with_text(source, &with_violation_comment(shrunk)),
         &original.jars,
         &viewer::options(),
     );
@@ -427,11 +419,11 @@ pub(crate) fn report_of(
     if judgement.failures().count() == 1 {
         judgement.attribute(Status::Failed, &[], |_| vec![causes]);
     }
-    run::explain(&mut report, files::loader::Loader::beside(&source.path));
+    run::find_causes(&mut report, files::loader::Loader::beside(&source.path));
     Ok(report)
 }
 
-fn commented(shrunk: &Shrunk) -> String {
+fn with_violation_comment(shrunk: &Shrunk) -> String {
     let (violation, scenario) = (&shrunk.violation, &shrunk.scenario);
     format!(
         "# {}.\n# {}: {}\n{scenario}",

@@ -91,7 +91,7 @@ pub fn run(args: &SweepArgs, console: &mut Console) -> Result<Exit, CommandError
 pub(crate) fn run_with(
     args: &SweepArgs,
     secrets: Secrets,
-    bound: &[Release],
+    jars: &[Release],
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     check_different(&[("--write", &args.write), ("--report", &args.report)])?;
@@ -103,13 +103,13 @@ pub(crate) fn run_with(
     }
     let source = scenarios::find_one(&args.scenario)?;
     let (jobs, options) = (Jobs::new(args.jobs)?, args.quirks.options(args.kafka)?);
-    let (scenario, given) = match with_files(&source) {
+    let (scenario, loaded) = match with_files(&source) {
         Ok(read) => read,
         Err(problem) => return reject(console, &problem),
     };
-    let builds = Builds::of(bound.iter().copied().chain(args.kafka));
-    let scenario = scenario.with_jars(bound);
-    let sweep = until_interrupted(|| Sweep::with_options(&scenario, &given, &options));
+    let builds = Builds::of(jars.iter().copied().chain(args.kafka));
+    let scenario = scenario.with_jars(jars);
+    let sweep = until_interrupted(|| Sweep::with_options(&scenario, &loaded, &options));
     builds.check()?;
     let sweep = match sweep {
         Some(Ok(sweep)) => sweep,
@@ -117,25 +117,25 @@ pub(crate) fn run_with(
         Some(Err(problem)) => return reject(console, &LocatedProblem::new(&source, problem)),
     };
     builds.check_used()?;
-    run::page::warnings(console, &source, &sweep.warnings)?;
+    run::page::print_warnings(console, &source, &sweep.warnings)?;
     let is_wanted = |point: &&SweepPoint| match args.only {
         None => true,
         Some(SweepKind::Crashes) => matches!(point, SweepPoint::Crash { .. }),
         Some(SweepKind::Losses) => matches!(point, SweepPoint::Loss { .. }),
     };
     let points: Vec<&SweepPoint> = sweep.points.iter().filter(is_wanted).collect();
-    let results = Results::of((&source, &scenario), bound, &sweep, &points, &jobs);
+    let results = Results::of((&source, &scenario), jars, &sweep, &points, &jobs);
     builds.check()?;
     builds.print_notes(console)?;
-    run::page::warnings_of_search(
+    run::page::print_search_warnings(
         console,
         (&source, &scenario),
         &sweep.warnings,
         &results.warnings,
     )?;
-    let not_consulted = not_consulted(&source, &sweep, &points, &jobs);
-    outcomes::warn_not_consulted(console, &not_consulted, "every run is")?;
-    conclude(args, (secrets, &builds), &results, not_consulted, console)
+    let unused_rules = unused_rules(&source, &sweep, &points, &jobs);
+    outcomes::warn_unused_rules(console, &unused_rules, "every run is")?;
+    conclude(args, (secrets, &builds), &results, unused_rules, console)
 }
 
 /// Prints and writes the results.
@@ -143,7 +143,7 @@ fn conclude(
     args: &SweepArgs,
     (secrets, builds): (Secrets, &Builds),
     results: &Results<'_>,
-    not_consulted: Vec<String>,
+    unused_rules: Vec<String>,
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let (source, sweep) = (results.source, results.sweep);
@@ -160,7 +160,7 @@ fn conclude(
         builds.print_bindings(console)?;
     }
     let saved = args.report.as_ref().map_or(Ok(()), |file| {
-        let reports = reports(source, results.bound, sweep, &results.groups)?;
+        let reports = reports(source, results.jars, sweep, &results.groups)?;
         let details = Vec::from_iter(results.failure_without_fault());
         let page = html::PageOptions {
             typed: Some(&console.typed),
@@ -172,68 +172,62 @@ fn conclude(
     });
     match args.output.form() {
         OutputForm::Json => {
-            let document = page::document(results, builds.caveats(), not_consulted, exit);
+            let document = page::document(results, builds.caveats(), unused_rules, exit);
             files::json::print(console, &document)?;
         }
         OutputForm::Text => {
             page::print(console, results)?;
-            builds.print_limits(console)?;
+            builds.print_limitations(console)?;
         }
     }
     written.and(saved)?;
     Ok(exit)
 }
 
-fn not_consulted(
+fn unused_rules(
     source: &ScenarioText,
     sweep: &Sweep<'_>,
     points: &[&SweepPoint],
     jobs: &Jobs,
 ) -> Vec<String> {
-    outcomes::not_consulted(outcomes::changed_by(&source.text, sweep.options()), |id| {
+    outcomes::unused_rules(outcomes::changed_by(&source.text, sweep.options()), |id| {
         let both = [
             sweep.options().clone(),
             outcomes::without(sweep.options(), id),
         ];
         points.is_empty()
             || points.iter().any(|point| {
-                let [own, base] = both.each_ref().map(|options| {
-                    sweep
-                        .run_under(point, options)
-                        .1
-                        .map(|outcome| outcome.hash_with_files)
+                let [changed, base] = both.each_ref().map(|options| {
+                    let (_, outcome) = sweep.run_under(point, options);
+                    outcome.map(|outcome| outcome.hash_with_files)
                 });
-                own != base || jobs.interrupted()
+                changed != base || jobs.interrupted()
             })
     })
 }
 
-/// The first run of each group, for a page. A scenario that is impossible with its fault has no run.
+/// The first run of each group, for the HTML report. Groups in which the fault keeps a command from executing are skipped.
 fn reports(
     source: &ScenarioText,
-    bound: &[Release],
+    jars: &[Release],
     sweep: &Sweep<'_>,
     groups: &[Group<'_>],
 ) -> Result<Vec<RunReport>, Diagnosis> {
-    let is_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepEnding::Stuck(_));
-    let reports = groups.iter().filter(is_run).map(|row| {
-        let title = Declaration::Title(visible(row.description()).into_owned());
-        let scenario = untitled(&row.trial.scenario.to_string());
+    let has_run = |group: &&Group<'_>| !matches!(group.trial.run.ending, SweepEnding::Stuck(_));
+    let reports = groups.iter().filter(has_run).map(|group| {
+        let title = Declaration::Title(visible(group.description()).into_owned());
+        let scenario = without_title_and_output(&group.trial.scenario.to_string());
         let text = format!(
             "# {}. Number of runs that end like this: {}.\n{title}\n{scenario}",
-            row.first, row.count
+            group.first, group.count
         );
         let options = Options {
             release: sweep.options().release,
             quirks: sweep.options().quirks.clone(),
             ..viewer::options()
         };
-        let report = run::report_on(
-            with_text(source, &text),
-            bound,
-            &options,
-            Loader::beside(&source.path),
-        );
+        let loader = Loader::beside(&source.path);
+        let report = run::report_on(with_text(source, &text), jars, &options, loader);
         let report = report.map(|mut report| {
             let outcome = &mut report.outcome;
             outcome.judgement.policy = sweep.judgement.policy_with(AddedFaults::SpareRequests);
@@ -249,11 +243,10 @@ fn reports(
     reports.collect()
 }
 
-/// The scenario without its title and its output, which another run does not print.
-fn untitled(text: &str) -> String {
+fn without_title_and_output(text: &str) -> String {
     let lines = text.split_inclusive('\n');
-    let stays = |line: &&str| !line.starts_with("title ") && !line.starts_with('|');
-    lines.filter(stays).collect()
+    let is_kept = |line: &&str| !line.starts_with("title ") && !line.starts_with('|');
+    lines.filter(is_kept).collect()
 }
 
 /// Writes `1.scenario`, `2.scenario`, and so on, in the order of the table.
@@ -267,11 +260,11 @@ fn write(
     let failed = groups.iter().filter(|group| group.has_failed());
     let access = scenarios::access_for(&source.text);
     NewFolder::with_access(dir, "--write", access, |folder| {
-        for (at, row) in failed.enumerate() {
+        for (at, group) in failed.enumerate() {
             let name = format!("{}.scenario", at + 1);
-            let (scenario, ending) = (&row.trial.scenario, visible(row.description()));
+            let (scenario, ending) = (&group.trial.scenario, visible(group.description()));
             let scenario = viewer::with_options(scenario, sweep.options());
-            let heading = format!("# {}.\n# {ending}.\n", row.first);
+            let heading = format!("# {}.\n# {ending}.\n", group.first);
             let text = file_text(&heading, &scenario, sweep);
             let text = moved(&text, &source.path, &folder.path().join(&name))?;
             folder
@@ -287,7 +280,7 @@ fn write(
 fn file_text(heading: &str, scenario: &Scenario, sweep: &Sweep<'_>) -> String {
     // A conversion would run the text on the model, and record its output instead of that of the jars.
     if scenario.has_jars() {
-        let commands = untitled(&scenario.with_demands_on_requests().to_string());
+        let commands = without_title_and_output(&scenario.with_demands_on_requests().to_string());
         return scenario::versioned(&format!("{heading}{commands}"));
     }
     let text = format!("{heading}{scenario}");

@@ -88,7 +88,7 @@ fn the_raft_workload_has_two_names() {
 }
 
 #[test]
-fn a_failure_gets_a_short_folder_name_and_is_recognised_under_its_long_one() {
+fn a_failure_folder_is_recognised_under_its_legacy_name() {
     let folder = tempfile::tempdir().unwrap();
     let line = "explore --jobs 1 --seeds 1..4 --effort 0 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD --failures";
     let explore = || document(line, &[folder.path().to_str().unwrap()])["distinct"][0].take();

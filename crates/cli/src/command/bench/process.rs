@@ -8,21 +8,19 @@ use std::time::{Duration, Instant};
 /// Measures CPU time from a certain moment on.
 pub(crate) struct CpuClock {
     wall: Instant,
-    on_processor_ns: Option<u64>,
+    thread_cpu_ns: Option<u64>,
 }
 
 impl CpuClock {
-    /// Starts measuring from now.
     pub(crate) fn started() -> Self {
         CpuClock {
             wall: Instant::now(),
-            on_processor_ns: on_processor_ns(),
+            thread_cpu_ns: thread_cpu_ns(),
         }
     }
 
-    /// Microseconds since the start.
     pub(crate) fn elapsed_us(&self) -> u64 {
-        match (self.on_processor_ns, on_processor_ns()) {
+        match (self.thread_cpu_ns, thread_cpu_ns()) {
             (Some(start), Some(now)) => (now - start) / 1_000,
             _ => u64::try_from(self.wall.elapsed().as_micros()).unwrap_or(u64::MAX),
         }
@@ -31,13 +29,13 @@ impl CpuClock {
 
 /// The first field of `schedstat`: the CPU time of this thread in nanoseconds. The system updates it when the thread
 /// leaves the processor, so the thread yields first.
-fn on_processor_ns() -> Option<u64> {
+fn thread_cpu_ns() -> Option<u64> {
     thread::sleep(Duration::from_nanos(1));
     let text = fs::read_to_string("/proc/thread-self/schedstat").ok()?;
     text.split_whitespace().next()?.parse().ok()
 }
 
-/// The maximum memory of the process since [`reset_peak`].
+/// The peak resident set size of the process since [`reset_peak`].
 pub(crate) fn peak_bytes() -> Option<u64> {
     let text = fs::read_to_string("/proc/self/status").ok()?;
     let line = text.lines().find_map(|line| line.strip_prefix("VmHWM:"))?;
@@ -47,6 +45,6 @@ pub(crate) fn peak_bytes() -> Option<u64> {
 
 /// Resets the maximum, if the system allows it. Otherwise the maximum covers the whole process.
 pub(super) fn reset_peak() {
-    let written = fs::write("/proc/self/clear_refs", "5");
-    drop(written);
+    // Writing 5 resets `VmHWM`; see proc(5).
+    let _ = fs::write("/proc/self/clear_refs", "5");
 }

@@ -1,18 +1,18 @@
-//! The user's files, as the commands of a procedure name them.
+//! Maps settings and paths to the user's files, for the commands of a recovery procedure.
 
-use files::given::Subject;
+use files::cluster::Subject;
 use records::NodeId;
 use rehearse::recovery::{Deployment, Setting, Syntax};
 
-pub(super) struct Files<'a>(pub(super) &'a [Subject]);
+pub(super) struct NodeFiles<'a>(pub(super) &'a [Subject]);
 
-impl Files<'_> {
-    fn subject(&self, id: NodeId) -> Option<&Subject> {
-        self.0.iter().find(|subject| subject.node() == id)
+impl NodeFiles<'_> {
+    fn subject(&self, node: NodeId) -> Option<&Subject> {
+        self.0.iter().find(|subject| subject.node() == node)
     }
 }
 
-impl Deployment for Files<'_> {
+impl Deployment for NodeFiles<'_> {
     fn setting(&self, node: NodeId, key: &str) -> Option<Setting> {
         let setting = self.subject(node)?.setting(key);
         let syntax = if !setting.is_property() {

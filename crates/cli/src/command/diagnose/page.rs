@@ -26,13 +26,11 @@ const WHERE_TO_RUN: &str = "# Run commands as Kafka's user, in a folder on persi
 
 pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool) -> io::Result<()> {
     let verdict = &diagnosis.verdict;
-    let at_most = |mut lines: Vec<SummaryLine>, limit: usize, what: &str| {
+    let truncated = |mut lines: Vec<SummaryLine>, limit: usize, what: &str| {
         if !verbose && lines.len() > limit {
             let rest = lines.split_off(limit - 1).len();
-            lines.push(line(
-                Tone::Faint,
-                format!("{rest} more {what} with --verbose"),
-            ));
+            let more = format!("{rest} more {what} with --verbose");
+            lines.push(line(Tone::Faint, more));
         }
         lines
             .into_iter()
@@ -42,16 +40,16 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         summary::tone(verdict.status()),
         visible(&diagnosis.first_line()),
     )];
-    lines.extend(at_most(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
+    lines.extend(truncated(causes(diagnosis, verbose), MAX_CAUSES, "causes"));
     let mut risks = risks(diagnosis);
     summary::drop_repeated(&mut risks, &[]);
-    lines.extend(at_most(risks, MAX_RISKS, "problems"));
+    lines.extend(truncated(risks, MAX_RISKS, "problems"));
     let remedies = verdict
         .remedies()
         .into_iter()
         .map(|remedy| line(Tone::Strong, format!("what to do: {remedy}")));
-    lines.extend(at_most(remedies.collect(), MAX_CAVEATS, "remedies"));
-    lines.extend(at_most(summary::notes(verdict), MAX_CAVEATS, "notes"));
+    lines.extend(truncated(remedies.collect(), MAX_CAVEATS, "remedies"));
+    lines.extend(truncated(summary::notes(verdict), MAX_CAVEATS, "notes"));
     let unchecked = summary::not_checked(verdict);
     let unchecked = unchecked.chunks(if verbose { 1 } else { unchecked.len().max(1) });
     lines.extend(
@@ -61,17 +59,14 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
         || !diagnosis.procedures.is_empty()
         || !diagnosis.unread_replicas.is_empty()
     {
-        lines.extend(advice(
-            diagnosis,
-            verbose,
-            MAX_LINES.saturating_sub(lines.len() + 1),
-        ));
+        let free_lines = MAX_LINES.saturating_sub(lines.len() + 1);
+        lines.extend(advice(diagnosis, verbose, free_lines));
     }
     lines
         .iter()
-        .try_for_each(|line| text::painted(console, "", line))?;
+        .try_for_each(|line| text::print_indented(console, "", line))?;
     if verbose {
-        nodes(console, diagnosis)?;
+        print_nodes(console, diagnosis)?;
         tool_outputs::print(console, diagnosis.tools())?;
     }
     if diagnosis.now.runs > 1 {
@@ -83,17 +78,12 @@ pub(super) fn print(console: &mut Console, diagnosis: &Diagnosis, verbose: bool)
 fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     for finding in &diagnosis.findings {
-        lines.push(line(
-            Tone::Strong,
-            format!("why: {}", visible(&finding.sentence)),
-        ));
-        let place = finding.evidence.as_ref().filter(|_| verbose);
-        lines.extend(place.map(|place| {
-            line(
-                Tone::Faint,
-                format!("     see {}", visible(&place.to_string())),
-            )
-        }));
+        let why = format!("why: {}", visible(&finding.sentence));
+        lines.push(line(Tone::Strong, why));
+        if verbose && let Some(place) = &finding.evidence {
+            let reference = format!("     see {}", visible(&place.to_string()));
+            lines.push(line(Tone::Faint, reference));
+        }
     }
     lines
 }
@@ -101,18 +91,11 @@ fn causes(diagnosis: &Diagnosis, verbose: bool) -> Vec<SummaryLine> {
 /// The problems that are not among the causes.
 fn risks(diagnosis: &Diagnosis) -> Vec<SummaryLine> {
     let is_explained = !diagnosis.findings.is_empty();
-    let has_damage = diagnosis
-        .findings
-        .iter()
-        .any(|finding| finding.cause == Cause::DamagedFile);
+    let has_damage = has_cause(diagnosis, Cause::DamagedFile);
     let mut problems: Vec<_> = diagnosis.verdict.problems.iter().collect();
     // The runs differ in which partitions are unavailable, and one list is enough.
-    problems.dedup_by(|a, b| {
-        matches!(
-            (&a.kind, &b.kind),
-            (ProblemKind::Partitions(_), ProblemKind::Partitions(_))
-        )
-    });
+    let is_partitions = |kind: &ProblemKind| matches!(kind, ProblemKind::Partitions(_));
+    problems.dedup_by(|a, b| is_partitions(&a.kind) && is_partitions(&b.kind));
     let lines = problems
         .into_iter()
         .flat_map(|problem| match &problem.kind {
@@ -146,7 +129,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         }
     }
     if procedures.is_empty() {
-        lines.push(line(Tone::Strong, without_procedure(diagnosis)));
+        lines.push(line(Tone::Strong, no_procedure_message(diagnosis)));
         let backup = script(&diagnosis.backup);
         if verbose || lines.len() + 1 + backup.len() <= free_lines {
             lines.push(line(
@@ -172,24 +155,17 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
         MAX_PROCEDURES.min(procedures.len())
     };
     for (number, procedure) in (1..).zip(&procedures[..shown]) {
-        lines.push(line(
-            Tone::Strong,
-            format!("  {number}. {}", title(procedure)),
-        ));
-        lines.push(line(
-            tone(procedure),
-            format!("     {}", visible(&procedure.outcome())),
-        ));
+        let heading = format!("  {number}. {}", title(procedure));
+        let outcome = format!("     {}", visible(&procedure.outcome()));
+        lines.extend([line(Tone::Strong, heading), line(tone(procedure), outcome)]);
         if verbose {
             lines.extend(script(&procedure.commands));
         }
     }
-    lines.extend(missing_evidence(diagnosis).map(|request| {
-        line(
-            Tone::Warning,
-            format!("another procedure is withheld: {request}"),
-        )
-    }));
+    if let Some(request) = missing_evidence(diagnosis) {
+        let warning = format!("another procedure is withheld: {request}");
+        lines.push(line(Tone::Warning, warning));
+    }
     if !verbose {
         let rest = (shown < procedures.len())
             .then(|| format!("; --verbose shows all {}", procedures.len()));
@@ -204,7 +180,7 @@ fn advice(diagnosis: &Diagnosis, verbose: bool, free_lines: usize) -> Vec<Summar
     lines
 }
 
-/// Names the log ends that a procedure needs, and asks for their files.
+/// Asks for the replica logs whose end offsets a recovery procedure needs; `None` if none is missing.
 fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
     let unread = &diagnosis.unread_replicas;
     let partitions: BTreeSet<&String> = unread.values().flatten().collect();
@@ -216,17 +192,14 @@ fn missing_evidence(diagnosis: &Diagnosis) -> Option<String> {
     ))
 }
 
-fn without_procedure(diagnosis: &Diagnosis) -> String {
+fn no_procedure_message(diagnosis: &Diagnosis) -> String {
     let (verdict, facts) = (&diagnosis.verdict, &diagnosis.facts);
     let is_given = |id: &records::NodeId| facts.iter().any(|facts| facts.node == *id);
     let hint = if verdict.has(|kind| matches!(kind, ProblemKind::Interrupted)) {
         return "the search for a recovery procedure was interrupted".to_owned();
     } else if let Some(request) = missing_evidence(diagnosis) {
         &format!(": {request}")
-    } else if diagnosis
-        .findings
-        .iter()
-        .any(|finding| finding.cause == Cause::Configuration)
+    } else if has_cause(diagnosis, Cause::Configuration)
         || verdict.has(|kind| matches!(kind, ProblemKind::EntryPoint(..)))
     {
         ": change the configuration as described above, and diagnose again"
@@ -249,6 +222,10 @@ fn without_procedure(diagnosis: &Diagnosis) -> String {
         ""
     };
     format!("no safe recovery procedure is known{hint}")
+}
+
+fn has_cause(diagnosis: &Diagnosis, cause: Cause) -> bool {
+    diagnosis.findings.iter().any(|found| found.cause == cause)
 }
 
 fn title(procedure: &Procedure) -> String {
@@ -287,13 +264,10 @@ pub(super) fn print_procedure(
                     format!("# {}", visible(&procedure.outcome())),
                 ),
             ];
-            let assumed = diagnosis.verdict.assumptions();
-            lines.extend(assumed.map(|assumption| {
-                line(
-                    Tone::Warning,
-                    format!("# It is assumed that {}.", visible(&assumption.to_string())),
-                )
-            }));
+            for assumption in diagnosis.verdict.assumptions() {
+                let comment = format!("# It is assumed that {}.", visible(&assumption.to_string()));
+                lines.push(line(Tone::Warning, comment));
+            }
             lines.extend(script(&procedure.commands));
             lines
         }
@@ -308,16 +282,16 @@ pub(super) fn print_procedure(
     };
     Ok(lines
         .iter()
-        .try_for_each(|line| text::painted(console, "", line))?)
+        .try_for_each(|line| text::print_indented(console, "", line))?)
 }
 
 /// Renders instructions as a shell script, with everything but the commands as comments.
 fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
-    let is_same = |a: &Instruction, b: &Instruction| {
+    let share_comment = |a: &Instruction, b: &Instruction| {
         a.text == b.text && (a.node == b.node || a.shell.is_none())
     };
     let mut lines = vec![line(Tone::Faint, WHERE_TO_RUN)];
-    for group in instructions.chunk_by(is_same) {
+    for group in instructions.chunk_by(share_comment) {
         let mut nodes: Vec<_> = group.iter().filter_map(|step| step.node).collect();
         nodes.dedup();
         let place = nodes
@@ -333,12 +307,12 @@ fn script(instructions: &[Instruction]) -> Vec<SummaryLine> {
     lines
 }
 
-fn nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
+fn print_nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
     writeln!(console.out)?;
     diagnosis
         .facts
         .iter()
-        .try_for_each(|facts| node(console, facts))?;
+        .try_for_each(|facts| print_node(console, facts))?;
     if diagnosis.facts.len() == 1 || diagnosis.facts.iter().all(|facts| facts.log.1 == 0) {
         return Ok(());
     }
@@ -353,7 +327,7 @@ fn nodes(console: &mut Console, diagnosis: &Diagnosis) -> io::Result<()> {
     )
 }
 
-fn node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
+fn print_node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     let mut parts = vec![match (facts.log, facts.last_epoch) {
         ((_, 0), _) | (_, None) => "log empty".to_owned(),
         ((start, end), Some(epoch)) => {
@@ -384,12 +358,8 @@ fn node(console: &mut Console, facts: &NodeFacts) -> io::Result<()> {
     let name = console.paint(Tone::Strong, &format!("node {}", facts.node));
     writeln!(console.out, "{name}: {}", parts.join("; "))?;
     for (place, why) in &facts.damage {
-        writeln!(
-            console.out,
-            "  {}: {}",
-            visible(&place.to_string()),
-            visible(why)
-        )?;
+        let place = place.to_string();
+        writeln!(console.out, "  {}: {}", visible(&place), visible(why))?;
     }
     Ok(())
 }

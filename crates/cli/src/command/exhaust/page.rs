@@ -10,7 +10,7 @@ use terminal::{CommandError, Console};
 use crate::command::checks;
 use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
-use crate::output::strings;
+use crate::output::{print_line, strings};
 use crate::output_args::OutputForm;
 use scenario::Command;
 
@@ -39,7 +39,8 @@ impl Limit {
 #[derive(Default)]
 pub(super) struct Outcome {
     pub(super) rows: Vec<Row>,
-    pub(super) not_consulted: Vec<String>,
+    /// The changed rules that made no difference.
+    pub(super) unused_rules: Vec<String>,
     pub(super) searched: Searched,
     /// All paths with at most this many faults have run and passed.
     pub(super) complete_depth: Option<u32>,
@@ -47,8 +48,8 @@ pub(super) struct Outcome {
 }
 
 impl Outcome {
-    /// The number of paths on which a line of the scenario fails.
-    pub(super) fn unmet(&self) -> u64 {
+    /// The number of paths on which an expectation fails.
+    pub(super) fn failed_paths(&self) -> u64 {
         let failed = self
             .searched
             .outcomes
@@ -61,7 +62,7 @@ impl Outcome {
 pub(super) fn rows(
     searched: &Searched,
     text: &str,
-    again: impl Fn(&[Command]) -> String,
+    repeat_command: impl Fn(&[Command]) -> String,
 ) -> Vec<Row> {
     let rows = searched.outcomes.iter().map(|(end, (count, commands))| {
         let unmet = end
@@ -74,7 +75,7 @@ pub(super) fn rows(
             failures: unmet
                 .chain(end.violated.map(|id| format!("violates {id}")))
                 .collect(),
-            again: again(commands),
+            again: repeat_command(commands),
         }
     });
     outcomes::most_frequent_first(rows.collect())
@@ -154,7 +155,7 @@ fn document<'a>(
         file: name,
         result: match (counterexample, outcome.limit) {
             (Some(_), _) => "violation",
-            (None, _) if outcome.unmet() > 0 => "expectation-failed",
+            (None, _) if outcome.failed_paths() > 0 => "expectation-failed",
             (None, Some(_)) => "incomplete",
             (None, None) => "no-violation",
         },
@@ -171,7 +172,7 @@ fn document<'a>(
         paths: searched.paths,
         pruned: searched.pruned,
         outcomes: &outcome.rows,
-        rules_not_consulted: &outcome.not_consulted,
+        rules_not_consulted: &outcome.unused_rules,
         checks: checks::document(&outcome.searched.checks),
         limit: outcome.limit.map(Limit::name),
         complete_up_to_faults: outcome.complete_depth,
@@ -191,30 +192,22 @@ pub(super) fn print(
     (name, bounds): (&str, Bounds),
     outcome: &Outcome,
     report: Option<&RunReport>,
-    again: Option<&str>,
+    repeat_command: Option<&str>,
 ) -> Result<(), CommandError> {
     if form == OutputForm::Json {
         return files::json::print(console, &document((name, bounds), outcome, report));
     }
     let (states, paths) = (outcome.searched.states, outcome.searched.paths);
     let size = format!("{}, {}", counted(states, "state"), counted(paths, "path"));
-    writeln!(
-        console.out,
-        "{}\nbounds: {}",
-        console.paint(Tone::Strong, &visible(name)),
-        bounds_text(bounds)
-    )?;
+    print_line(console, Tone::Strong, &visible(name))?;
+    writeln!(console.out, "bounds: {}", bounds_text(bounds))?;
     if let Some(found) = &outcome.searched.counterexample {
         let heading = format!(
             "a counterexample with {}, and none with fewer; {size}",
             counted(found.deviations.len() as u64, "fault")
         );
-        writeln!(
-            console.out,
-            "{}\n{}",
-            console.paint(Tone::Bad, &heading),
-            visible(&found.violation.to_string())
-        )?;
+        print_line(console, Tone::Bad, &heading)?;
+        writeln!(console.out, "{}", visible(&found.violation.to_string()))?;
         let causes = known_bugs(report);
         writeln!(console.out, "{}", engine::judge::describe_causes(causes))?;
         writeln!(
@@ -223,32 +216,25 @@ pub(super) fn print(
         )?;
         for command in &found.commands {
             let line = command.to_string();
-            writeln!(
-                console.out,
-                "  {}",
-                scenario::respelled(&line).unwrap_or(line)
-            )?;
+            let line = scenario::respelled(&line).unwrap_or(line);
+            writeln!(console.out, "  {line}")?;
         }
-        again
+        repeat_command
             .iter()
             .try_for_each(|command| writeln!(console.out, "again: {command}"))?;
     } else if let Some(limit) = outcome.limit {
-        let (why, done) = (limit.reason(), completed(outcome));
-        writeln!(
-            console.out,
-            "{}: {why} after {size}{}",
-            console.paint(Tone::Bad, "incomplete"),
-            done.unwrap_or_default()
-        )?;
-    } else if outcome.unmet() == 0 {
-        writeln!(
-            console.out,
-            "{}, {size}",
-            console.paint(Tone::Good, "no violation within these bounds")
-        )?;
+        let verdict = console.paint(Tone::Bad, "incomplete");
+        let (why, done) = (
+            limit.reason(),
+            completed_depth_note(outcome).unwrap_or_default(),
+        );
+        writeln!(console.out, "{verdict}: {why} after {size}{done}")?;
+    } else if outcome.failed_paths() == 0 {
+        let verdict = console.paint(Tone::Good, "no violation within these bounds");
+        writeln!(console.out, "{verdict}, {size}")?;
     }
-    if outcome.unmet() > 0 {
-        let (unmet, paths) = (outcome.unmet(), counted(paths, "path"));
+    if outcome.failed_paths() > 0 {
+        let (unmet, paths) = (outcome.failed_paths(), counted(paths, "path"));
         let failed = format!("an expectation fails on {unmet} of {paths}");
         let failed = console.paint(Tone::Bad, &failed);
         writeln!(console.out, "{failed}; {}", counted(states, "state"))?;
@@ -257,7 +243,7 @@ pub(super) fn print(
     Ok(outcomes::print(console, "outcomes", &outcome.rows)?)
 }
 
-fn completed(outcome: &Outcome) -> Option<String> {
+fn completed_depth_note(outcome: &Outcome) -> Option<String> {
     let faults = counted(outcome.complete_depth?.into(), "fault");
     Some(format!(
         "; only the paths with at most {faults} violate no invariant"

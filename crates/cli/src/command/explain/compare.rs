@@ -32,7 +32,7 @@ pub(super) fn decides_activation(row: &RuleRow) -> bool {
 
 /// Several releases, side by side.
 pub(super) struct Comparison {
-    rules: Vec<Rules>,
+    names: Vec<&'static str>,
     /// For each rule that differs, its row in each release.
     rows: Vec<Vec<RuleRow>>,
     /// The other differences: what differs, and its value in each release.
@@ -77,22 +77,18 @@ impl Comparison {
             format!("{oldest} to {newest}")
         });
         let bugs = KNOWN_BUGS.iter().map(|bug| {
-            let has = per_release(&|rules| {
-                if rules.active_bugs().any(|own| own.id == bug.id) {
-                    "yes"
-                } else {
-                    "no"
-                }
-                .to_owned()
+            let values = per_release(&|rules| {
+                let has_bug = rules.active_bugs().any(|active| active.id == bug.id);
+                String::from(if has_bug { "yes" } else { "no" })
             });
-            (format!("known bug {}", bug.id), has)
+            (format!("known bug {}", bug.id), values)
         });
         let others = [("metadata.version".to_owned(), versions)]
             .into_iter()
             .chain(bugs);
         let others = others.filter(|(_, values)| differ(values)).collect();
         Comparison {
-            rules,
+            names: rules.iter().map(|rules| rules.release.name()).collect(),
             rows,
             others,
         }
@@ -103,20 +99,21 @@ impl Comparison {
         let text = shipped
             .find(|(name, _)| *name == "kip-1170/final.toml")
             .map(|(_, content)| String::from_utf8_lossy(content));
-        let last = scenario::rule_file::rule_set(&text.unwrap_or_default())
+        let final_kip = scenario::rule_file::rule_set(&text.unwrap_or_default())
             .expect("the program comes with this rule set");
-        let mut all = Comparison::of(&[Release::V4_3_1, Release::V4_4_0, Release::Kip1170, last]);
-        all.rows.retain(|row| decides_activation(&row[0]));
-        all.others.clear();
-        all
+        let mut comparison = Comparison::of(&[
+            Release::V4_3_1,
+            Release::V4_4_0,
+            Release::Kip1170,
+            final_kip,
+        ]);
+        comparison.rows.retain(|row| decides_activation(&row[0]));
+        comparison.others.clear();
+        comparison
     }
 
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
-        let names: Vec<&str> = self
-            .rules
-            .iter()
-            .map(|rules| rules.release.name())
-            .collect();
+        let names = &self.names;
         if self.rows.is_empty() && self.others.is_empty() {
             return writeln!(
                 console.out,
@@ -125,22 +122,16 @@ impl Comparison {
             );
         }
         for row in &self.rows {
-            writeln!(
-                console.out,
-                "{}: {}",
-                console.paint(Tone::Strong, &row[0].full_name()),
-                row[0].question
-            )?;
+            let name = console.paint(Tone::Strong, &row[0].full_name());
+            writeln!(console.out, "{name}: {}", row[0].question)?;
             let cells: Vec<_> = names
                 .iter()
                 .zip(row)
-                .map(|(name, own)| (*name, own.behaviour))
+                .map(|(name, rule)| (*name, rule.behaviour))
                 .collect();
-            for same in cells.chunk_by(|entry, next| entry.1 == next.1) {
-                let (names, behaviour) = (
-                    same.iter().map(|entry| entry.0).collect::<Vec<_>>(),
-                    same[0].1,
-                );
+            for group in cells.chunk_by(|entry, next| entry.1 == next.1) {
+                let names: Vec<_> = group.iter().map(|(name, _)| *name).collect();
+                let (_, behaviour) = group[0];
                 writeln!(
                     console.out,
                     "  {} ({})\n    {}",
@@ -156,19 +147,15 @@ impl Comparison {
                 .zip(values)
                 .map(|(name, value)| format!("{name}: {value}"))
                 .collect();
-            writeln!(
-                console.out,
-                "{}\n  {}",
-                console.paint(Tone::Strong, what),
-                cells.join("; ")
-            )?;
+            let heading = console.paint(Tone::Strong, what);
+            writeln!(console.out, "{heading}\n  {}", cells.join("; "))?;
         }
         Ok(())
     }
 
     pub(super) fn document(&self) -> impl Serialize {
         let rules = self.rows.iter().map(|row| {
-            let behaviours: Vec<&str> = row.iter().map(|own| own.behaviour.name).collect();
+            let behaviours: Vec<&str> = row.iter().map(|rule| rule.behaviour.name).collect();
             RuleDifference {
                 rule: row[0].full_name(),
                 question: row[0].question,
@@ -180,11 +167,7 @@ impl Comparison {
             .iter()
             .map(|(what, values)| OtherDifference { what, values });
         Document {
-            releases: self
-                .rules
-                .iter()
-                .map(|rules| rules.release.name())
-                .collect(),
+            releases: self.names.clone(),
             rules: rules.collect(),
             others: others.collect(),
         }

@@ -11,7 +11,7 @@ const COMBINING: &str = "\
 A group of nodes can follow `any of` or `all of`, as in `never fenced any of brokers`.";
 
 /// The syntax and the meaning of some conditions.
-pub(super) struct Explained(Vec<(&'static str, &'static str)>);
+pub(super) struct Explanation(Vec<(&'static str, &'static str)>);
 
 fn names(syntax: &str) -> impl Iterator<Item = &str> {
     syntax.split(' ').take(1).flat_map(|word| word.split('|'))
@@ -23,11 +23,11 @@ fn older_name(syntax: &str) -> Option<&'static str> {
 }
 
 /// All conditions for `conditions`, or the one with this name.
-pub(super) fn find(subject: &str) -> Option<Explained> {
+pub(super) fn find(subject: &str) -> Option<Explanation> {
     let subject = standard_name(subject).unwrap_or(subject);
     let mut rows = CONDITIONS.to_vec();
     rows.retain(|(syntax, _)| subject == "conditions" || names(syntax).any(|name| name == subject));
-    (!rows.is_empty()).then_some(Explained(rows))
+    (!rows.is_empty()).then_some(Explanation(rows))
 }
 
 #[derive(Serialize)]
@@ -38,7 +38,7 @@ struct Entry {
     summary: &'static str,
 }
 
-impl Explained {
+impl Explanation {
     pub(super) fn print(&self, console: &mut Console) -> std::io::Result<()> {
         for (syntax, meaning) in &self.0 {
             let older = older_name(syntax).map(|old| format!(" (older name: {old})"));

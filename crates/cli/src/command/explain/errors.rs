@@ -8,8 +8,8 @@ use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
-/// Errors, and the cause of `diagnose` by which they were found, if any.
-pub(super) struct Explained {
+/// The errors that match a query. `cause` is set if the query names a cause that `diagnose` reports.
+pub(super) struct Explanation {
     cause: Option<Cause>,
     symptoms: Vec<&'static Symptom>,
 }
@@ -19,7 +19,7 @@ pub(super) fn names() -> impl Iterator<Item = &'static str> {
 }
 
 /// Finds errors by a name, a code, a cause, or a line that contains a name.
-pub(super) fn find(text: &str) -> Option<Explained> {
+pub(super) fn find(text: &str) -> Option<Explanation> {
     let code = text.strip_prefix("errorCode=").unwrap_or(text).parse().ok();
     let is_match = |symptom: &&Symptom| {
         text == "errors"
@@ -33,7 +33,7 @@ pub(super) fn find(text: &str) -> Option<Explained> {
     };
     let symptoms: Vec<_> = Symptom::all().iter().filter(is_match).collect();
     let cause = Cause::all().find(|cause| cause.name() == text);
-    (cause.is_some() || !symptoms.is_empty()).then_some(Explained { cause, symptoms })
+    (cause.is_some() || !symptoms.is_empty()).then_some(Explanation { cause, symptoms })
 }
 
 #[derive(Serialize)]
@@ -57,7 +57,7 @@ struct Document<'a> {
     errors: Vec<ErrorDocument<'a>>,
 }
 
-impl Explained {
+impl Explanation {
     pub(super) fn print(&self, console: &mut Console) -> io::Result<()> {
         if let Some(cause) = self.cause {
             let name = console.paint(Tone::Strong, cause.name());

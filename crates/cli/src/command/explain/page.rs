@@ -44,7 +44,7 @@ fn write_page(page: &mut String) -> fmt::Result {
         writeln!(
             page,
             "| {rule_set} | {} | {} | {} | {} |",
-            members(rule_set).join(", "),
+            release_names(rule_set).join(", "),
             name(table.minimum_supported),
             name(table.latest_production),
             name(table.latest_testing)
@@ -141,9 +141,8 @@ fn write_rule(page: &mut String, row: &RuleRow, in_force: &[&str]) -> fmt::Resul
         .filter(|patch| patch.field == row.full_name())
     {
         let rows = patch.release.rules().rows();
-        let own = rows.iter().filter(|own| own.full_name() == patch.field);
-        for own in own {
-            let (release, name, source) = (patch.release, own.behaviour.name, patch.source);
+        for patched in rows.iter().filter(|rule| rule.full_name() == patch.field) {
+            let (release, name, source) = (patch.release, patched.behaviour.name, patch.source);
             writeln!(page, "\nUnlike its line, {release} has {name} ({source}).")?;
         }
     }
@@ -163,7 +162,7 @@ fn behaviour_set_by(bug: &str, row: &RuleRow) -> &'static str {
         .name
 }
 
-/// The rules of a line without any known bug.
+/// The rules of a release line, such as 4.0.x, without any known bug.
 fn rules_without_bugs(rule_set: RuleSet) -> Rules {
     let newest = Release::ALL
         .into_iter()
@@ -177,7 +176,7 @@ fn rules_without_bugs(rule_set: RuleSet) -> Rules {
     rules
 }
 
-fn members(rule_set: RuleSet) -> Vec<&'static str> {
+fn release_names(rule_set: RuleSet) -> Vec<&'static str> {
     Release::ALL
         .into_iter()
         .filter(|release| release.rule_set() == rule_set)

@@ -7,7 +7,7 @@ use releases::{KNOWN_BUGS, KnownBug};
 const ALL: &str = "all";
 const NONE: &str = "none";
 
-/// Whether it has the form of a [signature](invariants::signature).
+/// Whether `name` has the form of a [signature](invariants::signature).
 pub(super) fn is_signature(name: &str) -> bool {
     let is_invariant = |id| {
         invariants::Invariants::catalogue()
@@ -21,28 +21,22 @@ pub(super) fn is_signature(name: &str) -> bool {
             .all(|c| c.is_ascii_alphanumeric() || "/-._".contains(c))
 }
 
-/// A signature, or the standard spelling of a known bug, of a finding, or of `all` or `none`.
+/// Parses a value of `--accept` to its canonical spelling: a signature, a known bug, a finding, `all` or `none`.
 pub(super) fn cause(given: &str) -> Result<&'static str, String> {
-    let others = || {
-        findings()
-            .map(|(name, _)| name)
-            .chain(invariants::bugs_of_real_nodes())
-            .chain([ALL, NONE])
-    };
+    let finding_names = || findings().map(|(name, _)| name);
+    let mut others = finding_names()
+        .chain(invariants::bugs_of_real_nodes())
+        .chain([ALL, NONE]);
     let given = given.trim();
     if is_signature(given) {
         return Ok(given.to_owned().leak());
     }
-    let found = others().find(|name| name.eq_ignore_ascii_case(given));
+    let found = others.find(|name| name.eq_ignore_ascii_case(given));
     found
         .or(KnownBug::named(given).ok().map(|bug| bug.id))
         .ok_or_else(|| {
-            let nearest = releases::nearest(
-                given,
-                findings()
-                    .map(|(name, _)| name)
-                    .chain(KNOWN_BUGS.iter().map(|bug| bug.id)),
-            );
+            let names = finding_names().chain(KNOWN_BUGS.iter().map(|bug| bug.id));
+            let nearest = releases::nearest(given, names);
             format!(
                 "expected `all`, `none`, or a known bug, finding or signature \
                  that explore has printed, such as {nearest}"

@@ -6,6 +6,7 @@ use std::time::Duration;
 use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
+use engine::describe::shell;
 use search::explore::{QuorumKind, Selection, Situation};
 
 use super::profile_parser::ProfileParser;
@@ -108,7 +109,7 @@ pub struct ExploreArgs {
     pub seeds: Seeds,
     /// Stop after this time, such as 60s or 10min, including the shrinking of failures. Without --seeds and --table, nothing else
     /// stops the run
-    #[arg(long = "for", id = "length", value_name = "TIME", value_parser = length)]
+    #[arg(long = "for", id = "length", value_name = "TIME", value_parser = parse_time_limit)]
     pub length: Option<Duration>,
     /// Coverage and resumption.
     #[command(flatten)]
@@ -133,7 +134,7 @@ pub struct ExploreArgs {
     #[arg(long, visible_alias = "on", value_name = "RELEASE,…")]
     pub kafka: Vec<ReleaseSet>,
     /// Also run each seed on these jars, instead of those of --kafka or --to. Only introduced failures fail
-    #[arg(long, value_name = "DIR", value_parser = crate::jars_args::release)]
+    #[arg(long, value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub baseline: Option<releases::Release>,
     /// The situations into which the quorum may be brought; by default all of them
     #[arg(long = "situation", value_name = "NAME,…", value_delimiter = ',', value_parser = situation_parser())]
@@ -212,11 +213,11 @@ impl ExploreArgs {
             || !self.log.is_empty()
     }
 
-    /// The file for a page about the whole result.
+    /// The `--report` file, if the report covers the whole campaign and not a single run.
     pub(super) fn campaign_report(&self) -> Option<&PathBuf> {
         self.report
             .as_ref()
-            .filter(|_| !self.shows_one_seed() || self.upgrade.lists().is_some())
+            .filter(|_| !self.shows_one_seed() || self.upgrade.sources_and_targets().is_some())
     }
 
     /// Whether distinct failures are written to folders.
@@ -228,18 +229,18 @@ impl ExploreArgs {
     }
 
     pub(super) fn runs_paths(&self) -> bool {
-        self.profile == SeedKind::UpgradePath || self.upgrade.lists().is_some()
+        self.profile == SeedKind::UpgradePath || self.upgrade.sources_and_targets().is_some()
     }
 
     /// The profile or the upgrade, as the headline names it.
     pub(super) fn subject(&self) -> String {
-        self.upgrade.lists().map_or_else(
+        self.upgrade.sources_and_targets().map_or_else(
             || self.profile.to_string(),
             |(from, to)| format!("upgrade from {from} to {to}"),
         )
     }
 
-    /// The arguments for a run that the page in a failure folder shows.
+    /// The arguments for the run in a failure folder's HTML report.
     pub(super) fn for_page(&self) -> Self {
         ExploreArgs {
             report: Some(self.failures.clone()),
@@ -248,13 +249,13 @@ impl ExploreArgs {
         }
     }
 
-    /// These arguments with the newest release, if none is named and the profile does not use all of them. The releases get the changes of
-    /// `--rule`.
-    pub(super) fn with_default_release(&self) -> Result<Self, terminal::Diagnosis> {
+    /// A copy with its releases resolved: fault profiles default to the newest release, `--rule` is applied, and each set of
+    /// jars gets a distinct name.
+    pub(super) fn resolve_releases(&self) -> Result<Self, terminal::Diagnosis> {
         let mut args = self.clone();
-        if let Some((_, mut to)) = self.upgrade.lists() {
+        if let Some((_, mut to)) = self.upgrade.sources_and_targets() {
             for release in to.0.iter_mut().filter(|release| !release.is_jars()) {
-                *release = self.quirks.changed(*release)?;
+                *release = self.quirks.apply_rules(*release)?;
             }
             (args.profile, args.upgrade.to) = (SeedKind::UpgradePath, Some(to));
             args.quirks.rules.clear();
@@ -265,14 +266,14 @@ impl ExploreArgs {
         }
         let mut numbers = 1..=u8::MAX;
         let lists = args.upgrade.from.iter_mut().chain(&mut args.upgrade.to);
-        let of_paths = lists
+        let path_releases = lists
             .flat_map(|list| &mut list.0)
             .filter(|release| release.is_jars());
         for release in args
             .kafka
             .iter_mut()
             .flat_map(|set| &mut set.0)
-            .chain(of_paths)
+            .chain(path_releases)
         {
             if let Some(jars) = jvm::Jars::of(*release) {
                 // Scenarios tell the sets of jars apart by their names.
@@ -282,13 +283,13 @@ impl ExploreArgs {
                 *release = jars.bind(jars.base().of_jars(number));
                 continue;
             }
-            *release = self.quirks.changed(*release)?;
+            *release = self.quirks.apply_rules(*release)?;
             args.quirks.rules.clear();
         }
         Ok(args)
     }
 
-    /// The parameters that options fix instead of leaving them random.
+    /// The cluster parameters that the options pin instead of leaving them random.
     pub(super) fn selection(&self) -> Selection {
         Selection {
             situations: self.situations.clone(),
@@ -297,17 +298,26 @@ impl ExploreArgs {
         }
     }
 
+    /// The releases of all `--kafka` options.
+    pub(super) fn kafka_releases(&self) -> Vec<releases::Release> {
+        self.kafka.iter().flat_map(|set| set.0.clone()).collect()
+    }
+
     /// The releases in the syntax of `--kafka`.
-    pub(super) fn releases(&self) -> String {
+    pub(super) fn kafka_argument(&self) -> String {
         let sets: Vec<String> = self.kafka.iter().map(ReleaseSet::to_string).collect();
         sets.join(",")
+    }
+
+    pub(super) fn situation_names(&self) -> Vec<&'static str> {
+        self.situations.iter().map(|kind| kind.name()).collect()
     }
 
     /// The key of this campaign in a resume file: its options without the seeds, and a digest of its profile. Stored files fix
     /// the spelling.
     pub(super) fn resume_key(&self) -> String {
         let rules = self.counting.rules.then(|| "--rules".to_owned());
-        let options = self.command(&self.releases(), &self.selection(), rules, "--beyond");
+        let options = self.command(&self.kafka_argument(), &self.selection(), rules, "--beyond");
         let mut content = Digest::new();
         content.write_bytes(self.profile.stored_identity().as_bytes());
         format!("{options} # profile {:016x}", content.value())
@@ -315,7 +325,7 @@ impl ExploreArgs {
 
     /// The command that repeats one seed.
     pub(super) fn repeat_command(&self, seed: u64) -> String {
-        self.repeat_command_on(&self.releases(), &self.selection(), seed)
+        self.repeat_command_on(&self.kafka_argument(), &self.selection(), seed)
     }
 
     /// Like [`Self::repeat_command`], for one cell of `--table`.
@@ -336,16 +346,15 @@ impl ExploreArgs {
         extra_option: Option<String>,
         unsupported_flag: &str,
     ) -> String {
-        let quoted = |word: String| engine::describe::shell::path(word);
-        let mut words = vec![match self.upgrade.lists() {
+        let mut words = vec![match self.upgrade.sources_and_targets() {
             Some((from, to)) => format!(
                 "kraftsim explore --from {} --to {}",
-                quoted(from.to_string()),
-                quoted(to.to_string())
+                shell::path(from.to_string()),
+                shell::path(to.to_string())
             ),
             None => format!(
                 "kraftsim explore --profile {}",
-                quoted(self.profile.name().to_owned())
+                shell::path(self.profile.name())
             ),
         }];
         if !selection.situations.is_empty() {
@@ -361,23 +370,18 @@ impl ExploreArgs {
         words.extend(quorum.map(|quorum| format!("--quorum {quorum}")));
         words.extend(extra_option);
         if !releases.is_empty() {
-            let quoted = self
-                .has_jars()
-                .then(|| engine::describe::shell::path(releases));
+            let quoted = self.has_jars().then(|| shell::path(releases));
             words.push(format!("--kafka {}", quoted.as_deref().unwrap_or(releases)));
         }
         let baseline = self.baseline.and_then(jvm::Jars::of);
-        words.extend(
-            baseline
-                .map(|jars| format!("--baseline {}", engine::describe::shell::path(jars.path()))),
-        );
+        words.extend(baseline.map(|jars| format!("--baseline {}", shell::path(jars.path()))));
         words.extend(self.new_only.then(|| "--new-only".to_owned()));
         words.extend(
             (!self.accept.is_empty()).then(|| format!("--accept {}", self.accept.join(","))),
         );
         words.extend(self.brokers.then(|| "--brokers".to_owned()));
         words.extend(self.beyond.then(|| unsupported_flag.to_owned()));
-        words.extend(crate::release_args::options_of(
+        words.extend(crate::release_args::override_flags(
             &self.quirks.added(),
             &self.quirks.mended,
         ));
@@ -385,7 +389,7 @@ impl ExploreArgs {
     }
 }
 
-pub(crate) fn length(text: &str) -> Result<Duration, String> {
+pub(crate) fn parse_time_limit(text: &str) -> Result<Duration, String> {
     let time = scenario::duration::parse(text).map_err(|problem| problem.to_string())?;
     match time.as_micros() {
         0 => Err("nothing would run; name a time such as 60s".to_owned()),

@@ -13,22 +13,22 @@ use crate::command::run::{self, html, keep};
 use files::scenarios::{ScenarioText, write_new};
 use terminal::{CommandError, Console, Diagnosis, Exit};
 
-pub(super) const UNSTATED_FAILURE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
+pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 
 /// Runs a seed once more, as a scenario, and writes the requested files.
 pub(super) fn report(
     args: &ExploreArgs,
-    outcome: &Replay,
+    replay: &Replay,
     exit: Exit,
-    typed: &[String],
+    command_line: &[String],
 ) -> Result<RunReport, Diagnosis> {
-    let report = run_as_scenario(args, outcome)?;
+    let report = run_as_scenario(args, replay)?;
     // The checks of an upgrade lie outside of its scenario, which can pass although the seed failed.
-    let is_hidden = exit == Exit::Failed && report.status() != RunStatus::Failed;
+    let is_unreproduced = exit == Exit::Failed && report.status() != RunStatus::Failed;
     if let Some(path) = &args.write {
-        let mut text = report.written();
-        if is_hidden {
-            text.push_str(UNSTATED_FAILURE);
+        let mut text = report.file_text();
+        if is_unreproduced {
+            text.push_str(NOT_REPRODUCED_NOTE);
         }
         write_new(path, &text, "--write")?;
     }
@@ -37,9 +37,9 @@ pub(super) fn report(
         .as_ref()
         .filter(|_| args.campaign_report().is_none())
     {
-        let details = outcome.description.lines().filter(|_| is_hidden);
+        let details = replay.description.lines().filter(|_| is_unreproduced);
         let page = html::PageOptions {
-            typed: Some(typed),
+            typed: Some(command_line),
             ..html::PageOptions::new(exit, details.map(str::to_owned).collect())
         };
         page.save(path, std::slice::from_ref(&report))?;
@@ -50,7 +50,7 @@ pub(super) fn report(
     Ok(report)
 }
 
-/// Writes the page about several seeds.
+/// Writes the HTML report of a campaign.
 pub(super) fn save_page(
     path: &Path,
     runs: &[RunReport],
@@ -70,27 +70,24 @@ pub(super) fn save_page(
 }
 
 /// Runs the scenario of a seed, and finds the causes of its violations.
-pub(super) fn run_as_scenario(
-    args: &ExploreArgs,
-    outcome: &Replay,
-) -> Result<RunReport, Diagnosis> {
-    let mut report = run_without_causes(args, outcome)?;
+pub(super) fn run_as_scenario(args: &ExploreArgs, replay: &Replay) -> Result<RunReport, Diagnosis> {
+    let mut report = run_without_causes(args, replay)?;
     let load = files::loader::Loader::beside(&report.source.path);
-    run::explain(&mut report, load);
+    run::find_causes(&mut report, load);
     Ok(report)
 }
 
 /// Like [`run_as_scenario`], but without the reruns that explain a violation.
 pub(super) fn run_without_causes(
     args: &ExploreArgs,
-    outcome: &Replay,
+    replay: &Replay,
 ) -> Result<RunReport, Diagnosis> {
-    let seed = outcome.seed;
-    let mut title = match args.upgrade.lists() {
+    let seed = replay.seed;
+    let mut title = match args.upgrade.sources_and_targets() {
         Some(_) => format!("Seed {seed} of the {}", args.subject()),
         None => format!("Seed {seed} of profile {}", args.profile),
     };
-    let releases = args.releases();
+    let releases = args.kafka_argument();
     if !releases.is_empty() {
         title = format!("{title} on {releases}");
     }
@@ -101,7 +98,7 @@ pub(super) fn run_without_causes(
         text: format!(
             "{}\n{}",
             Declaration::Title(visible(&title).into_owned()),
-            outcome.scenario
+            replay.scenario
         ),
     };
     let text = source.text.clone();
@@ -114,24 +111,24 @@ pub(super) fn run_without_causes(
     };
     let _log = args.log.begin();
     let report = run::report_without_causes(source, &args.jars(), &options)
-        .map_err(|_| defect(outcome, "it cannot be read again").found(text))?;
-    // A seed ends at the endless loop of a real node, and its scenario continues.
+        .map_err(|_| replay_error(replay, "it cannot be read again").found(text))?;
+    // A seed's run stops when a real node hangs, but its scenario continues, so the hashes may differ.
     let is_endless = |violation: &invariants::Violation| {
         violation.breach.exit_reason() == Some(node::ExitReason::EndlessLoop)
     };
     let ends_early = args.has_jars() && report.outcome.violations.iter().any(is_endless);
-    if ends_early || report.outcome.hash == outcome.hash {
+    if ends_early || report.outcome.hash == replay.hash {
         Ok(report)
     } else {
         let hash = format!("hash {:016x}", report.outcome.hash);
-        Err(defect(outcome, "its run differs").found(hash))
+        Err(replay_error(replay, "its run differs").found(hash))
     }
 }
 
 /// The error for a scenario that does not reproduce its seed, which is a bug in kraftsim.
-fn defect(outcome: &Replay, why: &str) -> Diagnosis {
-    let seed = outcome.seed;
+fn replay_error(replay: &Replay, why: &str) -> Diagnosis {
+    let seed = replay.seed;
     Diagnosis::new(format!("seed {seed} cannot be shown as a scenario: {why}"))
-        .expected(format!("hash {:016x}", outcome.hash))
+        .expected(format!("hash {:016x}", replay.hash))
         .advice("this is a bug in kraftsim: please report it with the command that you ran")
 }

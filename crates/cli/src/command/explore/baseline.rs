@@ -15,11 +15,11 @@ use super::stored_options::{options, unreadable};
 impl ExploreArgs {
     /// The releases that the baseline replaces. The jars of `--from` stay, so that both builds are upgraded from the same release.
     fn patched(&mut self) -> impl Iterator<Item = &mut Release> {
-        let of_paths = self.upgrade.to.iter_mut().flat_map(|list| &mut list.0);
+        let targets = self.upgrade.to.iter_mut().flat_map(|list| &mut list.0);
         self.kafka
             .iter_mut()
             .flat_map(|set| &mut set.0)
-            .chain(of_paths)
+            .chain(targets)
             .filter(|release| release.is_jars())
     }
 
@@ -27,13 +27,15 @@ impl ExploreArgs {
         let Some(baseline) = self.baseline else {
             return Ok(None);
         };
-        let mut other = ExploreArgs {
+        let mut baseline_args = ExploreArgs {
             baseline: None,
             accept: Vec::new(),
             ..self.clone()
         };
-        other.patched().for_each(|release| *release = baseline);
-        let other = other.with_default_release()?;
+        baseline_args
+            .patched()
+            .for_each(|release| *release = baseline);
+        let baseline_args = baseline_args.resolve_releases()?;
         let bind = |name, jars| {
             Jars::of(jars)
                 .expect("the option's parser has opened them")
@@ -42,15 +44,13 @@ impl ExploreArgs {
         let replacements = self
             .jars()
             .into_iter()
-            .zip(other.jars())
-            .map(|(own, theirs)| Replacement::new(own, theirs, bind));
-        let releases: Vec<_> = other.kafka.iter().flat_map(|set| set.0.clone()).collect();
-        let campaign = other.campaign(&releases, &other.selection())?;
-        Ok(Some(Gate::new(
-            campaign,
-            replacements.collect(),
-            cache_of(&options(&other)?.to_string()).as_deref(),
-        )))
+            .zip(baseline_args.jars())
+            .map(|(patched, original)| Replacement::new(patched, original, bind));
+        let releases = baseline_args.kafka_releases();
+        let campaign = baseline_args.campaign(&releases, &baseline_args.selection())?;
+        let cache = cache_path(&options(&baseline_args)?.to_string());
+        let gate = Gate::new(campaign, replacements.collect(), cache.as_deref());
+        Ok(Some(gate))
     }
 
     /// The classes that differ from the baseline's, each with whether a run has loaded it so far.
@@ -64,13 +64,9 @@ impl ExploreArgs {
             .patched()
             .filter_map(|release| Jars::of(*release))
         {
-            let loaded = jars
-                .loaded_classes()
-                .map_err(|error| unreadable(jars, &error))?;
-            for class in jars
-                .changed_classes(baseline)
-                .map_err(|error| unreadable(jars, &error))?
-            {
+            let read_error = |error| unreadable(jars, &error);
+            let loaded = jars.loaded_classes().map_err(read_error)?;
+            for class in jars.changed_classes(baseline).map_err(read_error)? {
                 let is_loaded = loaded.contains(&class);
                 *classes.entry(class).or_default() |= is_loaded;
             }
@@ -81,7 +77,7 @@ impl ExploreArgs {
 
 /// The cache file for these options, which include the digests of the jars; `None` if there is no cache. The key covers this
 /// executable, because two builds can have the same version.
-fn cache_of(options: &str) -> Option<PathBuf> {
+fn cache_path(options: &str) -> Option<PathBuf> {
     let mut digest = Digest::new();
     digest.write_bytes(options.as_bytes());
     digest.write_bytes(&std::fs::read(std::env::current_exe().ok()?).ok()?);

@@ -45,25 +45,19 @@ pub(super) fn not_loaded(summary: &Summary) -> Vec<&str> {
 
 pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     let mut lines = Vec::new();
-    let listed = |name: &String| {
-        summary
-            .compared
-            .iter()
+    let compared = || summary.compared.iter();
+    let has_own_entry = |name: &String| {
+        compared()
             .any(|failure| failure.signature == *name && failure.result != Change::Consequence)
     };
-    let is_folded = |failure: &ComparedFailure| {
-        failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(listed)
+    let is_listed_under_cause = |failure: &ComparedFailure| {
+        failure.result == Change::Consequence && failure.follows.as_ref().is_some_and(has_own_entry)
     };
-    for failure in summary
-        .compared
-        .iter()
-        .filter(|failure| !is_folded(failure))
-    {
+    for failure in compared().filter(|failure| !is_listed_under_cause(failure)) {
         lines.extend(entry(args, failure));
-        let later = summary
-            .compared
-            .iter()
-            .filter(|later| is_folded(later) && later.follows.as_ref() == Some(&failure.signature));
+        let later = compared().filter(|later| {
+            is_listed_under_cause(later) && later.follows.as_ref() == Some(&failure.signature)
+        });
         let later: Vec<&str> = later.map(|later| later.signature.as_str()).collect();
         lines.extend((!later.is_empty()).then(|| format!("  followed by {}", later.join(", "))));
     }
@@ -84,16 +78,12 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
         } else {
             MAX_CLASSES
         };
-        lines.extend(
-            missed
-                .iter()
-                .take(shown)
-                .map(|class| format!("  not loaded: {}", visible(class))),
-        );
-        lines.extend(
-            (missed.len() > shown)
-                .then(|| format!("  and {} more, which --verbose lists", missed.len() - shown)),
-        );
+        for class in missed.iter().take(shown) {
+            lines.push(format!("  not loaded: {}", visible(class)));
+        }
+        if let more @ 1.. = missed.len().saturating_sub(shown) {
+            lines.push(format!("  and {more} more, which --verbose lists"));
+        }
     }
     lines
 }

@@ -1,4 +1,4 @@
-//! Prints what the seeds reached, and what none of them reached.
+//! Prints the coverage of a campaign.
 
 use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
@@ -11,8 +11,8 @@ use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
 
-/// Fewer seeds are not expected to reach much.
-const FEW_SEEDS: u64 = 100;
+/// Unreached coverage points are not reported for smaller campaigns.
+const MIN_SEEDS_TO_REPORT: u64 = 100;
 /// How many unreached points are listed without a coverage file.
 const MAX_LISTED: usize = 4;
 
@@ -67,12 +67,12 @@ pub(super) fn print(console: &mut Console, summary: &Summary, ledger: &Ledger) -
         .iter()
         .filter(|(point, _)| summary.coverage.times(point) == 0);
     let (earlier, never): (Vec<_>, Vec<_>) = absent.partition(|(_, seeds)| *seeds > 0);
-    for (heading, all) in [
+    for (heading, points) in [
         ("reached by earlier runs only", earlier),
         ("never reached", never),
     ] {
-        writeln!(console.out, "{heading}: {}", all.len())?;
-        for (point, _) in all {
+        writeln!(console.out, "{heading}: {}", points.len())?;
+        for (point, _) in points {
             writeln!(console.out, "  {}: {}", point.kind, visible(&point.what))?;
         }
     }
@@ -85,7 +85,7 @@ fn print_unreached(
     to_reach: &BTreeSet<Point>,
 ) -> io::Result<()> {
     let missing = missing(summary, to_reach);
-    if missing.is_empty() || summary.ran() < FEW_SEEDS {
+    if missing.is_empty() || summary.ran() < MIN_SEEDS_TO_REPORT {
         return Ok(());
     }
     let named: Vec<String> = missing

@@ -1,4 +1,4 @@
-//! The result of a profile with faults as JSON.
+//! The result of a fault campaign as JSON.
 
 use std::collections::BTreeMap;
 
@@ -48,21 +48,12 @@ pub(super) fn document<'a>(
     summary: &'a Summary,
     ended: Ended,
 ) -> Document<'a> {
-    let releases = args.kafka.iter().flat_map(|set| &set.0);
-    let releases: Vec<&str> = releases.map(|release| release.name()).collect();
-    let failures = summary
-        .failures
-        .iter()
-        .map(|outcome| failure(args, outcome))
-        .collect();
+    let releases = args.kafka_releases();
+    let failures = summary.failures.iter().map(|result| failure(args, result));
     Document {
         profile: args.profile.name(),
-        kafka: releases,
-        situations: args
-            .situations
-            .iter()
-            .map(|situation| situation.name())
-            .collect(),
+        kafka: releases.iter().map(|release| release.name()).collect(),
+        situations: args.situation_names(),
         voters: args.voters,
         quorum: args.quorum.map(QuorumKind::name),
         with: &args.quirks.planted,
@@ -86,7 +77,7 @@ pub(super) fn document<'a>(
             .slowest
             .map(|(took, seed)| Recovery { us: took, seed }),
         hash: format!("{:016x}", summary.hash()),
-        failures,
+        failures: failures.collect(),
     }
 }
 

@@ -5,17 +5,18 @@ use clap::{ArgMatches, Args, Command, FromArgMatches};
 
 use crate::command::shrink::EffortArgs;
 
-/// The shrinking budget, in events, for a failure with a known cause, or of real nodes, whose events are slow.
-const EFFORT_IF_KNOWN: u64 = 200_000;
+/// The reduced shrinking budget, in events, for failures that have a known cause or that need slow real nodes.
+const REDUCED_EFFORT: u64 = 200_000;
 
 /// Whether `--effort` was given. It adds no argument.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct EffortSource(Option<ValueSource>);
 
 impl EffortSource {
-    pub(super) fn events(self, args: EffortArgs, is_known: bool) -> u64 {
+    /// The shrinking budget. An explicit `--effort` is never reduced.
+    pub(super) fn events(self, args: EffortArgs, is_reduced: bool) -> u64 {
         match self.0 {
-            Some(ValueSource::DefaultValue) if is_known => EFFORT_IF_KNOWN,
+            Some(ValueSource::DefaultValue) if is_reduced => REDUCED_EFFORT,
             _ => args.effort,
         }
     }

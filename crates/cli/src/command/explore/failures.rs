@@ -28,9 +28,9 @@ const SUMMARY_NAME: &str = "failure.json";
 pub(super) const SHRUNK_NAME: &str = "shrunk.scenario";
 
 /// The folder of a group of failures.
-pub(super) struct KeptFailure {
+pub(super) struct FailureFolder {
     failures: Vec<DistinctFailure>,
-    /// For each of them, the folder that an earlier run wrote for it.
+    /// For each failure, its own folder from an earlier run, if there is one.
     earlier_folders: Vec<Option<PathBuf>>,
     /// `None` if no failures are written.
     folder: Option<PathBuf>,
@@ -46,24 +46,24 @@ struct WrittenFailure {
     run: Option<RunReport>,
 }
 
-/// Shrinks the worst failure of each group, the new ones first, and writes it to its folder. After Ctrl-C, the failures are
-/// written as they are. After the end of `--for`, only the first one is.
+/// Shrinks the worst failure of each group, new failures first, and writes it to a folder. After Ctrl-C, failures are written
+/// unshrunk. After the `--for` deadline, no more are written once one has been.
 pub(super) fn keep(
     args: &ExploreArgs,
     campaign: &Campaign,
     summary: &Summary,
     runner: &Runner,
-) -> Result<Vec<KeptFailure>, Diagnosis> {
-    let mut kept: Vec<KeptFailure> = Vec::new();
+) -> Result<Vec<FailureFolder>, Diagnosis> {
+    let mut kept: Vec<FailureFolder> = Vec::new();
     let groups = summary.groups();
     let count = groups.len();
     for (at, group) in groups.into_iter().enumerate() {
         let distinct = group.worst;
         let (mut folder, mut written) = (None, None);
         // Writing a failure runs it several times.
-        let is_late = runner.until.is_some_and(|until| Instant::now() >= until)
+        let is_out_of_time = runner.until.is_some_and(|until| Instant::now() >= until)
             && kept.iter().any(|failure| failure.written.is_some());
-        if args.writes_failures() && !is_late {
+        if args.writes_failures() && !is_out_of_time {
             let (name, exists) = folder_for(args, distinct, &kept)?;
             if !exists {
                 let what = format!(
@@ -71,13 +71,8 @@ pub(super) fn keep(
                     at + 1,
                     distinct.violation.id
                 );
-                written = Some(write(
-                    args,
-                    campaign,
-                    distinct,
-                    &name,
-                    &shrinking(args, runner, distinct, what, count - at),
-                )?);
+                let search = shrinking(args, runner, distinct, what, count - at);
+                written = Some(write(args, campaign, distinct, &name, &search)?);
             }
             folder = Some(args.failures.join(name));
         }
@@ -89,7 +84,7 @@ pub(super) fn keep(
             exists.then(|| args.failures.join(name))
         });
         let earlier_folders = earlier_folders.collect();
-        kept.push(KeptFailure {
+        kept.push(FailureFolder {
             earlier_folders,
             failures: group.failures.into_iter().cloned().collect(),
             folder,
@@ -99,16 +94,16 @@ pub(super) fn keep(
     Ok(kept)
 }
 
-/// The shrinking of one failure. The `failures` that remain share the rest of the time equally.
+/// Configures the shrinking of one failure. The `remaining` failures share the rest of the time equally.
 fn shrinking<'a>(
     args: &ExploreArgs,
     runner: &'a Runner,
     distinct: &DistinctFailure,
     what: String,
-    failures: usize,
+    remaining: usize,
 ) -> Shrinking<'a> {
     let now = Instant::now();
-    let share = |until: Instant| now + until.saturating_duration_since(now) / failures as u32;
+    let share = |until: Instant| now + until.saturating_duration_since(now) / remaining as u32;
     // An injected bug gets the full effort, because its shortest scenario is the point of injecting it.
     let causes = &distinct.violation.known_bugs;
     let is_injected = args
@@ -120,12 +115,12 @@ fn shrinking<'a>(
         args.effort,
         args.has_jars() || !causes.is_empty() && !is_injected,
     );
-    // Every trial would wait for the watchdog.
-    let is_endless = args.has_jars()
+    // A hang is not shrunk, because every attempt would wait for the JVM watchdog.
+    let is_hang = args.has_jars()
         && distinct.violation.exit == Some(node::ExitReason::EndlessLoop.stored_name());
     Shrinking {
         jobs: &runner.jobs,
-        effort: if is_endless { 0 } else { effort },
+        effort: if is_hang { 0 } else { effort },
         until: runner.until.map(share),
         what,
     }
@@ -135,7 +130,7 @@ fn shrinking<'a>(
 fn folder_for(
     args: &ExploreArgs,
     distinct: &DistinctFailure,
-    kept: &[KeptFailure],
+    kept: &[FailureFolder],
 ) -> Result<(String, bool), Diagnosis> {
     let (violation, seed) = (&distinct.violation, distinct.earliest);
     // Returns the first name that is free or has this failure.
@@ -146,7 +141,7 @@ fn folder_for(
             if folder.symlink_metadata().is_err() {
                 return Ok((name, false));
             }
-            let is_taken = |other: &KeptFailure| other.folder.as_ref() == Some(&folder);
+            let is_taken = |other: &FailureFolder| other.folder.as_ref() == Some(&folder);
             if !kept.iter().any(is_taken) && contains_failure(&folder, distinct)? {
                 return Ok((name, true));
             }
@@ -228,12 +223,12 @@ fn shrink_failure(
     Ok((original, shrunk, report))
 }
 
-/// The runs for a page: the shortest scenario of each group of failures, or else the last seed.
+/// The runs for the HTML report: the shortest scenario of each group of failures, or else the last seed.
 pub(super) fn runs_to_show(
     args: &ExploreArgs,
     campaign: &Campaign,
     summary: &Summary,
-    kept: Vec<KeptFailure>,
+    kept: Vec<FailureFolder>,
     runner: &Runner,
 ) -> Result<Vec<RunReport>, Diagnosis> {
     if summary.distinct.is_empty() {
@@ -244,35 +239,29 @@ pub(super) fn runs_to_show(
             .collect();
     }
     // `keep` has returned the failures in the same order.
-    let mut known = kept.into_iter().map(|failure| failure.written?.run);
+    let mut cached_runs = kept.into_iter().map(|failure| failure.written?.run);
     let groups = summary.groups();
-    let left = (1..=groups.len()).rev();
-    let runs = groups
-        .iter()
-        .map(|group| group.worst)
-        .zip(left)
-        .map(|(distinct, left)| {
-            let (id, seed) = (&distinct.violation.id, distinct.earliest);
-            let what = format!("{id}: looking for a shorter scenario");
-            let mut run = match known.next().flatten() {
-                Some(run) => run,
-                None => {
-                    shrink_failure(
-                        args,
-                        campaign,
-                        distinct,
-                        &shrinking(args, runner, distinct, what, left),
-                    )?
-                    .2
-                }
-            };
-            let count = counted(distinct.count, "seed");
-            run.outcome.title = Some(format!(
-                "{id} is violated in {count}, for example seed {seed}"
-            ));
-            run.source.name = format!("{id}-{seed}.scenario");
-            Ok(run)
-        });
+    let remaining = (1..=groups.len()).rev();
+    let runs =
+        groups
+            .iter()
+            .map(|group| group.worst)
+            .zip(remaining)
+            .map(|(distinct, remaining)| {
+                let (id, seed) = (&distinct.violation.id, distinct.earliest);
+                let what = format!("{id}: looking for a shorter scenario");
+                let search = shrinking(args, runner, distinct, what, remaining);
+                let mut run = match cached_runs.next().flatten() {
+                    Some(run) => run,
+                    None => shrink_failure(args, campaign, distinct, &search)?.2,
+                };
+                let count = counted(distinct.count, "seed");
+                run.outcome.title = Some(format!(
+                    "{id} is violated in {count}, for example seed {seed}"
+                ));
+                run.source.name = format!("{id}-{seed}.scenario");
+                Ok(run)
+            });
     runs.collect()
 }
 
@@ -325,7 +314,7 @@ pub(super) fn write_folder(
 
 /// The text of a scenario file. On jars it omits the transcript, which records the bug and would fail on a fixed build.
 fn text_of(report: &RunReport) -> String {
-    let text = report.written();
+    let text = report.file_text();
     text.split_inclusive('\n')
         .filter(|line| report.jars.is_empty() || !line.starts_with('|'))
         .collect()
@@ -366,7 +355,7 @@ fn document(args: &ExploreArgs, distinct: &DistinctFailure, shrunk: &Shrunk) -> 
         violation: Some(files::json::violation(&shrunk.violation)),
         known_bugs: distinct.violation.known_bugs.clone(),
         profile: args.profile.name().to_owned(),
-        kafka: args.releases(),
+        kafka: args.kafka_argument(),
         failing_seeds: distinct.count,
         seeds: distinct.seeds.clone(),
         original_seed: distinct.earliest,
@@ -395,10 +384,10 @@ pub(super) struct Entry<'a> {
     grouped_with: Option<&'a String>,
 }
 
-impl KeptFailure {
+impl FailureFolder {
     /// The entry of a distinct failure in JSON; `None` if it is not in this group.
     pub(super) fn document<'a>(&'a self, failure: &'a DistinctFailure) -> Option<Entry<'a>> {
-        let position = self.failures.iter().position(|own| own == failure)?;
+        let position = self.failures.iter().position(|member| member == failure)?;
         let earlier = self.earlier_folders[position].as_ref();
         let written = self.written.as_ref().filter(|_| earlier.is_none());
         Some(Entry {
@@ -421,10 +410,10 @@ impl KeptFailure {
         self.folder.is_some()
     }
 
-    /// The commands that repeat it from its folder, with what is known about that.
+    /// The shell command that reproduces the failure from its folder, with a status note; `None` without a folder.
     pub(super) fn commands(&self, args: &ExploreArgs) -> Option<String> {
         let file = shell::path(self.folder.as_ref()?.join(SHRUNK_NAME))
-            + &crate::jars_args::options(&args.jars());
+            + &crate::jars_args::binding_flags(&args.jars());
         let baseline = args.baseline.and_then(jvm::Jars::of);
         let run = baseline.map_or(format!("kraftsim run {file}"), |jars| {
             format!(

@@ -1,4 +1,4 @@
-//! `explore` with Kafka's own classes as nodes.
+//! `explore` with real Kafka nodes, which run from jars.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -19,12 +19,12 @@ use crate::output::print_line;
 use engine::judge::describe_causes;
 
 impl ExploreArgs {
-    /// The releases of jars among `--kafka`, `--from` and `--to`.
+    /// The releases in `--kafka`, `--from` and `--to` that run real jars.
     pub(super) fn jars(&self) -> Vec<Release> {
         let lists = self.upgrade.from.iter().chain(&self.upgrade.to);
-        let of_paths = lists.flat_map(|list| &list.0);
-        let all = self.kafka.iter().flat_map(|set| &set.0).chain(of_paths);
-        all.copied().filter(|release| release.is_jars()).collect()
+        let path_releases = lists.flat_map(|list| list.0.clone());
+        let all = self.kafka_releases().into_iter().chain(path_releases);
+        all.filter(|release| release.is_jars()).collect()
     }
 
     pub(super) fn has_jars(&self) -> bool {
@@ -33,7 +33,7 @@ impl ExploreArgs {
 
     /// Fails if a run with jars could not be simulated.
     pub(super) fn check_jars(&self) -> Result<(), Diagnosis> {
-        jars_args::check(self.jars().into_iter().chain(self.baseline))
+        jars_args::check_drivers(self.jars().into_iter().chain(self.baseline))
     }
 
     /// What is known about the cause of a failure.
@@ -52,10 +52,13 @@ impl ExploreArgs {
 
 /// Refuses the options that need the model, or that need jars.
 pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
-    let is_compared = args.upgrade.lists().map_or(args.has_jars(), |(_, to)| {
-        to.0.iter().all(|release| release.is_jars())
-    });
-    if args.baseline.is_some() && !is_compared {
+    let has_patched_build = args
+        .upgrade
+        .sources_and_targets()
+        .map_or(args.has_jars(), |(_, to)| {
+            to.0.iter().all(|release| release.is_jars())
+        });
+    if args.baseline.is_some() && !has_patched_build {
         return Err(
             Diagnosis::new("--baseline compares two builds of Kafka").advice(
                 "name the other one with --kafka jars:DIR, or with \
@@ -64,14 +67,11 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
         );
     }
     if !args.has_jars() {
-        return args
-            .accept
-            .iter()
-            .find(|name| accept::is_signature(name))
-            .map_or(Ok(()), |name| {
-                Err(Diagnosis::new(format!("--accept {name} is for jars"))
-                    .advice("on the model, accept a known bug or finding"))
-            });
+        if let Some(name) = args.accept.iter().find(|name| accept::is_signature(name)) {
+            return Err(Diagnosis::new(format!("--accept {name} is for jars"))
+                .advice("on the model, accept a known bug or finding"));
+        }
+        return Ok(());
     }
     let quirks = &args.quirks;
     if args.new_only
@@ -84,7 +84,7 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "leave out --new-only, --with, --without and --rule, and compare with --baseline DIR",
         ));
     }
-    let refused = [
+    let unsupported = [
         (
             args.profile == SeedKind::UpgradePath,
             "--profile upgrade",
@@ -107,15 +107,11 @@ pub(super) fn check(args: &ExploreArgs) -> Result<(), Diagnosis> {
             "the jars may have changed since the earlier run",
         ),
     ];
-    refused
-        .iter()
-        .find(|(is_given, ..)| *is_given)
-        .map_or(Ok(()), |(_, option, why)| {
-            Err(
-                Diagnosis::new(format!("{option} does not take jars: {why}"))
-                    .advice("leave it out, or name a modelled release"),
-            )
-        })
+    if let Some((_, option, why)) = unsupported.iter().find(|(is_given, ..)| *is_given) {
+        let error = Diagnosis::new(format!("{option} does not take jars: {why}"));
+        return Err(error.advice("leave it out, or name a modelled release"));
+    }
+    Ok(())
 }
 
 fn seeds_with_real_nodes(summary: &Summary) -> u64 {
@@ -144,15 +140,13 @@ pub(super) fn print(
     for line in comparison::lines(args, summary) {
         writeln!(console.out, "{line}")?;
     }
-    let limits = args.has_jars().then(|| {
-        format!(
+    if args.has_jars() {
+        let line = format!(
             "real nodes ran in {} of {}. {}",
             seeds_with_real_nodes(summary),
             counted(summary.ran(), "seed"),
-            jars_args::not_applied().join(" ")
-        )
-    });
-    if let Some(line) = limits {
+            jars_args::limitations().join(" ")
+        );
         print_line(console, Tone::Faint, &line)?;
     }
     Ok(())
@@ -178,7 +172,7 @@ struct BaselineResult<'a> {
     shared: BTreeMap<String, verdict::SeedCount>,
 }
 
-/// The same for JSON; `None` without jars.
+/// The JSON keys about real nodes; `None` without jars.
 pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<Document<'a>> {
     let baseline = args.baseline.map(|_| BaselineResult {
         introduced: summary.failed,
@@ -190,7 +184,7 @@ pub(super) fn document<'a>(args: &ExploreArgs, summary: &'a Summary) -> Option<D
         shared: verdict::document(&summary.shared),
     });
     args.has_jars().then(|| Document {
-        not_on_real_nodes: jars_args::not_applied().to_vec(),
+        not_on_real_nodes: jars_args::limitations().to_vec(),
         seeds_with_real_nodes: seeds_with_real_nodes(summary),
         jars_notes: jars_args::notes(args.jars()),
         baseline,

@@ -27,7 +27,7 @@ pub struct MergeArgs {
     #[arg(value_name = "FILE", required = true)]
     pub files: Vec<PathBuf>,
     /// Jars with which the shards ran, once for each build and for the baseline. They are recognised by their content
-    #[arg(long, visible_alias = "baseline", value_name = "DIR", value_parser = crate::jars_args::release)]
+    #[arg(long, visible_alias = "baseline", value_name = "DIR", value_parser = crate::jars_args::parse_jars)]
     pub jars: Vec<releases::Release>,
     /// Shrink each distinct failure, and write it to a new folder in DIR. Without --effort, shrinking a failure with a known cause ends after
     /// 200000 events
@@ -59,7 +59,7 @@ pub struct MergeArgs {
     pub output: OutputArgs,
 }
 
-fn refused(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
+fn report_problems(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, CommandError> {
     for problem in problems {
         writeln!(console.err, "{}", visible(&problem.to_string()))?;
     }
@@ -72,17 +72,17 @@ fn refused(problems: &[ShardProblem], console: &mut Console) -> Result<Exit, Com
 }
 
 /// Runs the command.
-pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandError> {
-    let files = given
+pub fn run(merge: &MergeArgs, console: &mut Console) -> Result<Exit, CommandError> {
+    let files = merge
         .files
         .iter()
         .map(|path| Ok((path.clone(), ShardFile::read(path)?)));
     let files: Vec<(PathBuf, ShardFile)> = files.collect::<Result<_, Diagnosis>>()?;
-    let whole = match merged(&files) {
-        Ok(whole) => whole,
-        Err(problems) => return refused(&problems, console),
+    let combined = match merged(&files) {
+        Ok(combined) => combined,
+        Err(problems) => return report_problems(&problems, console),
     };
-    let mut args = stored_options::arguments(&whole, &given.jars).map_err(|why| {
+    let mut args = stored_options::arguments(&combined, &merge.jars).map_err(|why| {
         Diagnosis::new("the options of the shards cannot be read")
             .at(files[0].0.display().to_string())
             .found(visible(&why))
@@ -92,26 +92,24 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
             )
     })?;
     if args.has_jars() {
-        args = args.with_default_release()?;
+        args = args.resolve_releases()?;
     }
     let _in_use = crate::jars_args::JarsInUse::of(args.jars().into_iter().chain(args.baseline));
     (args.failures, args.no_failures, args.effort) =
-        (given.failures.clone(), given.no_failures, given.effort);
-    (args.report, args.output) = (given.report.clone(), given.output.clone());
-    (args.verbose, args.effort_source) = (given.verbose, given.effort_source);
-    check_different(&[("--report", &given.report), ("--coverage", &given.coverage)])?;
-    given
+        (merge.failures.clone(), merge.no_failures, merge.effort);
+    (args.report, args.output) = (merge.report.clone(), merge.output.clone());
+    (args.verbose, args.effort_source) = (merge.verbose, merge.effort_source);
+    check_different(&[("--report", &merge.report), ("--coverage", &merge.coverage)])?;
+    merge
         .report
         .iter()
         .try_for_each(|file| check_new_file(file, "--report"))?;
     if args.writes_failures() {
         check_folder(&args.failures, "--failures")?;
     }
-    let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
-    let (campaign, mut runner) = (
-        args.campaign(&releases, &args.selection())?,
-        Runner::new(given.jobs, None)?,
-    );
+    let releases = args.kafka_releases();
+    let campaign = args.campaign(&releases, &args.selection())?;
+    let mut runner = Runner::new(merge.jobs, None)?;
     runner.gate = args.gate()?;
     let same_build = runner.jobs.map(files.iter().collect(), |(_, file)| {
         file.is_of_this_build(&campaign)
@@ -120,28 +118,22 @@ pub fn run(given: &MergeArgs, console: &mut Console) -> Result<Exit, CommandErro
         return Ok(Exit::Interrupted);
     }
     args.check_jars()?;
-    let others = files
+    let foreign = files
         .iter()
         .zip(same_build)
         .filter(|(_, is_same)| *is_same != Some(true));
-    let problems: Vec<_> = others
+    let problems: Vec<_> = foreign
         .map(|((path, _), _)| {
             ShardProblem::Foreign(path.clone(), "runs of another build".to_owned())
         })
         .collect();
     if !problems.is_empty() {
-        return refused(&problems, console);
+        return report_problems(&problems, console);
     }
-    let mut kept = LedgerFiles::default();
-    kept.coverage.clone_from(&given.coverage);
-    let mut ledger = Ledger::begin(kept, campaign.to_reach())?;
-    ledger.record_merged(&whole.summary);
-    report::conclude(
-        &args,
-        &campaign,
-        &runner,
-        ledger,
-        (whole.summary, Ended::AllRan, &[]),
-        console,
-    )
+    let mut ledger_files = LedgerFiles::default();
+    ledger_files.coverage.clone_from(&merge.coverage);
+    let mut ledger = Ledger::begin(ledger_files, campaign.to_reach())?;
+    ledger.record_merged(&combined.summary);
+    let result = (combined.summary, Ended::AllRan, &[][..]);
+    report::conclude(&args, &campaign, &runner, ledger, result, console)
 }

@@ -1,4 +1,4 @@
-//! The progress of a campaign, and the result of a profile with faults as text.
+//! The progress of a campaign, and the result of a fault campaign as text.
 
 use std::io;
 
@@ -36,7 +36,7 @@ pub(super) fn advance(progress: &ProgressBar, result: &SeedResult, before: &Summ
 }
 
 /// The console is borrowed by the code that waits for this seed, so the warning goes to standard error directly.
-pub(super) fn slow_seed(seed: u64, waited: std::time::Duration) {
+pub(super) fn warn_slow_seed(seed: u64, waited: std::time::Duration) {
     let seconds = waited.as_secs();
     eprintln!(
         "warning: seed {seed} has run for {seconds} s, and may never end; --seeds {seed} runs it alone"
@@ -104,27 +104,20 @@ pub(super) fn report_seed(
     }
 }
 
-/// Prints the failing seeds.
-pub(super) fn failures(
+pub(super) fn print_failures(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
 ) -> io::Result<()> {
     for result in summary.failures.iter().take(MAX_PRINTED) {
-        let bad = console.paint(Tone::Bad, &format!("seed {}", result.seed));
+        let label = console.paint(Tone::Bad, &format!("seed {}", result.seed));
         for violation in &result.violations {
-            writeln!(console.out, "{bad}: {violation}")?;
-            let context = format!(
-                "  at {}: {}",
-                Time::from_micros(violation.at_us),
-                violation.says
-            );
+            writeln!(console.out, "{label}: {violation}")?;
+            let time = Time::from_micros(violation.at_us);
+            let context = format!("  at {time}: {}", violation.says);
             print_line(console, Tone::Faint, &context)?;
-            writeln!(
-                console.out,
-                "  {}",
-                args.describe_causes(&violation.known_bugs, &violation.probably)
-            )?;
+            let causes = args.describe_causes(&violation.known_bugs, &violation.probably);
+            writeln!(console.out, "  {causes}")?;
         }
         let drawn = campaign::standard_description(&result.drawn);
         writeln!(
@@ -155,8 +148,7 @@ pub(super) fn note_one_seed(console: &mut Console, args: &ExploreArgs) -> io::Re
     Ok(())
 }
 
-/// The verdict of a profile with faults.
-pub(super) fn verdict(
+pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
@@ -181,16 +173,16 @@ pub(super) fn verdict(
     } else {
         let counts = by_invariant(summary).into_iter();
         let counts: Vec<String> = counts.map(|(id, count)| format!("{id}: {count}")).collect();
-        let which = match args.baseline {
+        let suffix = match args.baseline {
             Some(_) => ", unlike the baseline".to_owned(),
             None if args.has_jars() => String::new(),
             None => format!(", {} with no known cause", summary.new),
         };
-        let text = format!("{failed} failed ({}){which}", counts.join(", "));
+        let text = format!("{failed} failed ({}){suffix}", counts.join(", "));
         console.paint(Tone::Bad, &text)
     };
-    let seeds = extent(args, summary, ended, "seed");
-    let (profile, releases) = (&args.profile, args.releases());
+    let seeds = seeds_ran(args, summary, ended, "seed");
+    let (profile, releases) = (&args.profile, args.kafka_argument());
     writeln!(console.out, "{profile}, {releases}: {seeds}: {verdict}")?;
     if profile.leaves_contract() {
         writeln!(
@@ -205,7 +197,7 @@ pub(super) fn verdict(
 }
 
 /// How many seeds have run, and why the other requested ones have not.
-pub(super) fn extent(args: &ExploreArgs, summary: &Summary, ended: Ended, unit: &str) -> String {
+pub(super) fn seeds_ran(args: &ExploreArgs, summary: &Summary, ended: Ended, unit: &str) -> String {
     let is_bounded = !args.seeds.is_unbounded();
     let why = match ended {
         Ended::Interrupted => ", then interrupted",
@@ -213,18 +205,14 @@ pub(super) fn extent(args: &ExploreArgs, summary: &Summary, ended: Ended, unit: 
         _ => "",
     };
     if is_bounded && !why.is_empty() {
-        format!(
-            "{} of {}{why}",
-            summary.ran(),
-            counted(args.seeds.count(), unit)
-        )
+        let requested = counted(args.seeds.count(), unit);
+        format!("{} of {requested}{why}", summary.ran())
     } else {
         format!("{}{why}", counted(summary.ran(), unit))
     }
 }
 
-/// The totals of the runs of a profile with faults.
-pub(super) fn totals(console: &mut Console, summary: &Summary) -> io::Result<()> {
+pub(super) fn print_totals(console: &mut Console, summary: &Summary) -> io::Result<()> {
     writeln!(
         console.out,
         "{}, {}, {}, {}, hash {:016x}",

@@ -43,13 +43,13 @@ pub(super) fn shrunk(
     summary: &Summary,
     runner: &Runner,
 ) -> Vec<FailedPath> {
-    let none: &[String] = &[];
+    let no_causes: &[String] = &[];
     let new = summary
         .new_paths
         .iter()
-        .map(|(failure, count)| (Some(failure), none, count.times, count.first_seed));
+        .map(|(failure, count)| (Some(failure), no_causes, count.times, count.first_seed));
     // The shards of earlier versions do not say which paths have the same failure.
-    let single = summary.failures.iter().filter(|result| {
+    let ungrouped = summary.failures.iter().filter(|result| {
         result.is_new()
             && result
                 .path
@@ -61,7 +61,7 @@ pub(super) fn shrunk(
         .iter()
         .map(|(causes, count)| (None, &causes[..], count.times, count.first_seed));
     let groups: Vec<_> = new
-        .chain(single.map(|result| (None, none, 1, result.seed)))
+        .chain(ungrouped.map(|result| (None, no_causes, 1, result.seed)))
         .chain(known)
         .collect();
     let effort = if args.writes_failures() {
@@ -78,14 +78,8 @@ pub(super) fn shrunk(
                 .map(|until| now + until.saturating_duration_since(now) / remaining);
             let is_over =
                 || runner.jobs.interrupted() || until.is_some_and(|until| Instant::now() >= until);
-            let replay = campaign.shrunk_path(
-                (
-                    seed,
-                    failure.and_then(|failure| failure.signature.as_deref()),
-                ),
-                effort,
-                &is_over,
-            );
+            let signature = failure.and_then(|failure| failure.signature.as_deref());
+            let replay = campaign.shrunk_path((seed, signature), effort, &is_over);
             FailedPath {
                 id: failure
                     .and_then(|failure| failure.invariant.clone())
@@ -111,34 +105,27 @@ pub(super) fn shrunk(
 }
 
 impl FailedPath {
-    /// The name of the folder has the hash of the run, so an existing folder has this very path.
+    /// Writes the failure's folder, unless it exists. Its name contains the run's hash, so an existing folder holds the same
+    /// run.
     pub(super) fn write(
         &mut self,
         args: &ExploreArgs,
         campaign: &Campaign,
     ) -> Result<(), Diagnosis> {
-        let (seed, subject) = (
-            self.replay.seed,
-            self.known_bugs.first().unwrap_or(&self.id),
-        );
-        let name = format!(
-            "{}-{:08x}",
-            subject.replace(' ', "-"),
-            self.replay.hash >> 32
-        );
+        let Replay { seed, hash, .. } = self.replay;
+        let subject = self.known_bugs.first().unwrap_or(&self.id);
+        let name = format!("{}-{:08x}", subject.replace(' ', "-"), hash >> 32);
         let folder = args.failures.join(&name);
         self.existed = folder.join(SHRUNK_NAME).is_file();
         if !self.existed {
-            let (original, mut shrunk) = (
-                campaign.replay(seed),
-                run_as_scenario(&args.for_page(), &self.replay)?,
-            );
+            let original = campaign.replay(seed);
+            let mut shrunk = run_as_scenario(&args.for_page(), &self.replay)?;
             SHRUNK_NAME.clone_into(&mut shrunk.source.name);
             if shrunk.status() != RunStatus::Failed {
                 shrunk
                     .source
                     .text
-                    .push_str(super::as_scenario::UNSTATED_FAILURE);
+                    .push_str(super::as_scenario::NOT_REPRODUCED_NOTE);
             }
             let commands = self.replay.scenario.statements().count();
             self.commands = Some(commands);
@@ -152,7 +139,7 @@ impl FailedPath {
                 violation: violation.map(files::json::violation),
                 known_bugs: self.known_bugs.clone(),
                 profile: args.profile.name().to_owned(),
-                kafka: args.releases(),
+                kafka: args.kafka_argument(),
                 failing_seeds: self.seeds,
                 seeds: self.first_seeds.to_vec(),
                 original_seed: seed,
@@ -163,12 +150,8 @@ impl FailedPath {
                 signature: None,
                 probably: None,
             };
-            write_folder(
-                &args.failures,
-                &name,
-                (&run_without_causes(&args.for_page(), &original)?, &shrunk),
-                &summary,
-            )?;
+            let original = run_without_causes(&args.for_page(), &original)?;
+            write_folder(&args.failures, &name, (&original, &shrunk), &summary)?;
         }
         self.folder = Some(folder.display().to_string());
         Ok(())
@@ -189,22 +172,14 @@ impl FailedPath {
             counted(self.seeds, "seed"),
             args.describe_causes(&self.known_bugs, &self.probably)
         )];
-        lines.extend(
-            self.replay
-                .description
-                .lines()
-                .map(|line| format!("  {line}")),
-        );
-        let file = self
-            .folder
-            .as_ref()
-            .map(|folder| shell::path(PathBuf::from(folder).join(SHRUNK_NAME)));
-        lines.extend(file.map(|file| {
-            format!(
-                "  kraftsim run {file}{}",
-                crate::jars_args::options(&args.jars())
-            )
-        }));
+        for line in self.replay.description.lines() {
+            lines.push(format!("  {line}"));
+        }
+        if let Some(folder) = &self.folder {
+            let file = shell::path(PathBuf::from(folder).join(SHRUNK_NAME));
+            let flags = crate::jars_args::binding_flags(&args.jars());
+            lines.push(format!("  kraftsim run {file}{flags}"));
+        }
         let note = if self.cut_short {
             "  # shrinking was cut short, and this completes it"
         } else {

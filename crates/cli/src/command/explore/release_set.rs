@@ -11,9 +11,9 @@ use crate::jars_args::PREFIX;
 pub struct ReleaseSet(pub Vec<Release>);
 
 impl ReleaseSet {
-    /// The last patch of each line, the drafts, and a mixed cluster in the middle of an upgrade.
-    pub(super) fn usual() -> Vec<ReleaseSet> {
-        let alone = [
+    /// The latest patch of each minor release from 3.9 on, the KIP-1170 draft, and a mixed-version cluster.
+    pub(super) fn table_defaults() -> Vec<ReleaseSet> {
+        let single = [
             Release::V3_9_2,
             Release::V4_0_2,
             Release::V4_1_2,
@@ -23,8 +23,8 @@ impl ReleaseSet {
             Release::Kip1170,
         ];
         let mixed = ReleaseSet(vec![Release::V4_3_1, Release::V4_4_0]);
-        let alone = alone.into_iter().map(|release| ReleaseSet(vec![release]));
-        alone.chain([mixed]).collect()
+        let single = single.into_iter().map(|release| ReleaseSet(vec![release]));
+        single.chain([mixed]).collect()
     }
 }
 
@@ -46,10 +46,7 @@ impl FromStr for ReleaseSet {
     fn from_str(text: &str) -> Result<Self, String> {
         let names = text.split(',').map(str::trim);
 
-        Ok(ReleaseSet(
-            names
-                .map(crate::builds::release)
-                .collect::<Result<_, _>>()?,
-        ))
+        let releases = names.map(crate::builds::parse_release);
+        releases.collect::<Result<_, _>>().map(ReleaseSet)
     }
 }

@@ -7,7 +7,7 @@ use serde::Serialize;
 use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
-use super::failures::{self, KeptFailure};
+use super::failures::{self, FailureFolder};
 use super::path_failures::{self, FailedPath};
 use super::{as_scenario, coverage, document, jars, page, upgrade, verdict};
 use crate::command::run::document::Trace;
@@ -42,16 +42,17 @@ pub(super) fn conclude(
     } else {
         Vec::new()
     };
-    let kept = paths
+    let folders = paths
         .iter_mut()
         .filter(|_| args.writes_failures())
         .try_for_each(|path| path.write(args, campaign))
         .and_then(|()| failures::keep(args, campaign, summary, runner));
     args.check_jars()?;
-    let is_written =
-        |all: &Vec<KeptFailure>| !args.writes_failures() || all.iter().all(KeptFailure::has_folder);
-    let noted = ledger.finish(kept.as_ref().is_ok_and(is_written));
-    let failures = kept.as_deref().unwrap_or_default();
+    let is_written = |all: &Vec<FailureFolder>| {
+        !args.writes_failures() || all.iter().all(FailureFolder::has_folder)
+    };
+    let ledger_saved = ledger.finish(folders.as_ref().is_ok_and(is_written));
+    let failures = folders.as_deref().unwrap_or_default();
     print(
         args,
         campaign,
@@ -60,8 +61,8 @@ pub(super) fn conclude(
         (failures, &paths),
         console,
     )?;
-    let kept = kept?;
-    noted?;
+    let folders = folders?;
+    ledger_saved?;
     let exit = exit(summary, ended, earlier);
     if let Some(path) = args.campaign_report() {
         let mut page = run::html::PageOptions::new(exit, Vec::new());
@@ -73,7 +74,7 @@ pub(super) fn conclude(
                 .map(|replay| as_scenario::run_as_scenario(args, replay))
                 .collect()
         } else {
-            failures::runs_to_show(args, campaign, summary, kept, runner)
+            failures::runs_to_show(args, campaign, summary, folders, runner)
         };
         as_scenario::save_page(path, &runs?, page, console)?;
     }
@@ -122,7 +123,7 @@ fn print(
     campaign: &Campaign,
     (summary, ended, earlier): (&Summary, Ended, &[Seeds]),
     ledger: &Ledger,
-    (failures, paths): (&[KeptFailure], &[FailedPath]),
+    (failures, paths): (&[FailureFolder], &[FailedPath]),
     console: &mut Console,
 ) -> Result<(), CommandError> {
     let is_text = args.output.form() == OutputForm::Text;
@@ -137,10 +138,10 @@ fn print(
         .map(|replay| as_scenario::report(args, replay, exit, &console.typed))
         .transpose()?;
     let traced = report.as_ref().filter(|_| args.trace.is_on());
-    let not_consulted = super::rule_sets::report(args, summary, console)?;
+    let unused_rules = super::rule_sets::report(args, summary, console)?;
     let is_upgrade = args.profile == SeedKind::UpgradePath;
     if !is_text {
-        let entry = |failure| failures.iter().find_map(|kept| kept.document(failure));
+        let entry = |failure| failures.iter().find_map(|folder| folder.document(failure));
         let distinct = if is_upgrade {
             Distinct::Paths(paths)
         } else {
@@ -149,7 +150,7 @@ fn print(
         let document = Document {
             faults: (!is_upgrade).then(|| document::document(args, summary, ended)),
             paths: is_upgrade.then(|| upgrade::document(args, summary, ended)),
-            rules_not_consulted: not_consulted,
+            rules_not_consulted: unused_rules,
             accept: &args.accept,
             excused: verdict::document(&summary.excused),
             skipped: verdict::document(&summary.skipped),
@@ -164,12 +165,12 @@ fn print(
         return files::json::print(console, &document);
     }
     if let Some(report) = traced {
-        run::page::trace_of(console, report)?;
+        run::page::print_trace(console, report)?;
     }
     if is_upgrade {
-        upgrade::verdict(console, args, (summary, ended), paths)?;
+        upgrade::print_verdict(console, args, (summary, ended), paths)?;
     } else {
-        page::verdict(console, args, summary, ended)?;
+        page::print_verdict(console, args, summary, ended)?;
     }
     verdict::print(console, args, summary, failures)?;
     jars::print(console, args, summary)?;
@@ -177,15 +178,15 @@ fn print(
     if is_detailed {
         writeln!(console.out)?;
         if !is_upgrade {
-            page::failures(console, args, summary)?;
+            page::print_failures(console, args, summary)?;
         }
         if let Some(replay) = single_run.filter(|_| paths.is_empty()) {
             writeln!(console.out, "{}", replay.description)?;
         }
         if is_upgrade {
-            upgrade::tables(console, args, summary)?;
+            upgrade::print_tables(console, args, summary)?;
         } else {
-            page::totals(console, summary)?;
+            page::print_totals(console, summary)?;
         }
     }
     if is_detailed || ledger.coverage().is_some() {

@@ -24,35 +24,32 @@ pub(super) fn report(
         .iter()
         .filter(|(point, _)| point.kind == NOT_AS_FORMATTED)
     {
-        let again = args.repeat_command(count.first_seed);
+        let rerun = args.repeat_command(count.first_seed);
         let seeds = counted(count.times, "seed");
         writeln!(
             console.err,
-            "warning: in {seeds}, the committed bootstrap records are not all that was formatted ({})\n  again: {again} --trace",
+            "warning: in {seeds}, the committed bootstrap records are not all that was formatted ({})\n  again: {rerun} --trace",
             point.what
         )?;
     }
-    let releases: Vec<_> = args.kafka.iter().flat_map(|set| set.0.clone()).collect();
+    let releases = args.kafka_releases();
     let changes = outcomes::changed_rules(releases.iter().copied(), &args.quirks.quirks()?);
     let compared = summary.ran().min(MAX_COMPARED);
-    let ids = outcomes::not_consulted(changes, |id| {
+    let ids = outcomes::unused_rules(changes, |id| {
         let mut base = args.clone();
         base.quirks.mended.push(id);
-        base.quirks.planted.retain(|own| *own != id);
+        base.quirks.planted.retain(|injected| *injected != id);
         base.campaign(&releases, &args.selection())
             .ok()
             .is_none_or(|base| differs(summary, &base))
     });
-    outcomes::warn_not_consulted(
-        console,
-        &ids,
-        &format!("each of the first {} is", counted(compared, "seed")),
-    )?;
+    let runs = format!("each of the first {} is", counted(compared, "seed"));
+    outcomes::warn_unused_rules(console, &ids, &runs)?;
     Ok(ids)
 }
 
-/// Whether the first seeds of `summary` run differently in `base`. A release keeps its name without a rule, so equal runs have equal
-/// hashes. A hash covers neither the files nor the source of the bootstrap records, but the coverage points do.
+/// Whether the first seeds of `summary` run differently in `base`. Hashes are comparable because reverting a rule does not
+/// rename the release. Coverage is compared too, since hashes omit the files and the source of the bootstrap records.
 fn differs(summary: &Summary, base: &Campaign) -> bool {
     let mut repeated = Summary::default();
     for (seed, hash) in summary.hashes().take(MAX_COMPARED as usize) {
@@ -64,15 +61,15 @@ fn differs(summary: &Summary, base: &Campaign) -> bool {
             .merge(Summary::of(&result))
             .expect("a summary has each seed once");
     }
-    // Only the original runs may have tested which rules they take.
+    // Rule coverage (`--rules`) is collected only by the original runs, so ignore it.
     let rules = base.rules().into_iter();
     let ignored: BTreeSet<_> = rules.map(|rule| Reached::from(rule).kind).collect();
     let is_complete = repeated.ran() == summary.ran();
-    let [original, again] = [summary, &repeated].map(|runs| {
+    let [original, rerun] = [summary, &repeated].map(|runs| {
         let points = runs.coverage.iter().filter(|(point, count)| {
             Some(count.first_seed) <= repeated.last_seed() && !ignored.contains(&*point.kind)
         });
         points.map(|(point, count)| (point, count.first_seed, is_complete.then_some(count.times)))
     });
-    original.ne(again)
+    original.ne(rerun)
 }

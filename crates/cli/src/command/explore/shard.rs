@@ -62,37 +62,34 @@ pub(super) fn run(
     console: &mut Console,
 ) -> Result<Exit, CommandError> {
     let earlier = open_or_create(args, campaign, shard, path)?;
-    let save = |more: &Summary| {
-        // The seeds after the failure of a JVM mean nothing, and must run again.
+    let save = |new_results: &Summary| {
+        // Results after a JVM failure are invalid, so they are not saved.
         args.check_jars()?;
-        let (mut file, mut more) = (earlier.clone(), more.clone());
-        more.changed_classes = args.changed_classes()?;
+        let (mut file, mut new_results) = (earlier.clone(), new_results.clone());
+        new_results.changed_classes = args.changed_classes()?;
         file.summary
-            .merge(more)
+            .merge(new_results)
             .expect("only the rest of the seeds runs");
         file.write(path).map(|()| file)
     };
     let rest = Vec::from_iter(earlier.rest());
     if earlier.summary.ran() > 0 {
-        writeln!(
-            console.err,
-            "shard {shard}: {} ran before",
-            counted(earlier.summary.ran(), "seed")
-        )?;
+        let seeds = counted(earlier.summary.ran(), "seed");
+        writeln!(console.err, "shard {shard}: {seeds} ran before")?;
     }
     let progress = page::progress(runner, rest.iter().map(|seeds| seeds.count()).sum());
-    let mut written = Instant::now();
+    let mut last_write = Instant::now();
     let (summary, _) = runner.run(campaign, &rest, |result, before| {
         page::report_seed(console, args, &progress, result, before);
-        if written.elapsed() >= WRITE_INTERVAL {
+        if last_write.elapsed() >= WRITE_INTERVAL {
             // If the error persists, the final write reports it.
             let _ = save(before);
-            written = Instant::now();
+            last_write = Instant::now();
         }
     });
     progress.finish_and_clear();
     let file = save(&summary)?;
-    let (own, Summary { failed, new, .. }) = (shard.of(args.seeds), &file.summary);
+    let (range, Summary { failed, new, .. }) = (shard.of(args.seeds), &file.summary);
     let state = if file.rest().is_some() {
         "unfinished, the same command continues it"
     } else {
@@ -105,8 +102,8 @@ pub(super) fn run(
     let (ran, path) = (file.summary.ran(), path.display().to_string());
     writeln!(
         console.out,
-        "shard {shard}: {ran} of {} seeds ran ({own}), {result}; {state}: {}",
-        own.count(),
+        "shard {shard}: {ran} of {} seeds ran ({range}), {result}; {state}: {}",
+        range.count(),
         visible(&path)
     )?;
     // A scheduler must run an unfinished shard again, whatever it has found.

@@ -56,7 +56,8 @@ struct StoredOptions<'a> {
     baseline: Option<Vec<String>>,
 }
 
-/// What decides the run of a seed, by the names of the options. A profile file is included, so that a merge does not need it.
+/// Serializes the options that determine a seed's run. The text of a profile file is included, so that a merge does not need the
+/// file.
 pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
     let name = args.profile.name();
     let is_file = SeedKind::names().all(|known| known != name);
@@ -64,9 +65,9 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         .then(|| files::text_file::read(Path::new(name), MAX_CONFIG_BYTES))
         .transpose()
         .map_err(|why| Diagnosis::new(why).at(name))?;
-    let words = |word: Option<String>| Vec::from_iter(word);
+
     let (mut kafka, mut from, mut to) = (Vec::new(), None, None);
-    match args.upgrade.lists() {
+    match args.upgrade.sources_and_targets() {
         Some(lists) if args.has_jars() => {
             from = Some(stored_names(&lists.0.0)?);
             to = Some(stored_names(&lists.1.0)?);
@@ -80,13 +81,9 @@ pub(super) fn options(args: &ExploreArgs) -> Result<Value, Diagnosis> {
         profile: name.trim_start_matches("./"),
         profile_file: text,
         kafka,
-        situation: args
-            .situations
-            .iter()
-            .map(|situation| situation.name())
-            .collect(),
-        voters: words(args.voters.map(|voters| voters.to_string())),
-        quorum: words(args.quorum.map(QuorumKind::name).map(str::to_owned)),
+        situation: args.situation_names(),
+        voters: Vec::from_iter(args.voters.map(|voters| voters.to_string())),
+        quorum: Vec::from_iter(args.quorum.map(QuorumKind::name).map(str::to_owned)),
         with: &args.quirks.planted,
         without: &args.quirks.mended,
         new_only: args.new_only,
@@ -116,24 +113,15 @@ pub(super) fn arguments(file: &ShardFile, jars: &[Release]) -> Result<ExploreArg
     let values = VALUES.iter().flat_map(|key| {
         let values = options[key].as_array().into_iter().flatten();
         values.map(move |value| {
-            Ok(format!(
-                "--{key}={}",
-                with_paths(key, value.as_str().unwrap_or_default(), jars)?
-            ))
+            let value = with_paths(key, value.as_str().unwrap_or_default(), jars)?;
+            Ok(format!("--{key}={value}"))
         })
     });
     let words = std::iter::once("explore".to_owned())
         .chain(flags)
         .chain(values.collect::<Result<Vec<_>, String>>()?);
     let mut args = Stored::try_parse_from(words)
-        .map_err(|error| {
-            error
-                .to_string()
-                .lines()
-                .next()
-                .unwrap_or_default()
-                .to_owned()
-        })?
+        .map_err(|error| error.to_string().lines().take(1).collect::<String>())?
         .args;
     let name = options["profile"].as_str().unwrap_or_default();
     args.profile = match options["profile-file"].as_str() {
@@ -168,7 +156,7 @@ fn stored_names<'a>(
 }
 
 /// Replaces each digest in the value of an option by the path of the given jars that have it.
-fn with_paths(key: &str, value: &str, given: &[Release]) -> Result<String, String> {
+fn with_paths(key: &str, value: &str, builds: &[Release]) -> Result<String, String> {
     let names = value.split(',').map(str::trim).map(|name| {
         let Some(digest) = name
             .strip_prefix(PREFIX)
@@ -176,10 +164,10 @@ fn with_paths(key: &str, value: &str, given: &[Release]) -> Result<String, Strin
         else {
             return Ok(name.to_owned());
         };
-        let jars = given
+        let jars = builds
             .iter()
             .filter_map(|release| Jars::of(*release))
-            .find(|jars| jars.digest().is_ok_and(|own| own == digest));
+            .find(|jars| jars.digest().is_ok_and(|actual| actual == digest));
         jars.map(|jars| format!("{PREFIX}{}", jars.path().display()))
             .ok_or_else(|| {
                 format!(

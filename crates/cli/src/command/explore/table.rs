@@ -25,7 +25,7 @@ const VOTERS: [u64; 2] = [3, 5];
 /// How many failing seeds of a cell are listed.
 const MAX_LISTED: usize = 3;
 
-/// One situation of one kind of cluster.
+/// One cell of the table: a release set, a quorum size and kind, and a fault situation.
 struct Cell {
     releases: ReleaseSet,
     selection: Selection,
@@ -48,40 +48,40 @@ pub(super) fn run(
 ) -> Result<Exit, CommandError> {
     let cells = cells(args)?;
     let progress = page::progress(runner, args.seeds.count() * cells.len() as u64);
-    let began = Instant::now();
-    let mut lines: Vec<Row> = Vec::new();
+    let started_at = Instant::now();
+    let mut rows: Vec<Row> = Vec::new();
     let mut cut_short = false;
     if args.output.form() == OutputForm::Text {
-        heading(console)?;
+        print_heading(console)?;
     }
     let planned = cells.len();
     for cell in cells {
-        if !lines.is_empty() && runner.is_over() {
+        if !rows.is_empty() && runner.is_over() {
             break;
         }
-        let began = Instant::now();
+        let started_at = Instant::now();
         let (summary, ended) = runner.run(&cell.campaign, &[args.seeds], |result, before| {
             page::advance(&progress, result, before);
         });
-        let line = Row {
+        let row = Row {
             cell,
             summary,
             ended,
-            took: began.elapsed(),
+            took: started_at.elapsed(),
         };
-        if args.output.form() == OutputForm::Text && line.summary.ran() > 0 {
-            progress.suspend(|| print_row(console, args, &line))?;
+        if args.output.form() == OutputForm::Text && row.summary.ran() > 0 {
+            progress.suspend(|| print_row(console, args, &row))?;
         }
-        cut_short = line.ended == Ended::Interrupted;
-        lines.push(line);
+        cut_short = row.ended == Ended::Interrupted;
+        rows.push(row);
         if cut_short {
             break;
         }
     }
     progress.finish_and_clear();
-    let total = Total::of(&lines, planned, began.elapsed());
+    let total = Total::of(&rows, planned, started_at.elapsed());
     match args.output.form() {
-        OutputForm::Json => json::print(console, &document(args, &lines, &total))?,
+        OutputForm::Json => json::print(console, &document(args, &rows, &total))?,
         OutputForm::Text => total.print(console)?,
     }
     Ok(Exit::failed_if(total.failed).max(Exit::interrupted_if(cut_short)))
@@ -90,7 +90,7 @@ pub(super) fn run(
 /// Release sets × voters × kinds of quorum × situations.
 fn cells(args: &ExploreArgs) -> Result<Vec<Cell>, CommandError> {
     let sets = match args.kafka.as_slice() {
-        [] => ReleaseSet::usual(),
+        [] => ReleaseSet::table_defaults(),
         given => given.to_vec(),
     };
     let voters = args.voters.map_or(VOTERS.to_vec(), |count| vec![count]);
@@ -148,7 +148,7 @@ impl Cell {
 /// The totals of all rows.
 struct Total {
     cells: usize,
-    /// The cells that would have run without an interruption, and with more time.
+    /// The number of cells in the table, including those that Ctrl-C or `--for` skipped.
     planned: usize,
     ran: u64,
     failed: u64,
@@ -159,17 +159,17 @@ struct Total {
 }
 
 impl Total {
-    fn of(lines: &[Row], planned: usize, took: Duration) -> Self {
-        let sum = |of: fn(&Summary) -> u64| lines.iter().map(|line| of(&line.summary)).sum();
+    fn of(rows: &[Row], planned: usize, took: Duration) -> Self {
+        let sum = |field: fn(&Summary) -> u64| rows.iter().map(|row| field(&row.summary)).sum();
         Total {
-            cells: lines.len(),
+            cells: rows.len(),
             planned,
             ran: sum(Summary::ran),
             failed: sum(|summary| summary.failed),
             events: sum(|summary| summary.events),
             simulated_us: sum(|summary| summary.simulated_us),
             took,
-            interrupted: lines.iter().any(|line| line.ended == Ended::Interrupted),
+            interrupted: rows.iter().any(|row| row.ended == Ended::Interrupted),
         }
     }
 
@@ -194,7 +194,7 @@ impl Total {
     }
 }
 
-fn heading(console: &mut Console) -> io::Result<()> {
+fn print_heading(console: &mut Console) -> io::Result<()> {
     let heading = format!(
         "{:<12} {:>6} {:<8} {:<21} {:>7} {:>7} {:>12} {:>9}",
         "kafka", "voters", "quorum", "situation", "seeds", "failed", "events", "time"
@@ -202,8 +202,8 @@ fn heading(console: &mut Console) -> io::Result<()> {
     print_line(console, Tone::Strong, &heading)
 }
 
-fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Result<()> {
-    let (cell, summary, took) = (&line.cell, &line.summary, line.took);
+fn print_row(console: &mut Console, args: &ExploreArgs, row: &Row) -> io::Result<()> {
+    let (cell, summary, took) = (&row.cell, &row.summary, row.took);
     let failed = format!("{:>7}", summary.failed);
     let failed = if summary.failed == 0 {
         failed
@@ -226,11 +226,8 @@ fn print_row(console: &mut Console, args: &ExploreArgs, line: &Row) -> io::Resul
             .violations
             .iter()
             .map(|violation| {
-                format!(
-                    "{} ({})",
-                    violation.id,
-                    describe_causes(&violation.known_bugs)
-                )
+                let causes = describe_causes(&violation.known_bugs);
+                format!("{} ({causes})", violation.id)
             })
             .collect();
         writeln!(
@@ -286,20 +283,16 @@ struct Document<'a> {
     interrupted: bool,
 }
 
-fn document(args: &ExploreArgs, lines: &[Row], total: &Total) -> impl Serialize {
-    let cells = lines.iter().map(|line| {
-        let (cell, summary, took) = (&line.cell, &line.summary, line.took);
+fn document(args: &ExploreArgs, rows: &[Row], total: &Total) -> impl Serialize {
+    let cells = rows.iter().map(|row| {
+        let (cell, summary, took) = (&row.cell, &row.summary, row.took);
         let failing = summary.failures.iter().map(|outcome| {
-            let ids: Vec<&str> = outcome
-                .violations
-                .iter()
-                .map(|violation| violation.id.as_str())
-                .collect();
+            let ids = outcome.violations.iter().map(|record| record.id.as_str());
             let command =
                 args.repeat_command_on(&cell.releases.to_string(), &cell.selection, outcome.seed);
             FailedSeed {
                 seed: outcome.seed,
-                violations: ids,
+                violations: ids.collect(),
                 command,
             }
         });

@@ -29,20 +29,20 @@ const OUTCOME_LABELS: [(PathEnd, &str); 4] = [
 
 fn table(summary: &Summary) -> Table {
     let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
-    let cells = rows.flat_map(|beyond| {
+    let cells = rows.flat_map(|unsupported| {
         OutcomeKind::ALL.map(|ending| {
             let key = (
-                beyond.map(|step| step.name().to_owned()),
+                unsupported.map(|step| step.name().to_owned()),
                 ending.name().to_owned(),
             );
-            (beyond, ending, summary.endings.times(&key))
+            (unsupported, ending, summary.endings.times(&key))
         })
     });
     cells.filter(|(_, _, count)| *count > 0).collect()
 }
 
 /// Prints the transitions that the paths covered, and the known causes that they hit.
-pub(super) fn tables(
+pub(super) fn print_tables(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
@@ -55,7 +55,7 @@ pub(super) fn tables(
             .collect();
         writeln!(console.out, "failing seeds: {}\n", seeds.join(" "))?;
     }
-    if args.upgrade.lists().is_some() {
+    if args.upgrade.sources_and_targets().is_some() {
         return Ok(());
     }
     if summary.ran() > 1 {
@@ -76,17 +76,15 @@ pub(super) fn tables(
 
 /// The first line of the result.
 fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
-    let (paths, failed) = (
-        super::page::extent(args, summary, ended, "path"),
-        summary.failed,
-    );
+    let paths = super::page::seeds_ran(args, summary, ended, "path");
+    let failed = summary.failed;
     let result = if summary.ran() == 0 {
         "nothing was checked".to_owned()
     } else if args.baseline.is_some() && failed == 0 {
         super::comparison::headline(summary)
     } else if args.baseline.is_some() {
         format!("{failed} failed, unlike the baseline")
-    } else if args.upgrade.lists().is_some() {
+    } else if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::of(summary);
         format!(
             "{} passed, {} hit a known hazard, {failed} failed",
@@ -95,10 +93,10 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
     } else {
         let counts = OUTCOME_LABELS
             .into_iter()
-            .map(|(end, words)| (summary.ends.times(&end), words));
+            .map(|(end, label)| (summary.ends.times(&end), label));
         let ends: Vec<String> = counts
             .filter(|(count, _)| *count > 0)
-            .map(|(count, words)| format!("{count} {words}"))
+            .map(|(count, label)| format!("{count} {label}"))
             .collect();
         let verdict = if failed == 0 {
             "passed".to_owned()
@@ -118,9 +116,9 @@ fn headline(args: &ExploreArgs, summary: &Summary, ended: Ended) -> String {
 fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Vec<String> {
     let mut sections: Vec<Vec<String>> =
         failures.iter().map(|failure| failure.lines(args)).collect();
-    if args.upgrade.lists().is_some() {
+    if args.upgrade.sources_and_targets().is_some() {
         let table = UpgradeTable::of(summary);
-        sections.push(args.upgrade.unused(args.quorum));
+        sections.push(args.upgrade.untested_notes(args.quorum));
         sections.push(table.hazard_lines());
         sections.extend((summary.ran() > 1).then(|| table.rollback_lines()));
     }
@@ -129,7 +127,7 @@ fn details(args: &ExploreArgs, summary: &Summary, failures: &[FailedPath]) -> Ve
     sections.join(&String::new())
 }
 
-pub(super) fn verdict(
+pub(super) fn print_verdict(
     console: &mut Console,
     args: &ExploreArgs,
     (summary, ended): (&Summary, Ended),
@@ -144,7 +142,7 @@ pub(super) fn verdict(
     if args.counting.until_saturated {
         writeln!(console.out, "{}", saturation(summary))?;
     }
-    if args.upgrade.lists().is_some() {
+    if args.upgrade.sources_and_targets().is_some() {
         writeln!(console.out)?;
     }
     details(args, summary, failures)
@@ -152,7 +150,7 @@ pub(super) fn verdict(
         .try_for_each(|line| writeln!(console.out, "{line}"))
 }
 
-/// The top of the page. A known hazard is a warning, so that the page is green only if every path has passed.
+/// The banner of the HTML report. A known hazard is a warning, so that the page is green only if every path has passed.
 pub(super) fn page_verdict(
     args: &ExploreArgs,
     (summary, ended): (&Summary, Ended),
@@ -168,18 +166,14 @@ pub(super) fn page_verdict(
         0 => viewer::Status::Passed,
         _ => viewer::Status::Failed,
     };
+    let mut lines = details(args, summary, failures);
+    lines.extend(super::comparison::lines(args, summary));
     viewer::Verdict::new(status, headline(args, summary, ended))
-        .details(
-            [
-                details(args, summary, failures),
-                super::comparison::lines(args, summary),
-            ]
-            .concat(),
-        )
+        .details(lines)
         .not_checked(checks::gaps(&summary.checks(), "--json"))
 }
 
-/// The runs for a page: each failure, and a path for each accepted cause, or else the last path.
+/// The runs for the HTML report: each failure, and a path for each accepted cause, or else the last path.
 pub(super) fn replays(
     campaign: &Campaign,
     summary: &Summary,
@@ -253,7 +247,7 @@ struct Tables<'a> {
     reached: Vec<TransitionCount<'a>>,
 }
 
-/// With `--from` and `--to`, `upgrade` replaces the other optional parts, which describe the profile `upgrade`.
+/// The JSON result. `--from` and `--to` fill `upgrade`; `--profile upgrade` fills the other optional fields.
 #[derive(Serialize)]
 pub(super) struct Document<'a> {
     profile: &'a str,
@@ -303,23 +297,21 @@ pub(super) fn document<'a>(
         paths: count.times,
         first_seed: count.first_seed,
     });
-    let failures = summary.failures.iter().map(|result| {
-        let command = args.repeat_command(result.seed);
-        let outcome = result.path.as_ref().map(|path| &path.outcome);
-        let causes = result.path.as_ref().map(|path| &path.causes);
-        FailedSeed {
-            seed: result.seed,
-            outcome,
-            causes,
-            command,
-        }
+    let failures = summary.failures.iter().map(|result| FailedSeed {
+        seed: result.seed,
+        outcome: result.path.as_ref().map(|path| &path.outcome),
+        causes: result.path.as_ref().map(|path| &path.causes),
+        command: args.repeat_command(result.seed),
     });
     let names = |list: ReleaseList| list.0.into_iter().map(Release::name).collect();
-    let upgrade = args.upgrade.lists().map(|(from, to)| Upgrade {
-        from: names(from),
-        to: names(to),
-        table: UpgradeTable::of(summary),
-    });
+    let upgrade = args
+        .upgrade
+        .sources_and_targets()
+        .map(|(from, to)| Upgrade {
+            from: names(from),
+            to: names(to),
+            table: UpgradeTable::of(summary),
+        });
     let is_profile = upgrade.is_none();
     let ends = EndCounts {
         as_asked: summary.ends.times(&PathEnd::AsAsked),

@@ -24,9 +24,9 @@ pub(super) struct UpgradeArgs {
 }
 
 impl UpgradeArgs {
-    /// A line for each release that is named, and that has no partner in the other list.
-    pub(super) fn unused(&self, quorum: Option<QuorumKind>) -> Vec<String> {
-        let Some((from, to)) = self.lists() else {
+    /// A note for each requested release that is in no supported upgrade pair.
+    pub(super) fn untested_notes(&self, quorum: Option<QuorumKind>) -> Vec<String> {
+        let Some((from, to)) = self.sources_and_targets() else {
             return Vec::new();
         };
         let generator = quorum.into_iter().fold(
@@ -49,8 +49,8 @@ impl UpgradeArgs {
         lines.collect()
     }
 
-    /// Both lists with their defaults; `None` if neither option is given.
-    pub(super) fn lists(&self) -> Option<(ReleaseList, ReleaseList)> {
+    /// `--from` and `--to` with their defaults applied; `None` if neither is given.
+    pub(super) fn sources_and_targets(&self) -> Option<(ReleaseList, ReleaseList)> {
         self.from.as_ref().or(self.to.as_ref())?;
         let all = Generator::all_releases();
         let newest = ReleaseList(all.last().copied().into_iter().collect());

@@ -123,14 +123,14 @@ impl UpgradeTable {
         let tried = rollbacks
             .iter()
             .filter(|row| row.is_standard_stage() && row.total() > 0);
-        let shown = tried
+        let reversible = tried
             .take_while(|row| row.failed + row.unsupported == 0 && row.passed > row.known_hazard);
         let passed_count = summary.ends.times(&PathEnd::AsAsked);
         UpgradeTable {
             passed_count,
             hazard_count: summary.ran() - passed_count - summary.failed,
             hazards,
-            last_reversible_step: shown.last().map(|row| row.after),
+            last_reversible_step: reversible.last().map(|row| row.after),
             rollbacks,
             made_dynamic: summary.path_events.times(&PathEvent::MadeDynamic),
         }
@@ -206,12 +206,8 @@ fn wrapped(label: &str, text: &str) -> Vec<String> {
     let indent = " ".repeat(label.len());
     let options = textwrap::Options::new(WIDTH)
         .initial_indent(label)
-        .subsequent_indent(&indent);
-    textwrap::wrap(
-        text,
-        options.word_splitter(textwrap::WordSplitter::NoHyphenation),
-    )
-    .into_iter()
-    .map(String::from)
-    .collect()
+        .subsequent_indent(&indent)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation);
+    let lines = textwrap::wrap(text, options);
+    lines.into_iter().map(String::from).collect()
 }

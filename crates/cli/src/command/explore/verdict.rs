@@ -10,19 +10,18 @@ use terminal::Console;
 use terminal::console::Tone;
 
 use super::arguments::ExploreArgs;
-use super::failures::KeptFailure;
+use super::failures::FailureFolder;
 use crate::output::print_line;
 
-/// The entries end when they have this many lines, unless `--verbose` is given.
+/// Without `--verbose`, no further entry is printed after this many lines.
 const MAX_LINES: usize = 20;
 
 /// A new failure with its consequences, or all failures with the same known causes.
 struct Entry<'a> {
-    /// The ids of the invariants.
-    subjects: Vec<&'a str>,
+    invariant_ids: Vec<&'a str>,
     seeds: u64,
     causes: &'a [String],
-    likely: &'a [String],
+    likely_causes: &'a [String],
     /// The description of a violation; `None` if its cause is known.
     example: Option<&'a str>,
     /// The worst consequence; `None` if none is worse than the first failure.
@@ -32,27 +31,21 @@ struct Entry<'a> {
 
 impl Entry<'_> {
     fn lines(&self, console: &Console, args: &ExploreArgs) -> Vec<String> {
-        let heading = format!(
-            "{}, {}",
-            self.subjects.join(", "),
-            counted(self.seeds, "seed")
-        );
-        let explained = self.causes.iter().map(String::as_str);
-        let invariant = self
-            .subjects
+        let seeds = counted(self.seeds, "seed");
+        let heading = format!("{}, {seeds}", self.invariant_ids.join(", "));
+        let mut topics: Vec<&str> = self.causes.iter().map(String::as_str).collect();
+        if topics.is_empty() {
+            topics.extend(self.invariant_ids.first());
+        }
+        let explain: Vec<String> = topics
             .iter()
-            .copied()
-            .take(1)
-            .filter(|_| self.causes.is_empty());
-        let explain: Vec<String> = explained
-            .chain(invariant)
             .map(|name| format!("kraftsim explain {name}"))
             .collect();
         let explain = (!explain.is_empty()).then(|| format!(" ({})", explain.join("; ")));
         let first = format!(
             "{}: {}{}",
             console.paint(Tone::Bad, &heading),
-            args.describe_causes(self.causes, self.likely),
+            args.describe_causes(self.causes, self.likely_causes),
             explain.unwrap_or_default()
         );
         let example = self.example.map(invariants::standard_wording);
@@ -70,9 +63,8 @@ impl Entry<'_> {
 fn entries<'a>(
     args: &ExploreArgs,
     summary: &'a Summary,
-    kept: &'a [KeptFailure],
+    kept: &'a [FailureFolder],
 ) -> Vec<Entry<'a>> {
-    let again = |seed| args.repeat_command(seed);
     let entries = summary.groups().into_iter().enumerate().map(|(at, group)| {
         let (first, worst) = (&group.failures[0].violation, &group.worst.violation);
         let mut listed = BTreeSet::new();
@@ -81,16 +73,16 @@ fn entries<'a>(
             .iter()
             .map(|failure| failure.violation.id.as_str());
         Entry {
-            subjects: ids.filter(|id| listed.insert(*id)).collect(),
+            invariant_ids: ids.filter(|id| listed.insert(*id)).collect(),
             seeds: group.seeds,
             causes: &first.known_bugs,
-            likely: &first.probably,
+            likely_causes: &first.probably,
             example: first.known_bugs.is_empty().then_some(&first.what),
             worst: (worst != first).then_some(worst),
             repeat: kept
                 .get(at)
                 .and_then(|kept| kept.commands(args))
-                .unwrap_or_else(|| again(group.worst.earliest)),
+                .unwrap_or_else(|| args.repeat_command(group.worst.earliest)),
         }
     });
     entries.collect()
@@ -100,7 +92,7 @@ pub(super) fn print(
     console: &mut Console,
     args: &ExploreArgs,
     summary: &Summary,
-    kept: &[KeptFailure],
+    kept: &[FailureFolder],
 ) -> io::Result<()> {
     let mut entries = entries(args, summary, kept).into_iter();
     let mut printed = 0;
@@ -146,7 +138,7 @@ fn caveats(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
             .collect();
         (!parts.is_empty()).then(|| format!("{heading}, by number of seeds: {}", parts.join(", ")))
     };
-    let has_hazard_table = args.upgrade.lists().is_some() && !args.has_jars();
+    let has_hazard_table = args.upgrade.sources_and_targets().is_some() && !args.has_jars();
     let mut lines =
         Vec::from_iter(line("accepted", &summary.excused).filter(|_| !has_hazard_table));
     if args.verbose {
@@ -167,13 +159,8 @@ pub(super) struct SeedCount {
 /// For each name, the number of its seeds and the first one.
 pub(super) fn document(counts: &Counts<String>) -> BTreeMap<String, SeedCount> {
     let entries = counts.iter().map(|(name, count)| {
-        (
-            name.clone(),
-            SeedCount {
-                seeds: count.times,
-                first_seed: count.first_seed,
-            },
-        )
+        let (seeds, first_seed) = (count.times, count.first_seed);
+        (name.clone(), SeedCount { seeds, first_seed })
     });
     entries.collect()
 }

@@ -12,8 +12,8 @@ struct ToolOption {
     long: &'static str,
     short: char,
     value: Value,
-    /// Whether the option excludes all other options with this property.
-    first_voters: bool,
+    /// Whether this is one of the mutually exclusive options that choose the initial voters.
+    is_quorum_option: bool,
 }
 
 /// Whether an option has a value, and what happens if it is repeated.
@@ -31,9 +31,9 @@ const OPTIONS: [ToolOption; 9] = [
     option("--ignore-formatted", 'g', Value::None),
     option("--release-version", 'r', Value::Last),
     option("--feature", 'f', Value::All),
-    first_voters("--standalone", 's', Value::None),
-    first_voters("--no-initial-controllers", 'N', Value::None),
-    first_voters("--initial-controllers", 'I', Value::Last),
+    quorum_option("--standalone", 's', Value::None),
+    quorum_option("--no-initial-controllers", 'N', Value::None),
+    quorum_option("--initial-controllers", 'I', Value::Last),
 ];
 
 const fn option(long: &'static str, short: char, value: Value) -> ToolOption {
@@ -41,19 +41,19 @@ const fn option(long: &'static str, short: char, value: Value) -> ToolOption {
         long,
         short,
         value,
-        first_voters: false,
+        is_quorum_option: false,
     }
 }
 
-const fn first_voters(long: &'static str, short: char, value: Value) -> ToolOption {
+const fn quorum_option(long: &'static str, short: char, value: Value) -> ToolOption {
     ToolOption {
-        first_voters: true,
+        is_quorum_option: true,
         ..option(long, short, value)
     }
 }
 
 /// Options that only kraftsim has: those with a value, and those without one.
-const OWN: [&str; 7] = [
+const KRAFTSIM_OPTIONS: [&str; 7] = [
     "--rule",
     "--kafka",
     "--on",
@@ -62,19 +62,19 @@ const OWN: [&str; 7] = [
     "--directory-id",
     "--timestamp-ms",
 ];
-const OWN_FLAGS: [&str; 1] = ["--json"];
+const KRAFTSIM_FLAGS: [&str; 1] = ["--json"];
 
 /// Maximum size of all argument files together. Without a limit, a file that names itself would be read forever.
 const MAX_BYTES: usize = 1 << 20;
 
 /// Converts the arguments after `format` to the form for clap. The error is that of the tool.
 pub(super) fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
-    let (own, tools) = split(arguments);
+    let (kraftsim_args, tool_args) = split(arguments);
     let mut parser = Parser {
-        left: tools.into(),
+        remaining: tool_args.into(),
         ..Parser::default()
     };
-    while !parser.left.is_empty() && !parser.wants_help {
+    while !parser.remaining.is_empty() && !parser.wants_help {
         parser.step()?;
     }
     if parser.wants_help {
@@ -82,43 +82,47 @@ pub(super) fn canonical(arguments: Vec<String>) -> Result<Vec<String>, String> {
     }
     for required in ["--config", "--cluster-id"] {
         if !parser
-            .taken
+            .parsed
             .iter()
             .any(|(option, _)| option.long == required)
         {
             return Err(format!("argument {required} is required"));
         }
     }
-    let taken = parser.taken.into_iter().map(|(option, value)| match value {
-        Some(value) => format!("{}={value}", option.long),
-        None => option.long.to_owned(),
-    });
-    Ok(own.into_iter().chain(taken).collect())
+    let parsed = parser
+        .parsed
+        .into_iter()
+        .map(|(option, value)| match value {
+            Some(value) => format!("{}={value}", option.long),
+            None => option.long.to_owned(),
+        });
+    Ok(kraftsim_args.into_iter().chain(parsed).collect())
 }
 
 /// Separates the options that only kraftsim has from the rest.
 fn split(arguments: Vec<String>) -> (Vec<String>, Vec<String>) {
-    let (mut own, mut tools) = (Vec::new(), Vec::new());
+    let (mut kraftsim_args, mut tool_args) = (Vec::new(), Vec::new());
     let mut arguments = arguments.into_iter();
     while let Some(argument) = arguments.next() {
         let name = argument.split_once('=').map(|(name, _)| name.to_owned());
-        if OWN_FLAGS.contains(&argument.as_str()) || name.is_some_and(|name| OWN.contains(&&*name))
+        if KRAFTSIM_FLAGS.contains(&argument.as_str())
+            || name.is_some_and(|name| KRAFTSIM_OPTIONS.contains(&&*name))
         {
-            own.push(argument);
-        } else if OWN.contains(&argument.as_str()) {
-            own.push(argument);
-            own.extend(arguments.next());
+            kraftsim_args.push(argument);
+        } else if KRAFTSIM_OPTIONS.contains(&argument.as_str()) {
+            kraftsim_args.push(argument);
+            kraftsim_args.extend(arguments.next());
         } else {
-            tools.push(argument);
+            tool_args.push(argument);
         }
     }
-    (own, tools)
+    (kraftsim_args, tool_args)
 }
 
 #[derive(Default)]
 struct Parser {
-    left: VecDeque<String>,
-    taken: Vec<(&'static ToolOption, Option<String>)>,
+    remaining: VecDeque<String>,
+    parsed: Vec<(&'static ToolOption, Option<String>)>,
     bytes: usize,
     after_separator: bool,
     wants_help: bool,
@@ -127,14 +131,14 @@ struct Parser {
 impl Parser {
     fn step(&mut self) -> Result<(), String> {
         if !self.is_option_next()? {
-            let rest: Vec<String> = self.left.drain(..).collect();
+            let rest: Vec<String> = self.remaining.drain(..).collect();
             return if rest.is_empty() {
                 Ok(())
             } else {
                 Err(self.unrecognized(&rest))
             };
         }
-        let term = self.left.pop_front().expect("an option is next");
+        let term = self.remaining.pop_front().expect("an option is next");
         if term == "--" {
             self.after_separator = true;
             return Ok(());
@@ -145,8 +149,8 @@ impl Parser {
         };
         match resolve(flag)? {
             Resolved::Help => self.wants_help = true,
-            Resolved::Option(option) => self.take(option, embedded)?,
-            Resolved::Unknown => self.take_joined(&term)?,
+            Resolved::Option(option) => self.parse_option(option, embedded)?,
+            Resolved::Unknown => self.parse_short_options(&term)?,
         }
         Ok(())
     }
@@ -154,7 +158,7 @@ impl Parser {
     /// Names the unknown options, but no values, because a value may be a part of a credential that contains a space.
     fn unrecognized(&self, terms: &[String]) -> String {
         let is_scram = |(option, _): &(&ToolOption, _)| option.long == "--add-scram";
-        if self.taken.iter().any(is_scram) {
+        if self.parsed.iter().any(is_scram) {
             let count = terms.len();
             return format!(
                 "unrecognized arguments: {count} after --add-scram, not shown: put a credential in quotes"
@@ -171,7 +175,7 @@ impl Parser {
     }
 
     /// Reads several short options in one word. The value of the last one can follow directly.
-    fn take_joined(&mut self, term: &str) -> Result<(), String> {
+    fn parse_short_options(&mut self, term: &str) -> Result<(), String> {
         let unknown = |parser: &Self| Err(parser.unrecognized(&[term.to_owned()]));
         let letters = term
             .strip_prefix('-')
@@ -188,22 +192,22 @@ impl Parser {
                 return unknown(self);
             };
             if option.value == Value::None {
-                self.take(option, None)?;
+                self.parse_option(option, None)?;
                 continue;
             }
             let rest = &letters[at + letter.len_utf8()..];
-            return self.take(option, (!rest.is_empty()).then(|| rest.to_owned()));
+            return self.parse_option(option, (!rest.is_empty()).then(|| rest.to_owned()));
         }
         Ok(())
     }
 
-    fn take(
+    fn parse_option(
         &mut self,
         option: &'static ToolOption,
         embedded: Option<String>,
     ) -> Result<(), String> {
-        let earlier = self.taken.iter().find(|(other, _)| other.first_voters);
-        if let Some((other, _)) = earlier.filter(|_| option.first_voters)
+        let earlier = self.parsed.iter().find(|(other, _)| other.is_quorum_option);
+        if let Some((other, _)) = earlier.filter(|_| option.is_quorum_option)
             && other.long != option.long
         {
             return Err(format!(
@@ -219,8 +223,8 @@ impl Parser {
                 }
                 (Value::Last | Value::All, Some(value)) => Some(value),
                 (Value::Last | Value::All, None) => {
-                    let has_value = !self.left.is_empty() && !self.is_option_next()?;
-                    let value = self.left.pop_front().filter(|_| has_value);
+                    let has_value = !self.remaining.is_empty() && !self.is_option_next()?;
+                    let value = self.remaining.pop_front().filter(|_| has_value);
                     Some(value.ok_or_else(|| {
                         format!("argument {}: expected one argument", option.long)
                     })?)
@@ -235,15 +239,19 @@ impl Parser {
             ));
         }
         if option.value != Value::All {
-            self.taken.retain(|(other, _)| other.long != option.long);
+            self.parsed.retain(|(other, _)| other.long != option.long);
         }
-        self.taken.push((option, value));
+        self.parsed.push((option, value));
         Ok(())
     }
 
     /// Whether the next argument is an option. If it is a file of arguments, its content replaces it first.
     fn is_option_next(&mut self) -> Result<bool, String> {
-        while let Some(file) = self.left.front().and_then(|next| next.strip_prefix('@')) {
+        while let Some(file) = self
+            .remaining
+            .front()
+            .and_then(|next| next.strip_prefix('@'))
+        {
             let file = file.trim_start_matches('@').to_owned();
             if file.is_empty() {
                 break;
@@ -253,20 +261,20 @@ impl Parser {
             let content = content.filter(|_| self.bytes <= MAX_BYTES);
             let content =
                 content.ok_or_else(|| format!("Could not read arguments from file '{file}'"))?;
-            self.left.pop_front();
+            self.remaining.pop_front();
             let content = String::from_utf8_lossy(&content)
                 .replace("\r\n", "\n")
                 .replace('\r', "\n");
             for line in content.lines().rev() {
-                self.left.push_front(line.to_owned());
+                self.remaining.push_front(line.to_owned());
             }
-            if self.left.is_empty() {
+            if self.remaining.is_empty() {
                 return Err(format!(
                     "file '{file}' has no arguments, and nothing follows it"
                 ));
             }
         }
-        let Some(next) = self.left.front() else {
+        let Some(next) = self.remaining.front() else {
             return Ok(false);
         };
         let is_option = next == "--" || (next.starts_with('-') && next.bytes().any(|b| b != b'-'));
@@ -326,9 +334,9 @@ fn is_negative_number(text: &str) -> bool {
 mod tests {
     use super::canonical;
 
-    fn taken(arguments: &str) -> Result<String, String> {
+    fn normalized(arguments: &str) -> Result<String, String> {
         let arguments = arguments.split(' ').map(str::to_owned).collect();
-        canonical(arguments).map(|taken| taken.join(" "))
+        canonical(arguments).map(|parsed| parsed.join(" "))
     }
 
     #[test]
@@ -361,7 +369,7 @@ mod tests {
                 "--config=f --cluster-id=x --standalone",
             ),
         ] {
-            assert_eq!(taken(given), Ok(expected.to_owned()), "{given}");
+            assert_eq!(normalized(given), Ok(expected.to_owned()), "{given}");
         }
     }
 
@@ -386,7 +394,7 @@ mod tests {
             ("-c f -t x -- -s", "unrecognized arguments: -s"),
             ("-c f -t @nowhere", "Could not read"),
         ] {
-            let found = taken(given).unwrap_err();
+            let found = normalized(given).unwrap_err();
             assert!(found.contains(message), "{given}: {found}");
         }
     }

@@ -28,7 +28,7 @@ struct Replayed {
     steps: u64,
     hash: Digest,
     ended: Option<Ended>,
-    /// The first step with another result, and its line.
+    /// The line number and content of the first step whose output differs from the recording.
     difference: Option<(u64, RecordedStep)>,
 }
 
@@ -109,22 +109,26 @@ pub(super) fn run(
 }
 
 /// The options of the command line replace those of the recording.
-fn node_start(args: &LiveArgs, given: &BugOverrides, start: &Start) -> Result<NodeStart, String> {
+fn node_start(
+    args: &LiveArgs,
+    overrides: &BugOverrides,
+    start: &Start,
+) -> Result<NodeStart, String> {
     let release = args
         .kafka
         .map_or_else(|| start.kafka.parse(), Ok)
         .map_err(|error| error.to_string())?;
-    let merged = |recorded: &[String], same: &[String], opposite: &[String]| {
+    let merged = |recorded: &[String], added: &[String], removed: &[String]| {
         recorded
             .iter()
-            .filter(|id| !opposite.contains(id))
-            .chain(same)
+            .filter(|id| !removed.contains(id))
+            .chain(added)
             .cloned()
             .collect()
     };
     let quirks = BugOverrides {
-        with: merged(&start.with, &given.with, &given.without),
-        without: merged(&start.without, &given.without, &given.with),
+        with: merged(&start.with, &overrides.with, &overrides.without),
+        without: merged(&start.without, &overrides.without, &overrides.with),
     };
     let rules = quirks.rules(release).map_err(|error| error.to_string())?;
     let config =
@@ -137,10 +141,10 @@ fn replay(
     run: &mut ExternalRun,
     mut server: Server,
     reader: &mut Reader<impl BufRead>,
-    is_observed: bool,
+    records_states: bool,
 ) -> Result<Replayed, RecordingError> {
     let mut replayed = Replayed::default();
-    if is_observed {
+    if records_states {
         run.look();
     }
     while let Some(recorded) = reader.next_step()? {
@@ -150,16 +154,13 @@ fn replay(
             }),
             Some(_) => None,
         };
-        if is_observed && let Some(step) = &step {
+        if records_states && let Some(step) = &step {
             if matches!(recorded.input, Input::Run(_)) {
                 run.look();
             }
             for message in &step.traffic {
-                run.note_message(
-                    message.peer.unwrap_or(world::ADMINISTRATOR),
-                    message.kind,
-                    message.is_received,
-                );
+                let peer = message.peer.unwrap_or(world::ADMINISTRATOR);
+                run.note_message(peer, message.kind, message.is_received);
             }
         }
         let Some(step) = step.filter(|step| step.hash == recorded.hash) else {

@@ -10,14 +10,13 @@ use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::prepared::Prepared;
-use files::given::node_files;
+use files::cluster::node_files;
 
 /// A cell of the matrix. `T` is the type of its rows.
 pub(super) struct Cell<T> {
     pub row: T,
     /// How the controller learns its voters.
     pub quorum: QuorumKind,
-    /// The release of the server.
     pub server: Release,
     pub outcome: CellOutcome,
     pub judgement: Judgement,
@@ -53,7 +52,6 @@ pub(super) enum Write {
 }
 
 impl Write {
-    /// `transaction`, `atomic-batch`.
     pub(super) fn name(self) -> &'static str {
         match self {
             Write::Transaction => "transaction",
@@ -83,7 +81,7 @@ impl CellOutcome {
             .map(|activation| activation.records.clone())
             .unwrap_or_default();
         let source = activation.map_or(SourceKind::None, |activation| activation.source);
-        let begins = node_files::log(&mut node.disk, prepared.config.server())
+        let has_transaction = node_files::log(&mut node.disk, prepared.config.server())
             .iter()
             .any(|batch| {
                 let data = batch
@@ -94,14 +92,16 @@ impl CellOutcome {
                     data.filter_map(|view| VersionedRecord::decode(view.value.as_deref()?).ok());
                 decoded.any(|entry| matches!(entry.record, MetadataRecord::BeginTransaction(_)))
             });
-        let write = if begins {
+        let write = if has_transaction {
             Write::Transaction
         } else {
             Write::AtomicBatch
         };
         let outcome = CellOutcome {
             loses_formatted: phase.verdict == PhaseVerdict::Active
-                && prepared.formatted.is_some_and(|own| own != source),
+                && prepared
+                    .formatted
+                    .is_some_and(|formatted| formatted != source),
             deletes_legacy_file: prepared.is_legacy_file_deleted_on(&node.disk),
             verdict: phase.verdict,
             source,
@@ -116,8 +116,8 @@ impl CellOutcome {
         (outcome, judgement)
     }
 
-    /// The source, or why there is none.
-    pub(super) fn word(&self) -> &'static str {
+    /// The source of the bootstrap records, or the reason why none were written.
+    pub(super) fn label(&self) -> &'static str {
         match (self.verdict, self.source) {
             (PhaseVerdict::Exited, _) => "exits",
             (PhaseVerdict::NoLeader, _) => "no leader",
@@ -129,14 +129,14 @@ impl CellOutcome {
         }
     }
 
-    /// The cell in lines that need no legend.
+    /// A multi-line description, which needs no legend.
     pub(super) fn description(&self) -> String {
         let version = self
             .metadata_version
             .filter(|_| self.verdict == PhaseVerdict::Active);
         let first = version.map_or_else(
-            || self.word().to_owned(),
-            |version| format!("{}, {version}", self.word()),
+            || self.label().to_owned(),
+            |version| format!("{}, {version}", self.label()),
         );
         let more = [
             self.loses_formatted.then_some("loses formatted records"),

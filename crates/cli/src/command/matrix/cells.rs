@@ -16,28 +16,22 @@ pub(super) struct Matrix {
 }
 
 impl Matrix {
-    /// Formats and starts everything, in parallel. Fails if the tool of a rule set refuses to format.
+    /// Computes every cell, in parallel. Fails if a release's storage tool refuses to format.
     pub(super) fn compute(releases: &[Release]) -> Result<Self, String> {
         let (mut formatters, mut states) = (Vec::new(), Vec::new());
         for quorum in QuorumKind::ALL {
             let releases = with_quorum(releases, quorum);
             for formatter in &releases {
                 let prepared = Prepared::formatted(*formatter, quorum, None)?;
-                formatters.extend(
-                    releases
-                        .iter()
-                        .map(|server| (*formatter, quorum, *server, prepared.clone())),
-                );
+                for server in &releases {
+                    formatters.push((*formatter, quorum, *server, prepared.clone()));
+                }
             }
             for state in DirectoryState::ALL {
-                states.extend(releases.iter().map(|server| {
-                    (
-                        state,
-                        quorum,
-                        *server,
-                        Prepared::in_state(state, *server, quorum),
-                    )
-                }));
+                for server in &releases {
+                    let prepared = Prepared::in_state(state, *server, quorum);
+                    states.push((state, quorum, *server, prepared));
+                }
             }
         }
         Ok(Matrix {
@@ -47,14 +41,15 @@ impl Matrix {
         })
     }
 
-    /// The outcomes in the column and in the row of one release.
+    /// The outcomes of this release as the server: on the disks that it formatted itself, and in each directory state.
     pub(super) fn outcomes_of(&self, release: Release) -> Vec<&CellOutcome> {
-        let own = self
+        let diagonal = self
             .formatters
             .iter()
             .filter(|cell| cell.server == release && cell.row == release);
         let states = self.states.iter().filter(|cell| cell.server == release);
-        own.map(|cell| &cell.outcome)
+        diagonal
+            .map(|cell| &cell.outcome)
             .chain(states.map(|cell| &cell.outcome))
             .collect()
     }

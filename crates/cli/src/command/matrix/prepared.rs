@@ -22,8 +22,8 @@ const CLUSTER: &str = "kraftsim-matrix";
 /// The time of the clock during formatting. No result depends on it.
 const NOW_MS: i64 = 1_700_000_000_000;
 
-/// The option for formatting the only controller of such a quorum.
-fn flag(quorum: QuorumKind) -> QuorumFlag {
+/// The `format` option for a single-controller quorum of this kind.
+fn quorum_flag(quorum: QuorumKind) -> QuorumFlag {
     match quorum {
         QuorumKind::Static => QuorumFlag::None,
         QuorumKind::Dynamic => QuorumFlag::Standalone,
@@ -59,7 +59,7 @@ pub(super) fn versions(server: Release) -> [&'static str; 2] {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum DirectoryState {
     Neither,
-    /// Only the legacy file.
+    /// Only the legacy file, `bootstrap.checkpoint`.
     LegacyOnly,
     /// The legacy file, and a zero checkpoint with control records only.
     LegacyAndControl,
@@ -81,22 +81,14 @@ impl DirectoryState {
 
     /// The number in the KIP; 0 for the state that the KIP does not list.
     pub(super) fn number(self) -> u8 {
-        match self {
-            DirectoryState::Neither => 0,
-            DirectoryState::LegacyOnly => 1,
-            DirectoryState::LegacyAndControl => 2,
-            DirectoryState::ZeroOnly => 3,
-            DirectoryState::Both => 4,
-        }
+        self as u8
     }
 
     /// Description of the files on the disk of this server.
     pub(super) fn files(self, server: Release) -> String {
         let [legacy, zero] = versions(server);
-        let (legacy, zero) = (
-            format!("bootstrap.checkpoint ({legacy})"),
-            format!("zero checkpoint with metadata records ({zero})"),
-        );
+        let legacy = format!("bootstrap.checkpoint ({legacy})");
+        let zero = format!("zero checkpoint with metadata records ({zero})");
         match self {
             DirectoryState::Neither => "neither file".to_owned(),
             DirectoryState::LegacyOnly => format!("{legacy} only"),
@@ -108,7 +100,7 @@ impl DirectoryState {
         }
     }
 
-    /// The newer of its files with bootstrap records.
+    /// The file that is meant to supply the bootstrap records. The zero checkpoint wins if both have some.
     fn formatted(self) -> Option<SourceKind> {
         match self {
             DirectoryState::Neither => None,
@@ -120,10 +112,7 @@ impl DirectoryState {
     }
 
     fn has_legacy_file(self) -> bool {
-        matches!(
-            self,
-            DirectoryState::LegacyOnly | DirectoryState::LegacyAndControl | DirectoryState::Both
-        )
+        matches!(self, Self::LegacyOnly | Self::LegacyAndControl | Self::Both)
     }
 }
 
@@ -152,7 +141,7 @@ impl Prepared {
         };
         let config = config_of(&rules, quorum).map_err(|error| refused(error.to_string()))?;
         let request = FormatRequest {
-            quorum: flag(quorum),
+            quorum: quorum_flag(quorum),
             release_version: metadata_version.map(str::to_owned),
             ..FormatRequest::new(CLUSTER)
         };
@@ -160,14 +149,8 @@ impl Prepared {
         let mut draws = SeededDraws::new(Rng::from_seed(1), NOW_MS);
         let mut disk = SimDisk::new();
         if let Some(driver) = Runner::of(formatter) {
-            format_with(
-                driver,
-                &config,
-                &request,
-                draws.directory_id(DIRECTORY),
-                &mut disk,
-            )
-            .map_err(refused)?;
+            let directory_id = draws.directory_id(DIRECTORY);
+            format_with(driver, &config, &request, directory_id, &mut disk).map_err(refused)?;
         } else {
             let plan = plan(&rules, &config, &request, &mut disk, &mut draws)
                 .map_err(|error| refused(error.to_string()))?;
@@ -187,11 +170,7 @@ impl Prepared {
         })
     }
 
-    fn formatted_at(
-        formatter: Release,
-        quorum: QuorumKind,
-        metadata_version: Option<&str>,
-    ) -> Self {
+    fn must_format(formatter: Release, quorum: QuorumKind, metadata_version: Option<&str>) -> Self {
         Self::formatted(formatter, quorum, metadata_version)
             .expect("every release formats the matrix's configuration")
     }
@@ -203,15 +182,15 @@ impl Prepared {
 
     /// Formats with the release of the server, and then creates the state with the legacy file of 3.9.2 and the zero checkpoint of 4.4.0.
     pub(super) fn in_state(state: DirectoryState, server: Release, quorum: QuorumKind) -> Self {
-        let mut prepared = Self::formatted_at(server.base(), quorum, None);
+        let mut prepared = Self::must_format(server.base(), quorum, None);
         prepared.formatted = state.formatted();
-        let made = prepared.bring_into(state, quorum, versions(server));
-        made.expect("a write to a disk without faults succeeds");
+        let written = prepared.write_state(state, quorum, versions(server));
+        written.expect("a write to a disk without faults succeeds");
         prepared.disk.settle();
         prepared
     }
 
-    fn bring_into(
+    fn write_state(
         &mut self,
         state: DirectoryState,
         quorum: QuorumKind,
@@ -229,21 +208,21 @@ impl Prepared {
             disk.remove_dir(PARTITION)?;
         }
         if state.has_legacy_file() {
-            let mut other = Self::formatted_at(Release::V3_9_2, quorum, Some(legacy));
-            let content = other.disk.read(LEGACY_FILE)?;
+            let mut donor = Self::must_format(Release::V3_9_2, quorum, Some(legacy));
+            let content = donor.disk.read(LEGACY_FILE)?;
             disk.put(LEGACY_FILE, content);
         }
-        let zero = |keep: fn(&Bytes) -> Bytes| {
-            let mut other = Self::formatted_at(Release::V4_4_0, quorum, Some(newer));
-            other
+        let zero_checkpoint = |filter: fn(&Bytes) -> Bytes| {
+            let mut donor = Self::must_format(Release::V4_4_0, quorum, Some(newer));
+            donor
                 .disk
                 .read(ZERO_CHECKPOINT)
-                .map(|content| keep(&content))
+                .map(|content| filter(&content))
         };
         let content = match state {
             DirectoryState::Neither | DirectoryState::LegacyOnly => return Ok(()),
-            DirectoryState::LegacyAndControl => zero(control_batches)?,
-            DirectoryState::ZeroOnly | DirectoryState::Both => zero(Bytes::clone)?,
+            DirectoryState::LegacyAndControl => zero_checkpoint(control_batches)?,
+            DirectoryState::ZeroOnly | DirectoryState::Both => zero_checkpoint(Bytes::clone)?,
         };
         disk.create_dir_all(PARTITION)?;
         disk.put(ZERO_CHECKPOINT, content);
@@ -251,7 +230,7 @@ impl Prepared {
     }
 }
 
-/// Runs the storage tool of jars. The error is its refusal.
+/// Formats with the real kafka-storage from Kafka's jars. The error is the tool's or the driver's message.
 fn format_with(
     driver: &'static dyn Driver,
     config: &ServerConfig,
@@ -261,12 +240,9 @@ fn format_with(
 ) -> Result<(), String> {
     let mut arguments = vec![format!("--cluster-id={}", request.cluster_id)];
     arguments.extend((request.quorum == QuorumFlag::Standalone).then(|| "--standalone".to_owned()));
-    arguments.extend(
-        request
-            .release_version
-            .iter()
-            .map(|name| format!("--release-version={name}")),
-    );
+    if let Some(name) = &request.release_version {
+        arguments.push(format!("--release-version={name}"));
+    }
     let format = Format {
         moment: Moment {
             now: Time::ZERO,

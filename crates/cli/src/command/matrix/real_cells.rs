@@ -1,11 +1,11 @@
-//! [`RealCells`]: the verdict on the cells in which jars have formatted or started.
+//! [`RealCells`]: the verdict on the cells whose formatter or server is a real Kafka build.
 
 use engine::judge::Checks;
 
 use super::cell::Cell;
 use super::cells::Matrix;
 
-/// The invariants in these cells. An exit or a missing leader is the content of a cell, and no failure.
+/// The invariant checks of these cells. An exit or a missing leader is a valid outcome, not a failure.
 #[derive(Default)]
 pub(super) struct RealCells {
     pub(super) checks: Checks,
@@ -28,16 +28,11 @@ impl RealCells {
     }
 
     fn add<T>(&mut self, row: &str, cell: &Cell<T>) {
-        let name = format!(
-            "{row}, {} quorum, started on {}",
-            cell.quorum.name(),
-            cell.server
-        );
+        let (quorum, server) = (cell.quorum.name(), cell.server);
+        let name = format!("{row}, {quorum} quorum, started on {server}");
         self.checks.merge(cell.judgement.checks());
-        self.failures.extend(
-            cell.judgement
-                .failures()
-                .map(|judged| format!("{name}: {}", judged.violation)),
-        );
+        for judged in cell.judgement.failures() {
+            self.failures.push(format!("{name}: {}", judged.violation));
+        }
     }
 }

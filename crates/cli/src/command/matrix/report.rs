@@ -1,4 +1,4 @@
-//! The matrix as a page. Each cell opens its run: a scenario that does the same as the rehearsal behind the cell.
+//! The matrix as an HTML report. Each cell links to a scenario that reproduces its outcome.
 
 use std::path::{Path, PathBuf};
 
@@ -29,17 +29,17 @@ struct CellScenario<'a> {
     server: Release,
 }
 
-/// Writes the page. Without `chosen`, it has the newest patch release of each line with both kinds of quorum.
+/// Writes the page. Without `selected`, it has the newest patch release of each line with both kinds of quorum.
 pub(super) fn save(
     path: &Path,
     matrix: &Matrix,
-    (chosen, jars): (&[Release], &[Release]),
+    (selected, jars): (&[Release], &[Release]),
     typed: &[String],
 ) -> Result<(), Diagnosis> {
-    let shown = if chosen.is_empty() {
-        newest()
+    let shown = if selected.is_empty() {
+        latest_patches()
     } else {
-        chosen.to_vec()
+        selected.to_vec()
     };
     let kinds = QuorumKind::ALL.map(|quorum| (quorum, with_quorum(&shown, quorum)));
     let kinds = kinds.iter().filter(|(_, servers)| !servers.is_empty());
@@ -49,15 +49,9 @@ pub(super) fn save(
             .iter()
             .map(|row| (format!("formatted by {row}"), *row));
         let title = format!("Who formatted, who runs: {} quorum", quorum.name());
-        tables.push((
-            title,
-            table(
-                rows,
-                |row, _| format(row, *quorum, ""),
-                (*quorum, servers),
-                &matrix.formatters,
-            ),
-        ));
+        let commands = |row, _| format_command(row, *quorum, "");
+        let rows = table(rows, commands, (*quorum, servers), &matrix.formatters);
+        tables.push((title, rows));
     }
     for (quorum, servers) in kinds {
         let rows = DirectoryState::ALL.map(|row| {
@@ -65,15 +59,9 @@ pub(super) fn save(
             (format!("state {}: {files}", row.number()), row)
         });
         let title = format!("The states of KIP-1170: {} quorum", quorum.name());
-        tables.push((
-            title,
-            table(
-                rows.into_iter(),
-                |row, server| prepare(row, *quorum, server),
-                (*quorum, servers),
-                &matrix.states,
-            ),
-        ));
+        let commands = |row, server| prepare(row, *quorum, server);
+        let rows = table(rows, commands, (*quorum, servers), &matrix.states);
+        tables.push((title, rows));
     }
     let cells = tables.iter().flat_map(|(_, rows)| rows);
     let cells: Vec<&CellScenario<'_>> = cells.flat_map(|(_, cells)| cells).collect();
@@ -107,40 +95,42 @@ pub(super) fn save(
     page.save(path, &reports?).map(drop)
 }
 
-fn newest() -> Vec<Release> {
-    let of = |rules: RuleSet| {
+fn latest_patches() -> Vec<Release> {
+    let latest_patch = |rules: RuleSet| {
         let mut releases = with_quorum(&Release::ALL, QuorumKind::Dynamic)
             .into_iter()
             .rev();
         releases.find(|release| release.rule_set() == rules)
     };
-    RuleSet::ALL.into_iter().filter_map(of).collect()
+    RuleSet::ALL.into_iter().filter_map(latest_patch).collect()
 }
 
 fn table<'a, T: Copy + PartialEq>(
-    rows: impl Iterator<Item = (String, T)>,
+    rows: impl IntoIterator<Item = (String, T)>,
     commands: impl Fn(T, Release) -> String,
     (quorum, servers): (QuorumKind, &[Release]),
     cells: &'a [Cell<T>],
 ) -> Vec<(String, Vec<CellScenario<'a>>)> {
-    rows.map(|(name, row)| {
-        let of_row = servers.iter().copied().filter_map(|server| {
-            let mut cells = cells.iter();
-            let cell = cells
-                .find(|cell| cell.quorum == quorum && cell.row == row && cell.server == server)?;
-            Some(CellScenario {
-                outcome: &cell.outcome,
-                title: format!("{name}, {} quorum, started on {server}", quorum.name()),
-                commands: format!("quorum {}\n{}", quorum.name(), commands(row, server)),
-                server,
-            })
-        });
-        (name.clone(), of_row.collect())
-    })
-    .collect()
+    rows.into_iter()
+        .map(|(name, row)| {
+            let row_cells = servers.iter().copied().filter_map(|server| {
+                let mut cells = cells.iter();
+                let cell = cells.find(|cell| {
+                    cell.quorum == quorum && cell.row == row && cell.server == server
+                })?;
+                Some(CellScenario {
+                    outcome: &cell.outcome,
+                    title: format!("{name}, {} quorum, started on {server}", quorum.name()),
+                    commands: format!("quorum {}\n{}", quorum.name(), commands(row, server)),
+                    server,
+                })
+            });
+            (name.clone(), row_cells.collect())
+        })
+        .collect()
 }
 
-fn format(release: Release, quorum: QuorumKind, options: &str) -> String {
+fn format_command(release: Release, quorum: QuorumKind, options: &str) -> String {
     let voters = match quorum {
         QuorumKind::Static => "",
         QuorumKind::Dynamic => " standalone",
@@ -152,42 +142,32 @@ fn format(release: Release, quorum: QuorumKind, options: &str) -> String {
 fn prepare(state: DirectoryState, quorum: QuorumKind, server: Release) -> String {
     const PARTITION: &str = "1:__cluster_metadata-0";
     let [older, newer] = super::prepared::versions(server);
-    let legacy = format(
-        Release::V3_9_2,
-        quorum,
-        &format!(" metadata-version {older}"),
-    ) + "copy 1:bootstrap.checkpoint as legacy\n";
-    let zero = |again| {
-        format(
-            Release::V4_4_0,
-            quorum,
-            &format!(" metadata-version {newer}{again}"),
-        )
+    let options = format!(" metadata-version {older}");
+    let legacy = format_command(Release::V3_9_2, quorum, &options)
+        + "copy 1:bootstrap.checkpoint as legacy\n";
+    let format_on_4_4 = |suffix| {
+        let options = format!(" metadata-version {newer}{suffix}");
+        format_command(Release::V4_4_0, quorum, &options)
     };
     let put = "put legacy at 1:bootstrap.checkpoint\n";
     let remove = format!("remove {PARTITION}\n");
     match state {
-        DirectoryState::Neither => zero("") + &remove,
-        DirectoryState::LegacyOnly => legacy + &zero(" again") + &remove + put,
+        DirectoryState::Neither => format_on_4_4("") + &remove,
+        DirectoryState::LegacyOnly => legacy + &format_on_4_4(" again") + &remove + put,
         DirectoryState::LegacyAndControl => {
             let checkpoint = "00000000000000000000-0000000000.checkpoint";
             let cut = format!("truncate {PARTITION}/{checkpoint} to control batches\n");
-            legacy + &zero(" again") + &cut + put
+            legacy + &format_on_4_4(" again") + &cut + put
         }
-        DirectoryState::ZeroOnly => zero(""),
-        DirectoryState::Both => legacy + &zero(" again") + put,
+        DirectoryState::ZeroOnly => format_on_4_4(""),
+        DirectoryState::Both => legacy + &format_on_4_4(" again") + put,
     }
 }
 
 impl CellScenario<'_> {
     /// Runs the scenario. It must have the same outcome as the cell.
     fn report(&self, jars: &[Release]) -> Result<RunReport, Diagnosis> {
-        let CellScenario {
-            title,
-            commands,
-            server,
-            ..
-        } = self;
+        let (title, commands, server) = (&self.title, &self.commands, self.server);
         let text = format!(
             "title \"{title}\"\ncontrollers 1\n{commands}files 1\nstart 1 on {server}\nrun 1s\nlog 1\n"
         );
@@ -196,7 +176,7 @@ impl CellScenario<'_> {
             name: "cell.scenario".to_owned(),
             text,
         };
-        let defect = |found: String| {
+        let mismatch_error = |found: String| {
             Diagnosis::new(format!(
                 "the scenario for this cell has a different outcome: {title}"
             ))
@@ -205,7 +185,7 @@ impl CellScenario<'_> {
         };
         let loader = files::loader::Loader::beside(&source.path);
         let report = run::report_on(source, jars, &viewer::options(), loader)
-            .map_err(|problem| defect(problem.rendered(terminal::Style::Plain)))?;
+            .map_err(|problem| mismatch_error(problem.rendered(terminal::Style::Plain)))?;
         let found = outcome_of(&report);
         let expected = match self.outcome.verdict {
             PhaseVerdict::Active => (
@@ -218,7 +198,7 @@ impl CellScenario<'_> {
         if found == expected {
             Ok(report)
         } else {
-            Err(defect(format!("{found:?} instead of {expected:?}")))
+            Err(mismatch_error(format!("{found:?} instead of {expected:?}")))
         }
     }
 
@@ -235,7 +215,7 @@ impl CellScenario<'_> {
             format!("{version}, {} records {write}", outcome.records)
         });
         GridCell {
-            text: outcome.word(),
+            text: outcome.label(),
             below: outcome
                 .metadata_version
                 .filter(|_| outcome.verdict == PhaseVerdict::Active)

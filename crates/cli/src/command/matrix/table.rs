@@ -53,7 +53,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
         let rows = releases
             .iter()
             .map(|row| line(label(*row), &matrix.formatters, (row, *quorum), form));
-        table(console, merged(rows.collect(), form), releases, form)?;
+        print_table(console, merge_equal(rows.collect(), form), releases, form)?;
     }
     for (quorum, releases) in kinds {
         title(console, "State of KIP-1170", *quorum)?;
@@ -72,18 +72,14 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
             };
             line(name, &matrix.states, (row, *quorum), form)
         });
-        table(console, rows.collect(), releases, form)?;
+        print_table(console, rows.collect(), releases, form)?;
     }
     if form == Form::Words {
         return Ok(());
     }
     for state in DirectoryState::ALL {
-        writeln!(
-            console.out,
-            "state {}: {}",
-            state.number(),
-            state.files(Release::V3_9_0)
-        )?;
+        let files = state.files(Release::V3_9_0);
+        writeln!(console.out, "state {}: {files}", state.number())?;
     }
     let [legacy, zero] = super::prepared::versions(Release::V3_7_2);
     write!(
@@ -92,7 +88,7 @@ pub(super) fn print(console: &mut Console, matrix: &Matrix, form: Form) -> io::R
     )
 }
 
-/// A rule set has one line for each changed rule.
+/// The release name, followed by one line for each changed rule.
 fn label(release: Release) -> String {
     if release.is_jars() {
         return release.to_string();
@@ -109,7 +105,7 @@ fn line<T: PartialEq>(
     (row, quorum): (&T, QuorumKind),
     form: Form,
 ) -> Line {
-    let own = cells
+    let row_cells = cells
         .iter()
         .filter(|cell| cell.quorum == quorum && cell.row == *row);
     let text = if form == Form::Words {
@@ -119,12 +115,13 @@ fn line<T: PartialEq>(
     };
     (
         [name.clone(), name],
-        own.map(|cell| (text(&cell.outcome), cell.outcome.verdict))
+        row_cells
+            .map(|cell| (text(&cell.outcome), cell.outcome.verdict))
             .collect(),
     )
 }
 
-fn merged(mut lines: Vec<Line>, form: Form) -> Vec<Line> {
+fn merge_equal(mut lines: Vec<Line>, form: Form) -> Vec<Line> {
     lines.dedup_by(|([_, name], next), ([_, last], cells)| {
         let is_same = form == Form::Codes && next == cells;
         if is_same {
@@ -135,7 +132,7 @@ fn merged(mut lines: Vec<Line>, form: Form) -> Vec<Line> {
     lines
 }
 
-fn table(
+fn print_table(
     console: &mut Console,
     rows: Vec<Line>,
     servers: &[Release],
@@ -147,7 +144,7 @@ fn table(
             rows.iter().map(|(_, cells)| cells[at].clone()).collect(),
         )
     });
-    let columns = merged(columns.collect(), form);
+    let columns = merge_equal(columns.collect(), form);
     let range = |[first, last]: &[String; 2], gap: &str| {
         if first == last {
             first.clone()
@@ -207,20 +204,12 @@ pub(super) fn csv(matrix: &Matrix, out: &mut dyn io::Write) -> io::Result<()> {
             ])
         };
     for cell in &matrix.formatters {
-        line(
-            ["formatter", cell.row.name()],
-            cell.quorum,
-            cell.server,
-            &cell.outcome,
-        )?;
+        let key = ["formatter", cell.row.name()];
+        line(key, cell.quorum, cell.server, &cell.outcome)?;
     }
     for cell in &matrix.states {
-        line(
-            ["state", &cell.row.number().to_string()],
-            cell.quorum,
-            cell.server,
-            &cell.outcome,
-        )?;
+        let number = cell.row.number().to_string();
+        line(["state", &number], cell.quorum, cell.server, &cell.outcome)?;
     }
     writer.flush()
 }

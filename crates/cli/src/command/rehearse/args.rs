@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
 
-use super::arguments::Assignment;
+use super::assignment::Assignment;
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
 use campaign::jobs::MAX_JOBS;
-use files::given::NodesArgs;
+use files::cluster::NodesArgs;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict;
 

@@ -10,10 +10,10 @@ pub(in crate::command) fn phase(plan: &Plan, step: Option<&Step>) -> String {
     let Some(step) = step else {
         let releases = plan.nodes.iter();
         let releases = releases.map(|node| (node.config.node_id(), node.release));
-        let later = plan.joins_later();
-        let without = later
+        let late_joiners = plan.joins_later();
+        let without = late_joiners
             .first()
-            .map(|_| format!(", without {}", nodes(&later)));
+            .map(|_| format!(", without {}", nodes(&late_joiners)));
         return format!(
             "start on {}{}",
             describe_releases(&releases.collect()),
@@ -49,12 +49,12 @@ pub(in crate::command) fn facts(
         )
     };
     let mut parts = Vec::new();
-    let mut part = |name: &str, was: Option<String>, is: String| match was {
-        Some(was) if was == is => {}
-        Some(was) => parts.push(format!("{name} {was} → {is}")),
-        None => parts.push(format!("{name} {is}")),
+    let mut push_change = |name: &str, old: Option<String>, new: String| match old {
+        Some(old) if old == new => {}
+        Some(old) => parts.push(format!("{name} {old} → {new}")),
+        None => parts.push(format!("{name} {new}")),
     };
-    part("metadata.version", before.map(version), version(now));
+    push_change("metadata.version", before.map(version), version(now));
     let mut names = vec!["kraft.version"];
     let known = before.into_iter().chain([now]);
     for name in known.flat_map(|facts| facts.features.keys()) {
@@ -64,9 +64,9 @@ pub(in crate::command) fn facts(
     }
     for name in names {
         let level = |facts: &QuorumFacts| facts.level(name).to_string();
-        part(name, before.map(level), level(now));
+        push_change(name, before.map(level), level(now));
     }
-    part(
+    push_change(
         "voters",
         before.map(|facts| sequence(&facts.voters)),
         sequence(&now.voters),

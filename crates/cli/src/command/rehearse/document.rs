@@ -12,13 +12,13 @@ use rehearse::{
 use serde::{Serialize, Serializer};
 use serde_json::Value;
 
+use super::cluster::LoadedCluster;
 use super::descriptions;
-use super::given::Given;
 use super::runner::Runs;
 use crate::builds::{Builds, JarsCaveats};
 use crate::output::{node_numbers, strings};
-use files::given::node_files::{indexed_log, list, shown_batches};
-use files::given::subject::Subject;
+use files::cluster::node_files::{indexed_log, list, shown_batches};
+use files::cluster::subject::Subject;
 use files::json;
 use files::json::Secrets;
 
@@ -46,14 +46,14 @@ struct Document {
 
 /// The files that were found, the result of each phase with the first seed, and the outcomes of all seeds.
 pub(super) fn document(
-    given: &Given,
+    cluster: &LoadedCluster,
     runs: &Runs,
     verdict: VerdictReport,
     rules_not_consulted: Vec<String>,
     builds: &Builds,
     secrets: Secrets,
 ) -> impl Serialize {
-    let (subjects, plans, rehearsal) = (&given.subjects, given.inputs.plans(), &runs.first);
+    let (subjects, plans, rehearsal) = (&cluster.subjects, cluster.inputs.plans(), &runs.first);
     let outcomes = plans
         .iter()
         .zip(&runs.per_plan)
@@ -190,9 +190,9 @@ fn brokers(audit: &Audit) -> Brokers {
         count: list.count,
         first: list.first.clone(),
     };
-    let lists = |of: &Availability| Unavailable {
-        offline: list(&of.offline),
-        under_min_isr: list(&of.under_min_isr),
+    let unavailable = |availability: &Availability| Unavailable {
+        offline: list(&availability.offline),
+        under_min_isr: list(&availability.under_min_isr),
     };
     let warnings = brokers.warnings.iter().map(|(id, text)| BrokerWarning {
         broker: id.0,
@@ -202,8 +202,8 @@ fn brokers(audit: &Audit) -> Brokers {
     Brokers {
         not_serving: ByNode(brokers.not_serving.clone().into_iter().collect()),
         warnings: warnings.collect(),
-        during: lists(&brokers.during),
-        at_end: lists(&brokers.at_end),
+        during: unavailable(&brokers.during),
+        at_end: unavailable(&brokers.at_end),
         under_replicated: brokers.under_replicated,
         implied_roll: brokers.implied_roll.map(|release| ImpliedRoll {
             release: release.name(),

@@ -1,4 +1,4 @@
-//! A rehearsal with Kafka's own classes as the controllers.
+//! Rehearsals whose controllers run from real Kafka jars.
 
 use config::ProcessRole;
 use rehearse::Plan;
@@ -9,17 +9,17 @@ use super::args::RehearseArgs;
 use super::typed_step::TypedStep;
 use crate::builds::Builds;
 
-/// The jars that the arguments name. Each directory becomes one release in them.
+/// Collects the builds in `args`, and rewrites `args` so that each class path has one release name.
 pub(super) fn builds(args: &mut RehearseArgs) -> Builds {
-    let first = args.copies.on.iter_mut().map(|named| &mut named.release);
-    Builds::unify(first.chain(args.path.steps.iter_mut().flat_map(releases)))
+    let initial = args.copies.on.iter_mut().map(|named| &mut named.release);
+    Builds::unify(initial.chain(args.path.steps.iter_mut().flat_map(releases)))
 }
 
 /// The releases of a step that may be jars. The remaining steps come only from path files, which cannot name jars.
 fn releases(step: &mut TypedStep) -> Vec<&mut Release> {
     match step {
-        TypedStep::Then(all) | TypedStep::Roll(all) => {
-            all.0.iter_mut().map(|named| &mut named.release).collect()
+        TypedStep::Then(list) | TypedStep::Roll(list) => {
+            list.0.iter_mut().map(|named| &mut named.release).collect()
         }
         TypedStep::RollBrokers(release) | TypedStep::Start(_, Some(release)) => vec![release],
         _ => Vec::new(),

@@ -20,19 +20,13 @@ fn suite(summary: &Summary) -> TestSuite {
     let mut suite = TestSuite::new("kraftsim rehearse");
     suite.add_property(("status", summary.status.name()));
     suite.add_property(("verdict", summary.headline.text.as_str()));
-    suite.add_properties(
-        summary
-            .not_checked
-            .iter()
-            .map(|what| ("not checked", what.as_str())),
-    );
+    for gap in &summary.not_checked {
+        suite.add_property(("not checked", gap.as_str()));
+    }
     let details = || summary.details.iter().map(|detail| detail.text.as_str());
-    suite.add_properties(
-        summary
-            .advice
-            .iter()
-            .map(|advice| ("what to do", advice.as_str())),
-    );
+    for advice in &summary.advice {
+        suite.add_property(("what to do", advice.as_str()));
+    }
     suite.set_system_out(details().collect::<Vec<_>>().join("\n"));
     for (at, phase) in summary.phases.iter().enumerate() {
         let lines: Vec<&str> = phase.lines.iter().map(|line| line.text.as_str()).collect();
@@ -46,7 +40,7 @@ fn suite(summary: &Summary) -> TestSuite {
                 status.set_description(all.join("\n"));
                 status
             });
-        let mut case = TestCase::new(format!("{}. {}", at + 1, phase.whole_title()), status);
+        let mut case = TestCase::new(format!("{}. {}", at + 1, phase.full_title()), status);
         case.set_system_out(lines.join("\n"));
         suite.add_test_case(case);
     }

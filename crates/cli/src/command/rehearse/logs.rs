@@ -6,8 +6,8 @@ use engine::describe;
 use engine::observer::LogBatches;
 use rehearse::PhaseOutcome;
 
-use files::given::node_files::{indexed_log, shown_batches};
-use files::given::subject::Subject;
+use files::cluster::node_files::{indexed_log, shown_batches};
+use files::cluster::subject::Subject;
 use terminal::Console;
 
 /// A node's log at the end of a phase, and what it was before.
@@ -22,19 +22,17 @@ fn logs<'a>(
     before: Option<&PhaseOutcome>,
     phase: &PhaseOutcome,
 ) -> Vec<Log<'a>> {
-    let of = |subject: &'a Subject| {
+    let log_of = |subject: &'a Subject| {
         let id = subject.node();
         let earlier = before.and_then(|before| before.nodes.get(&id));
+        let old_disk = earlier.map_or(&subject.loaded.disk, |node| &node.disk);
         Some(Log {
             subject,
             batches: indexed_log(&phase.nodes.get(&id)?.disk, subject.server()),
-            before: match earlier {
-                Some(earlier) => indexed_log(&earlier.disk, subject.server()),
-                None => indexed_log(&subject.loaded.disk, subject.server()),
-            },
+            before: indexed_log(old_disk, subject.server()),
         })
     };
-    subjects.iter().filter_map(of).collect()
+    subjects.iter().filter_map(log_of).collect()
 }
 
 /// Prints the leader's log, or the longest, from the first batch that changed in this phase.
@@ -45,62 +43,55 @@ pub(super) fn print(
     phase: &PhaseOutcome,
 ) -> io::Result<()> {
     let logs = logs(subjects, before, phase);
-    let of_leader = logs
+    let leader_log = logs
         .iter()
         .find(|log| phase.leader == Some(log.subject.node()));
-    let Some(shown) = of_leader.or(logs.iter().max_by_key(|log| log.batches.len())) else {
+    let Some(shown) = leader_log.or(logs.iter().max_by_key(|log| log.batches.len())) else {
         return Ok(());
     };
-    print_one(console, shown)?;
+    print_log(console, shown)?;
     for other in logs
         .iter()
         .filter(|log| log.subject.node() != shown.subject.node())
     {
-        let same = other.batches.common_len(0, &shown.batches, 0);
-        if same < other.batches.len() {
-            print_one(console, other)?;
+        let common = other.batches.common_len(0, &shown.batches, 0);
+        if common < other.batches.len() {
+            print_log(console, other)?;
             continue;
         }
         let description = match other.batches.last() {
-            _ if same == shown.batches.len() => "the same".to_owned(),
+            _ if common == shown.batches.len() => "the same".to_owned(),
             Some(last) => format!("the same, up to offset {}", last.last_offset()),
             None => "empty".to_owned(),
         };
-        writeln!(
-            console.out,
-            "  log of node {}: {description}",
-            other.subject.node()
-        )?;
+        let node = other.subject.node();
+        writeln!(console.out, "  log of node {node}: {description}")?;
     }
     Ok(())
 }
 
-fn print_one(console: &mut Console, log: &Log) -> io::Result<()> {
-    let Log {
-        subject,
-        batches,
-        before,
-    } = log;
-    let same = batches.common_len(0, before, 0);
-    let node = subject.node();
-    let old = same
+fn print_log(console: &mut Console, log: &Log) -> io::Result<()> {
+    let (batches, before) = (&log.batches, &log.before);
+    let common = batches.common_len(0, before, 0);
+    let node = log.subject.node();
+    let last_common = common
         .checked_sub(1)
         .and_then(|last| Some(batches.get(last)?.last_offset()));
-    match old {
+    match last_common {
         None if batches.is_empty() => writeln!(console.out, "  log of node {node}: empty")?,
         None => writeln!(console.out, "  log of node {node}")?,
-        Some(old) if same == batches.len() => {
+        Some(last_common) if common == batches.len() => {
             writeln!(
                 console.out,
-                "  log of node {node}: as before, up to offset {old}"
+                "  log of node {node}: as before, up to offset {last_common}"
             )?;
         }
-        Some(old) => writeln!(
+        Some(last_common) => writeln!(
             console.out,
-            "  log of node {node}: as before up to offset {old}, then"
+            "  log of node {node}: as before up to offset {last_common}, then"
         )?,
     }
-    if let (Some(lost), Some(last)) = (before.get(same), before.last()) {
+    if let (Some(lost), Some(last)) = (before.get(common), before.last()) {
         let (from, to) = (lost.base_offset(), last.last_offset());
         writeln!(
             console.out,
@@ -108,8 +99,8 @@ fn print_one(console: &mut Console, log: &Log) -> io::Result<()> {
             last.leader_epoch()
         )?;
     }
-    let shown = shown_batches(batches, same);
-    let omitted = batches.len() - same - shown.len();
+    let shown = shown_batches(batches, common);
+    let omitted = batches.len() - common - shown.len();
     if omitted > 0 {
         writeln!(console.out, "    earlier batches not shown: {omitted}")?;
     }

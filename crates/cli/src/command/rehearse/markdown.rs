@@ -28,7 +28,7 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
             out,
             "| {} | {} | {mark}{} | {lines} |",
             at + 1,
-            escaped(&phase.whole_title()),
+            escaped(&phase.full_title()),
             escaped(&phase.active)
         )?;
     }

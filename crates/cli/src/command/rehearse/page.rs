@@ -9,8 +9,8 @@ use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
 
 use super::{logs, tool_outputs};
-use files::given::node_files::{NodeFile, files};
-use files::given::subject::Subject;
+use files::cluster::node_files::{NodeFile, files};
+use files::cluster::subject::Subject;
 use terminal::Console;
 use terminal::console::Tone;
 
@@ -22,36 +22,33 @@ pub(super) fn print(
 ) -> io::Result<()> {
     let phases = &rehearsal.phases;
     for subject in subjects {
-        found(console, subject)?;
+        print_inputs(console, subject)?;
     }
     for (at, outcome) in phases.iter().enumerate() {
         writeln!(console.out)?;
         let before = at.checked_sub(1).map(|before| &phases[before]);
-        phase(console, subjects, before, outcome)?;
+        print_phase(console, subjects, before, outcome)?;
     }
     for violation in &rehearsal.violations {
-        writeln!(
-            console.out,
-            "  {}",
-            console.paint(Tone::Bad, &visible(&violation.to_string()))
-        )?;
+        let violation = console.paint(Tone::Bad, &visible(&violation.to_string()));
+        writeln!(console.out, "  {violation}")?;
     }
     for subject in subjects {
         let last = phases.last();
         if let Some(node) = last.and_then(|last| last.nodes.get(&subject.node())) {
-            changed_files(console, subject, node)?;
+            print_changed_files(console, subject, node)?;
         }
     }
     Ok(())
 }
 
-fn found(console: &mut Console, subject: &Subject) -> io::Result<()> {
+fn print_inputs(console: &mut Console, subject: &Subject) -> io::Result<()> {
     let title = console.paint(Tone::Strong, &format!("node {}", subject.node()));
     writeln!(console.out, "{title}: {}", visible(&subject.config_path))?;
     if subject.found.is_empty() {
         writeln!(console.out, "  no file")?;
     }
-    list(console, &subject.found.iter().collect::<Vec<_>>())?;
+    print_files(console, &subject.found.iter().collect::<Vec<_>>())?;
     for note in &subject.loaded.notes {
         let mark = console.paint(Tone::Warning, "note");
         writeln!(console.out, "  {mark}: {}", visible(note))?;
@@ -60,16 +57,16 @@ fn found(console: &mut Console, subject: &Subject) -> io::Result<()> {
 }
 
 /// Lists files by folder, with a description of their content.
-fn list(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
+fn print_files(console: &mut Console, files: &[&NodeFile]) -> io::Result<()> {
     let mut files = files.to_vec();
     files.sort_by_key(|file| (folder(&file.name), &file.name));
     for group in files.chunk_by(|a, b| folder(&a.name) == folder(&b.name)) {
-        let place = folder(&group[0].name);
-        let name = |file: &NodeFile| visible(&file.name[place.len()..]).into_owned();
+        let dir = folder(&group[0].name);
+        let name = |file: &NodeFile| visible(&file.name[dir.len()..]).into_owned();
         let widths = group.iter().map(|file| name(file).chars().count());
         let width = widths.max().unwrap_or(0);
-        if !place.is_empty() {
-            writeln!(console.out, "  {}", visible(place))?;
+        if !dir.is_empty() {
+            writeln!(console.out, "  {}", visible(dir))?;
         }
         for file in group {
             let description = describe::file(&file.name, &file.content);
@@ -84,7 +81,7 @@ fn folder(name: &str) -> &str {
     name.rfind('/').map_or("", |at| &name[..=at])
 }
 
-fn phase(
+fn print_phase(
     console: &mut Console,
     subjects: &[Subject],
     before: Option<&PhaseOutcome>,
@@ -108,7 +105,7 @@ fn phase(
     writeln!(console.out, "{title}: {verdict}{}", timeout_note(phase))?;
     for subject in subjects {
         if let Some(outcome) = phase.nodes.get(&subject.node()) {
-            node(console, subject, phase, outcome)?;
+            print_node(console, subject, phase, outcome)?;
         }
     }
     for finding in deduplicate(&phase.findings) {
@@ -143,7 +140,7 @@ fn timeout_note(phase: &PhaseOutcome) -> String {
     }
 }
 
-fn node(
+fn print_node(
     console: &mut Console,
     subject: &Subject,
     phase: &PhaseOutcome,
@@ -190,7 +187,7 @@ fn node(
 fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
     match node.leader {
         None => "is running, and has no leader".to_owned(),
-        some if some == phase.leader => "is a follower".to_owned(),
+        leader if leader == phase.leader => "is a follower".to_owned(),
         Some(leader) => {
             format!("follows node {leader}, which is not active")
         }
@@ -198,27 +195,25 @@ fn follower_state(phase: &PhaseOutcome, node: &NodeOutcome) -> String {
 }
 
 fn source(activation: &ActivationOutcome) -> String {
-    let count = match activation.records.len() {
-        1 => "1 bootstrap record".to_owned(),
-        count => format!("{count} bootstrap records"),
-    };
-    let place = match activation.source {
+    let count = describe::counted(activation.records.len() as u64, "bootstrap record");
+    let origin = match activation.source {
         SourceKind::None => return "no bootstrap records written".to_owned(),
         SourceKind::LegacyFile => "from the legacy file, bootstrap.checkpoint",
         SourceKind::ZeroCheckpoint => "from the zero checkpoint",
         SourceKind::Default => "from no file: the release's default",
         SourceKind::Configured => "from no file: what the configuration implies",
     };
-    format!("{count} {place}")
+    format!("{count} {origin}")
 }
 
 /// Prints the files that the rehearsal created or changed.
-fn changed_files(console: &mut Console, subject: &Subject, node: &NodeOutcome) -> io::Result<()> {
-    let now = files(
-        &mut node.disk.clone(),
-        subject.server(),
-        &subject.config_path,
-    );
+fn print_changed_files(
+    console: &mut Console,
+    subject: &Subject,
+    node: &NodeOutcome,
+) -> io::Result<()> {
+    let mut disk = node.disk.clone();
+    let now = files(&mut disk, subject.server(), &subject.config_path);
     let changed: Vec<&NodeFile> = now
         .iter()
         .filter(|file| !subject.found.contains(file))
@@ -231,5 +226,5 @@ fn changed_files(console: &mut Console, subject: &Subject, node: &NodeOutcome) -
         console.out,
         "\n{name}: files that a real start would have changed or made"
     )?;
-    list(console, &changed)
+    print_files(console, &changed)
 }

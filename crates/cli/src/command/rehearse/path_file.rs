@@ -10,7 +10,7 @@ use scenario::nearest;
 use scenario::rule_file::{is_rule_file, release_words};
 
 use super::args::{CopiesArgs, RehearseArgs};
-use super::scenario_steps::{self, OTHER_VERBS, SHARED_VERBS};
+use super::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
 use super::steps::{SCENARIO_STEP, STEP_PLACE, is_step};
 use files::limits::MAX_CONFIG_BYTES;
 use files::text_file;
@@ -19,8 +19,8 @@ use terminal::Diagnosis;
 /// Options whose values name files: in a path file they are relative to that file.
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];
 
-/// The arguments of `rehearse` or `diagnose` with the lines of each `--path FILE` in its place, and with a range of seeds as
-/// `--seed` and a count. Options of a file that `diagnose` has no use for are added to `unused`.
+/// Replaces each `--path FILE` of `rehearse` or `diagnose` by the options in that file, and a seed range by `--seed` and a
+/// count. Options that `diagnose` ignores are added to `unused`.
 pub(crate) fn expanded(
     args: Vec<OsString>,
     unused: &mut Vec<String>,
@@ -41,7 +41,7 @@ pub(crate) fn expanded(
         };
         match file {
             Some(file) => expanded.extend(options_in(Path::new(&file), unused.as_deref_mut())?),
-            // A --path without a file is refused as every other option without its value.
+            // This includes a `--path` without a value, which clap rejects later.
             None => expanded.push(arg),
         }
     }
@@ -96,14 +96,15 @@ fn options_in(
     file: &Path,
     mut unused: Option<&mut Vec<String>>,
 ) -> Result<Vec<OsString>, Diagnosis> {
-    let shown = file.display().to_string();
-    let cannot = |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&shown);
-    let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(cannot)?;
+    let file_name = file.display().to_string();
+    let read_error =
+        |why: String| Diagnosis::new(format!("the path cannot be read: {why}")).at(&file_name);
+    let text = text_file::read(file, MAX_CONFIG_BYTES).map_err(read_error)?;
     let text = text.replace("\r\n", "\n").replace('\r', "\n");
     let lines = files::format_version::lines_of(&text).map_err(|newer| newer.at(file))?;
     let command = RehearseArgs::augment_args(Command::new("rehearse"));
-    let of_nodes = CopiesArgs::augment_args(Command::new("diagnose"));
-    let (known, of_nodes) = (long_names(&command), long_names(&of_nodes));
+    let node_options = CopiesArgs::augment_args(Command::new("diagnose"));
+    let (known, node_options) = (long_names(&command), long_names(&node_options));
     let folder = file.parent().unwrap_or(Path::new(""));
     let (mut options, mut has_steps) = (Vec::new(), false);
     for (at, line) in lines {
@@ -112,25 +113,25 @@ fn options_in(
             continue;
         }
         let (name, value) = name_and_value(line, has_steps);
-        has_steps |= is_step(name) || OTHER_VERBS.contains(&name);
-        if !known.contains(&name) && !OTHER_VERBS.contains(&name) {
-            let place = format!("{shown}:{}", at + 1);
+        has_steps |= is_step(name) || SCENARIO_VERBS.contains(&name);
+        if !known.contains(&name) && !SCENARIO_VERBS.contains(&name) {
+            let place = format!("{file_name}:{}", at + 1);
             let error = Diagnosis::new(format!("`{name}` is not an option of rehearse")).at(place);
-            let near = nearest(name, known.iter().copied().chain(OTHER_VERBS));
+            let near = nearest(name, known.iter().copied().chain(SCENARIO_VERBS));
             return Err(match near {
                 Some(near) => error.advice(format!("did you mean `{near}`?")),
                 None => error.expected("an option without its dashes, such as: roll 4.4.0"),
             });
         }
-        if let Some(unused) = unused.as_mut().filter(|_| !of_nodes.contains(&name)) {
+        if let Some(unused) = unused.as_mut().filter(|_| !node_options.contains(&name)) {
             unused.push(name.to_owned());
             continue;
         }
         if has_steps && unused.is_none() {
-            options.push(format!("--{STEP_PLACE}={shown}:{}", at + 1).into());
+            options.push(format!("--{STEP_PLACE}={file_name}:{}", at + 1).into());
         }
         let words = arguments(&command, name, value, folder);
-        options.extend(words.map_err(|error| error.at(format!("{shown}:{}", at + 1)))?);
+        options.extend(words.map_err(|error| error.at(format!("{file_name}:{}", at + 1)))?);
     }
     if has_steps && unused.is_none() {
         options.push(format!("--{STEP_PLACE}=").into());
@@ -161,7 +162,7 @@ fn name_and_value(line: &str, has_steps: bool) -> (&str, &str) {
     }
 }
 
-/// The arguments for a line. One that is valid both as an option and in a scenario is the option.
+/// Converts a line to arguments. If it parses both as an option and as a scenario command, the option wins.
 fn arguments(
     command: &Command,
     name: &str,
@@ -183,8 +184,8 @@ fn arguments(
     let begins_with_ids = first.split(',').all(|id| id.parse::<i32>().is_ok());
     // `--roll` takes its two values in any order, but its nodes must follow the release.
     let is_scenario =
-        OTHER_VERBS.contains(&name) || name == "roll" && begins_with_ids && !rest.is_empty();
-    let refused = refusal(command, &words).filter(|_| !is_scenario);
+        SCENARIO_VERBS.contains(&name) || name == "roll" && begins_with_ids && !rest.is_empty();
+    let refused = option_error(command, &words).filter(|_| !is_scenario);
     if refused.is_none() && !is_scenario {
         return Ok(words);
     }
@@ -202,7 +203,7 @@ fn arguments(
     }
 }
 
-/// Checks a line in the spelling of scenarios, and replaces its rule-set files with their rules.
+/// Checks a line in scenario syntax, and replaces its rule-set files with their rules.
 fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
     for word in release_words(&line).into_iter().rev() {
         if is_rule_file(&word.value) {
@@ -214,7 +215,7 @@ fn scenario_line(mut line: String, folder: &Path) -> Result<String, String> {
 }
 
 /// Why a single option is invalid. Missing and conflicting options are detected later, on the whole command line.
-fn refusal(command: &Command, words: &[OsString]) -> Option<String> {
+fn option_error(command: &Command, words: &[OsString]) -> Option<String> {
     let words = with_seed_counts(words.to_vec()).ok()?;
     let error = command
         .clone()

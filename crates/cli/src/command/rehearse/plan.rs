@@ -14,10 +14,10 @@ use scenario::known_feature;
 use scenario::{Spanned, feature_level};
 
 use super::args::CopiesArgs;
-use super::arguments::assign;
+use super::assignment::assign;
 use super::typed_step::{TypedRollOrder, TypedStep};
-use files::given::no_such_node;
-use files::given::{Image, Subject};
+use files::cluster::no_such_node;
+use files::cluster::{Image, Subject};
 use terminal::Diagnosis;
 
 /// The largest number of nodes for which every roll order is tried.
@@ -30,7 +30,7 @@ pub(super) fn plans(
     subjects: &mut [Subject],
     rules: &[Rules],
 ) -> Result<Vec<Plan>, Diagnosis> {
-    let nodes = distinct(subjects)?;
+    let nodes = distinct_ids(subjects)?;
     let controllers: Vec<NodeId> = subjects
         .iter()
         .filter(|subject| subject.server().has_role(ProcessRole::Controller))
@@ -42,33 +42,33 @@ pub(super) fn plans(
             .expected("process.roles with controller")
             .advice("add the configurations of the controllers with -c"));
     }
-    let mut plan = Plan::new(planned(args, subjects, &nodes)?);
+    let mut plan = Plan::new(planned_nodes(args, subjects, &nodes)?);
     plan.seed = args.seed;
     plan.clock_ms = args.nodes.clock_ms();
     plan.quirks = args.quirks.quirks()?;
-    let mut steps = Steps {
+    let mut builder = StepBuilder {
         first_start: &plan,
-        runs_before_roll: None,
+        releases_before_roll: None,
         nodes: &nodes,
         controllers: &controllers,
         subjects,
         image: args.nodes.image,
         rules,
-        runs: plan
+        node_releases: plan
             .nodes
             .iter()
             .map(|node| (node.config.node_id(), node.release))
             .collect(),
         pending_configs: BTreeMap::new(),
-        done: Vec::new(),
+        steps: Vec::new(),
         first_order: StartOrder::default(),
-        every_order: None,
+        permuted_roll: None,
     };
-    steps.take_all(typed)?;
-    steps.restart_for_configs();
-    let every_order = steps.every_order;
-    (plan.order, plan.steps) = (steps.first_order, steps.done);
-    let Some(at) = every_order else {
+    builder.push_all(typed)?;
+    builder.restart_for_configs();
+    let permuted_roll = builder.permuted_roll;
+    (plan.order, plan.steps) = (builder.first_order, builder.steps);
+    let Some(at) = permuted_roll else {
         return Ok(vec![plan]);
     };
     if controllers.len() > MAX_PERMUTED {
@@ -87,11 +87,14 @@ pub(super) fn plans(
         }
         plan
     };
-    Ok(orders(&controllers).into_iter().map(ordered).collect())
+    Ok(permutations(&controllers)
+        .into_iter()
+        .map(ordered)
+        .collect())
 }
 
-/// The nodes of the configurations, each once.
-fn distinct(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
+/// The node ids. Fails if two configurations have the same id.
+fn distinct_ids(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
     let nodes: Vec<NodeId> = subjects.iter().map(Subject::node).collect();
     for (at, node) in nodes.iter().enumerate() {
         if let Some(first) = nodes[..at].iter().position(|other| other == node) {
@@ -108,8 +111,8 @@ fn distinct(subjects: &[Subject]) -> Result<Vec<NodeId>, Diagnosis> {
     Ok(nodes)
 }
 
-/// The nodes with what each runs first.
-fn planned(
+/// The nodes with their initial releases.
+fn planned_nodes(
     args: &CopiesArgs,
     subjects: &[Subject],
     nodes: &[NodeId],
@@ -131,7 +134,7 @@ fn planned(
 }
 
 /// Converts the steps of the command line to the steps of a plan.
-struct Steps<'a> {
+struct StepBuilder<'a> {
     /// The plan without its steps.
     first_start: &'a Plan,
     nodes: &'a [NodeId],
@@ -139,44 +142,45 @@ struct Steps<'a> {
     subjects: &'a mut [Subject],
     image: Option<Image>,
     rules: &'a [Rules],
-    /// What each node runs after the steps so far.
-    runs: BTreeMap<NodeId, Release>,
-    /// What each node ran before the last step, if that is a `--roll`, which an order may follow.
-    runs_before_roll: Option<BTreeMap<NodeId, Release>>,
+    /// The release of each node after the steps so far.
+    node_releases: BTreeMap<NodeId, Release>,
+    /// The releases before the last step, if it was a `--roll`. A roll order that follows restores them for the nodes that it
+    /// omits.
+    releases_before_roll: Option<BTreeMap<NodeId, Release>>,
     /// Configurations that take effect at the next start.
     pending_configs: BTreeMap<NodeId, NodeConfig>,
-    done: Vec<Step>,
+    steps: Vec<Step>,
     first_order: StartOrder,
-    /// The roll that is tried in every order.
-    every_order: Option<usize>,
+    /// The index of the roll step that is tried in every order.
+    permuted_roll: Option<usize>,
 }
 
-impl Steps<'_> {
-    fn take_all(&mut self, typed: &[TypedStep]) -> Result<(), Diagnosis> {
+impl StepBuilder<'_> {
+    fn push_all(&mut self, typed: &[TypedStep]) -> Result<(), Diagnosis> {
         let mut place = "";
         for step in typed {
             match step {
                 TypedStep::Place(next) => place = next,
                 // The error of a configuration names that file.
                 _ if place.is_empty() || matches!(step, TypedStep::Config(..)) => {
-                    self.take(step)?;
+                    self.push(step)?;
                 }
-                _ => self.take(step).map_err(|error| error.at(place))?,
+                _ => self.push(step).map_err(|error| error.at(place))?,
             }
         }
         Ok(())
     }
 
-    fn take(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+    fn push(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
         match step {
-            TypedStep::Roll(_) => self.runs_before_roll = Some(self.runs.clone()),
+            TypedStep::Roll(_) => self.releases_before_roll = Some(self.node_releases.clone()),
             TypedStep::RollOrder(_) | TypedStep::Config(..) => {}
-            _ => self.runs_before_roll = None,
+            _ => self.releases_before_roll = None,
         }
         if let TypedStep::RollBrokers(release) = step {
             self.roll_configured_brokers(*release);
         }
-        let starts = matches!(
+        let keeps_configs_pending = matches!(
             step,
             TypedStep::Then(_)
                 | TypedStep::Roll(_)
@@ -187,20 +191,20 @@ impl Steps<'_> {
                 | TypedStep::RollGroup(..)
                 | TypedStep::RestartGroup(..)
         );
-        if !starts && !matches!(step, TypedStep::RollOrder(_) | TypedStep::Unsafe) {
+        if !keeps_configs_pending && !matches!(step, TypedStep::RollOrder(_) | TypedStep::Unsafe) {
             self.restart_for_configs();
         }
-        self.add(step)
+        self.translate(step)
     }
 
-    fn add(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
+    fn translate(&mut self, step: &TypedStep) -> Result<(), Diagnosis> {
         let next = match step {
             TypedStep::Then(releases) => Step::Restart(
-                self.exchange(&releases.0, self.nodes)?,
+                self.node_changes(&releases.0, self.nodes)?,
                 StartOrder::default(),
             ),
             TypedStep::Roll(releases) => Step::Roll(
-                self.exchange(&releases.0, self.controllers)?,
+                self.node_changes(&releases.0, self.controllers)?,
                 RollOrder::default(),
             ),
             TypedStep::RollBrokers(release) => Step::RollBrokers(*release),
@@ -230,7 +234,7 @@ impl Steps<'_> {
             }
             TypedStep::Place(_) => return Ok(()),
             TypedStep::Unsafe => return self.unsafe_downgrade(),
-            TypedStep::AddVoter(id) => Step::AddVoter(self.known(*id)?),
+            TypedStep::AddVoter(id) => Step::AddVoter(self.check_known(*id)?),
             TypedStep::RemoveVoter(id) => Step::RemoveVoter(*id),
             TypedStep::UnregisterController(id) => Step::UnregisterController(*id),
             TypedStep::UnregisterBroker(id) => Step::UnregisterBroker(*id),
@@ -239,30 +243,33 @@ impl Steps<'_> {
             TypedStep::RollGroup(group, release) => return self.roll_group(group, *release),
             TypedStep::RestartGroup(group, release) => return self.restart_group(group, *release),
             TypedStep::Format(id, release) => return self.format(*id, *release),
-            TypedStep::Kill(id) => Step::Kill(self.running(self.known(*id)?)?),
-            TypedStep::Reformat(id) => Step::Reformat(self.known(*id)?),
+            TypedStep::Kill(id) => Step::Kill(self.check_running(self.check_known(*id)?)?),
+            TypedStep::Reformat(id) => Step::Reformat(self.check_known(*id)?),
             TypedStep::StartOrder(entries) => return self.start_order(entries),
         };
-        self.done.push(next);
+        self.steps.push(next);
         Ok(())
     }
 
-    /// A release without an id is for the nodes in `all`. A broker that is not named keeps its release, which only the run knows.
-    fn exchange(
+    /// The release and configuration changes of a restart. A release without an id applies to `default_nodes`. Other brokers are
+    /// omitted unless named, because their current release is known only at run time.
+    fn node_changes(
         &mut self,
-        releases: &[super::arguments::Assignment],
-        all: &[NodeId],
+        releases: &[super::assignment::Assignment],
+        default_nodes: &[NodeId],
     ) -> Result<NodeChanges, Diagnosis> {
         let is_named = |id: &NodeId| {
-            releases
-                .iter()
-                .any(|named| named.node.map_or(all.contains(id), |node| node == *id))
+            releases.iter().any(|named| {
+                named
+                    .node
+                    .map_or(default_nodes.contains(id), |node| node == *id)
+            })
         };
-        let mut runs = assign(self.nodes, &self.runs, releases)?;
-        runs.retain(|id, _| self.controllers.contains(id) || is_named(id));
-        self.runs.extend(&runs);
+        let mut node_releases = assign(self.nodes, &self.node_releases, releases)?;
+        node_releases.retain(|id, _| self.controllers.contains(id) || is_named(id));
+        self.node_releases.extend(&node_releases);
         Ok(NodeChanges {
-            releases: runs,
+            releases: node_releases,
             configs: std::mem::take(&mut self.pending_configs),
         })
     }
@@ -273,7 +280,7 @@ impl Steps<'_> {
             .nodes
             .iter()
             .filter(|id| !self.controllers.contains(id));
-        self.runs.extend(brokers.map(|id| (*id, release)));
+        self.node_releases.extend(brokers.map(|id| (*id, release)));
         let pending_configs = std::mem::take(&mut self.pending_configs).into_iter();
         let configs: BTreeMap<_, _>;
         (self.pending_configs, configs) =
@@ -281,7 +288,7 @@ impl Steps<'_> {
         if !configs.is_empty() {
             let order = RollOrder::Given(configs.keys().copied().collect());
             let releases = configs.keys().map(|id| (*id, release)).collect();
-            self.done
+            self.steps
                 .push(Step::Roll(NodeChanges { releases, configs }, order));
         }
     }
@@ -289,16 +296,16 @@ impl Steps<'_> {
     /// Adds a restart for the configurations that no later start would apply.
     fn restart_for_configs(&mut self) {
         if !self.pending_configs.is_empty() {
-            let exchange = NodeChanges {
+            let changes = NodeChanges {
                 releases: BTreeMap::new(),
                 configs: std::mem::take(&mut self.pending_configs),
             };
-            self.done
-                .push(Step::Restart(exchange, StartOrder::default()));
+            self.steps
+                .push(Step::Restart(changes, StartOrder::default()));
         }
     }
 
-    fn known(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+    fn check_known(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
         if self.nodes.contains(&id) {
             Ok(id)
         } else {
@@ -307,33 +314,33 @@ impl Steps<'_> {
     }
 
     fn roll_order(&mut self, order: &TypedRollOrder) -> Result<(), Diagnosis> {
-        let at = self.done.len().checked_sub(1);
-        let (Some(Step::Roll(exchange, known)), Some(before)) =
-            (self.done.last_mut(), &self.runs_before_roll)
+        let at = self.steps.len().checked_sub(1);
+        let (Some(Step::Roll(changes, roll_order)), Some(before)) =
+            (self.steps.last_mut(), &self.releases_before_roll)
         else {
             return Err(Diagnosis::new("this order of nodes must follow a release")
                 .expected("--roll RELEASE ORDER"));
         };
-        let named: Vec<NodeId> = exchange
+        let named: Vec<NodeId> = changes
             .releases
             .keys()
-            .chain(exchange.configs.keys())
+            .chain(changes.configs.keys())
             .copied()
             .collect();
         match order {
-            TypedRollOrder::Every if self.every_order.is_some() => {
+            TypedRollOrder::Every if self.permuted_roll.is_some() => {
                 return Err(Diagnosis::new("two rolls are to be tried in every order")
                     .advice("try them one after the other"));
             }
-            TypedRollOrder::Every => self.every_order = at,
+            TypedRollOrder::Every => self.permuted_roll = at,
             TypedRollOrder::Given(ids) => {
                 TypedRollOrder::check_distinct(ids)?;
                 // The nodes that the order leaves out keep their releases.
-                self.runs
+                self.node_releases
                     .extend(before.iter().filter(|(id, _)| !ids.contains(id)));
-                *known = RollOrder::Given(ids.clone());
+                *roll_order = RollOrder::Given(ids.clone());
                 for id in ids {
-                    if !self.controllers.contains(&self.known(*id)?) && !named.contains(id) {
+                    if !self.controllers.contains(&self.check_known(*id)?) && !named.contains(id) {
                         return Err(Diagnosis::new(format!(
                             "node {id} is only a broker, and this roll gives it no release"
                         ))
@@ -348,7 +355,7 @@ impl Steps<'_> {
     }
 
     fn unsafe_downgrade(&mut self) -> Result<(), Diagnosis> {
-        match self.done.last_mut() {
+        match self.steps.last_mut() {
             Some(Step::UpdateFeature { change, .. }) if *change == Change::Downgrade => {
                 *change = Change::UnsafeDowngrade;
                 Ok(())
@@ -361,10 +368,10 @@ impl Steps<'_> {
     fn start_order(&mut self, entries: &[StartEvent]) -> Result<(), Diagnosis> {
         for entry in entries {
             if let StartEvent::Start(id) = entry {
-                self.known(*id)?;
+                self.check_known(*id)?;
             }
         }
-        let order = match self.done.last_mut() {
+        let order = match self.steps.last_mut() {
             None => &mut self.first_order,
             Some(Step::Restart(_, order)) => order,
             Some(_) => {
@@ -400,8 +407,7 @@ fn feature_step(feature: &str, level: &str, change: Change) -> Result<Step, Diag
     })
 }
 
-/// All orders of some nodes.
-fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
+fn permutations(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
     if nodes.is_empty() {
         return vec![Vec::new()];
     }
@@ -409,7 +415,7 @@ fn orders(nodes: &[NodeId]) -> Vec<Vec<NodeId>> {
     for (at, first) in nodes.iter().enumerate() {
         let mut rest = nodes.to_vec();
         rest.remove(at);
-        for mut order in orders(&rest) {
+        for mut order in permutations(&rest) {
             order.insert(0, *first);
             all.push(order);
         }

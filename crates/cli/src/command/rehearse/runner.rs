@@ -18,7 +18,7 @@ use terminal::{progress_bar, until_interrupted};
 /// How many additional seeds are searched for runs in which a wanted node wins the first election.
 const ELECTIONS_TRIED: u64 = 64;
 
-/// Without `--seeds`, the runs of a plan together write at most about this many records. Only restarts of large brokers reach it.
+/// Without `--seeds`, the seed count is reduced so that a plan's runs write at most about this many records in total.
 const MAX_RECORDS: u64 = 600_000;
 
 /// The results of all runs.
@@ -28,12 +28,12 @@ pub(in crate::command) struct Runs {
     /// The results of each plan that started before Ctrl-C.
     pub(in crate::command) per_plan: Vec<Timings>,
     /// The number of seeds, if it is lower than the default.
-    pub(in crate::command) fewer_seeds: Option<u64>,
+    pub(in crate::command) reduced_seeds: Option<u64>,
 }
 
 impl Runs {
     /// The changed rules without which every run is the same.
-    pub(super) fn not_consulted(
+    pub(super) fn unused_rules(
         &self,
         inputs: &rehearse::verdict::Inputs,
         changes: Vec<releases::RuleChange>,
@@ -53,27 +53,21 @@ impl Runs {
         let observe = |plan: &Plan| {
             let run = rehearse_against(plan, inputs.inventory());
             let nodes = run.phases.iter().flat_map(|phase| phase.nodes.values());
-            (
-                run.hash,
-                nodes
-                    .map(|node| node.disk.files_in("").count())
-                    .collect::<Vec<_>>(),
-            )
+            let file_counts = nodes.map(|node| node.disk.files_in("").count());
+            (run.hash, file_counts.collect::<Vec<_>>())
         };
-        crate::command::outcomes::not_consulted(changes, |id| {
+        crate::command::outcomes::unused_rules(changes, |id| {
             runs.clone().any(|mut plan| {
-                let own = observe(&plan);
+                let original = observe(&plan);
                 plan.quirks.without.push(id.to_owned());
-                observe(&plan) != own
+                observe(&plan) != original
             })
         })
     }
 
     pub(in crate::command) fn note(&self) -> Option<String> {
-        let (seeds, records) = (
-            counted(self.fewer_seeds?, "seed"),
-            self.first.written_records,
-        );
+        let seeds = counted(self.reduced_seeds?, "seed");
+        let records = self.first.written_records;
         Some(format!(
             "one run writes {records} records, so only {seeds} ran; --seeds asks for more"
         ))
@@ -111,8 +105,8 @@ impl<'a> Runner<'a> {
         self.jobs.interrupted()
     }
 
-    /// Runs each plan under the seeds of `args`. With a wanted leader: under the first seeds that let it win the first
-    /// election, or under the first ones if none does. `None` if Ctrl-C came before the end of the first run.
+    /// Runs each plan with the seeds of `args`. With `leader`, uses the first seeds in which that node wins the first election,
+    /// if there are any. `None` if Ctrl-C interrupted the first run.
     pub(in crate::command) fn seeds(
         &self,
         plans: &[Plan],
@@ -122,10 +116,8 @@ impl<'a> Runner<'a> {
         let groups = plans
             .iter()
             .map(|plan| (plan, self.chosen_seeds(plan, args.seeds, leader)));
-        self.run(
-            &groups.collect::<Vec<_>>(),
-            (!args.seeds_source.is_given).then_some(MAX_RECORDS),
-        )
+        let max_records = (!args.seeds_source.is_given).then_some(MAX_RECORDS);
+        self.run(&groups.collect::<Vec<_>>(), max_records)
     }
 
     /// Runs the plan once as it is, and once for each moment at which a process can be killed.
@@ -146,25 +138,25 @@ impl<'a> Runner<'a> {
             .inc_length(groups.iter().map(|(_, keys)| keys.len() as u64).sum());
         let (plan, keys) = groups.first()?;
         let first = until_interrupted(|| self.run_once(plan, keys[0], RollbackCheck::Tried))?;
-        let fewer_seeds = max_records
+        let reduced_seeds = max_records
             .map(|max| (max / first.written_records.max(1)).max(1))
-            .filter(|fewer| *fewer < keys.len() as u64);
+            .filter(|reduced| *reduced < keys.len() as u64);
         let per_plan = groups.iter().enumerate().map(|(at, (plan, keys))| {
             let mut results = Timings::of((at == 0).then(|| first.clone()));
-            let end = fewer_seeds.map_or(keys.len(), |fewer| keys.len().min(fewer as usize));
-            self.fold(plan, &keys[results.count()..end], &mut results);
+            let end = reduced_seeds.map_or(keys.len(), |reduced| keys.len().min(reduced as usize));
+            self.run_all(plan, &keys[results.count()..end], &mut results);
             results
         });
         let per_plan = per_plan.take_while(|results| results.count() > 0).collect();
         Some(Runs {
             first,
             per_plan,
-            fewer_seeds,
+            reduced_seeds,
         })
     }
 
-    /// Holds one run for each job at a time, and adds them in the order of their keys.
-    fn fold(&self, plan: &Plan, keys: &[RunKey], results: &mut Timings) {
+    /// Runs the keys in batches of one per job, to bound memory, and adds the results in order.
+    fn run_all(&self, plan: &Plan, keys: &[RunKey], results: &mut Timings) {
         for keys in keys.chunks(self.jobs.count()) {
             let runs = self.jobs.map(keys.to_vec(), |key| {
                 self.run_once(plan, key, RollbackCheck::NotTried)
@@ -179,15 +171,13 @@ impl<'a> Runner<'a> {
         RunKey { seed, crash }: RunKey,
         rollback: RollbackCheck,
     ) -> Rehearsal {
-        let run = rehearse_against(
-            &Plan {
-                seed,
-                crash,
-                way_back: rollback,
-                ..plan.clone()
-            },
-            self.inventory,
-        );
+        let plan = Plan {
+            seed,
+            crash,
+            way_back: rollback,
+            ..plan.clone()
+        };
+        let run = rehearse_against(&plan, self.inventory);
         self.bar.inc(1);
         run
     }

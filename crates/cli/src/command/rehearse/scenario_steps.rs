@@ -12,7 +12,7 @@ use scenario::{Action, Command, Spanned, parse_command};
 use super::typed_step::{Group, TypedStep};
 
 /// The verbs of scenarios that are steps, and have no option of the same name.
-pub(super) const OTHER_VERBS: [&str; 5] = ["restart", "upgrade", "crash", "format", "wipe"];
+pub(super) const SCENARIO_VERBS: [&str; 5] = ["restart", "upgrade", "crash", "format", "wipe"];
 
 /// The verbs of scenarios that are options too.
 pub(super) const SHARED_VERBS: [&str; 10] = [
@@ -47,9 +47,9 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
         Command::Timing(Timing::Upgrade(nodes, release)) => {
             Ok(vec![TypedStep::RestartGroup(group(&nodes)?, Some(release))])
         }
-        Command::Action(Action::Process(action)) => of_process(&action),
-        Command::Action(Action::Disk(action)) => of_disk(&action).map(|step| vec![step]),
-        Command::Action(Action::Client(request)) => of_request(request),
+        Command::Action(Action::Process(action)) => process_steps(&action),
+        Command::Action(Action::Disk(action)) => disk_step(&action).map(|step| vec![step]),
+        Command::Action(Action::Client(request)) => request_steps(request),
         _ => Err(ONLY_IN_SCENARIOS.to_owned()),
     }?;
     match steps
@@ -65,22 +65,22 @@ pub(super) fn parse(line: &str) -> Result<Vec<TypedStep>, String> {
     }
 }
 
-fn of_process(action: &ProcessAction) -> Result<Vec<TypedStep>, String> {
+fn process_steps(action: &ProcessAction) -> Result<Vec<TypedStep>, String> {
     Ok(match action {
-        ProcessAction::Crash(nodes) => vec![TypedStep::Kill(single(nodes)?)],
+        ProcessAction::Crash(nodes) => vec![TypedStep::Kill(single_node(nodes)?)],
         ProcessAction::Stop(nodes, None) => vec![TypedStep::Stop(group(nodes)?)],
         ProcessAction::Start(nodes, release) => vec![TypedStep::Start(group(nodes)?, *release)],
         _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
     })
 }
 
-fn of_disk(action: &DiskAction) -> Result<TypedStep, String> {
+fn disk_step(action: &DiskAction) -> Result<TypedStep, String> {
     let format = match action {
-        DiskAction::Wipe(nodes) => return single(nodes).map(TypedStep::Reformat),
+        DiskAction::Wipe(nodes) => return single_node(nodes).map(TypedStep::Reformat),
         DiskAction::Format(format) => format,
         _ => return Err(ONLY_IN_SCENARIOS.to_owned()),
     };
-    let id = single(&format.nodes)?;
+    let id = single_node(&format.nodes)?;
     let voters = format
         .voters
         .filter(|voters| *voters == FormatVoters::NoInitialControllers);
@@ -96,7 +96,7 @@ fn of_disk(action: &DiskAction) -> Result<TypedStep, String> {
     }
 }
 
-fn of_request(request: ClientAction) -> Result<Vec<TypedStep>, String> {
+fn request_steps(request: ClientAction) -> Result<Vec<TypedStep>, String> {
     Ok(match request {
         ClientAction::AddVoter(node) => vec![TypedStep::AddVoter(id(&node)?)],
         ClientAction::RemoveVoter {
@@ -140,7 +140,7 @@ fn group(nodes: &Nodes) -> Result<Group, String> {
 }
 
 /// Requires exactly one node. Splitting a group into steps would hide what happens when its nodes fail together.
-fn single(nodes: &Nodes) -> Result<NodeId, String> {
+fn single_node(nodes: &Nodes) -> Result<NodeId, String> {
     match nodes.0.as_slice() {
         [node] => id(node),
         _ => Err("this step takes one node, which runs again before the next step".to_owned()),

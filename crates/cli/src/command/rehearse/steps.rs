@@ -10,9 +10,9 @@ use scenario::duration;
 use super::scenario_steps;
 use super::typed_step::{Group, TypedRollOrder, TypedStep};
 
-/// The hidden option through which a path file passes a line in the spelling of scenarios.
+/// The hidden option through which a path file passes a line in scenario syntax.
 pub(super) const SCENARIO_STEP: &str = "scenario-step";
-/// The hidden option through which a path file says where its steps are.
+/// The hidden option that carries the file and line of the following steps, for error messages.
 pub(super) const STEP_PLACE: &str = "step-place";
 
 /// The steps of a path, in the order in which they were typed.
@@ -41,14 +41,14 @@ const OPTIONS: [(&str, &str, &str, StepParser); 17] = [
         "roll-brokers",
         "RELEASE",
         "Restart the brokers one by one on this release: those that are given, and those that only the metadata name",
-        |text| crate::builds::release(text).map(TypedStep::RollBrokers),
+        |text| crate::builds::parse_release(text).map(TypedStep::RollBrokers),
     ),
     (
         "then-config",
         "ID=FILE",
         "Give a node another server.properties, which it reads at the next --then or --roll; without one, all nodes are \
          restarted for it",
-        |text| assigned(text).map(|(id, file)| TypedStep::Config(id, file.to_owned())),
+        |text| node_and_value(text).map(|(id, file)| TypedStep::Config(id, file.to_owned())),
     ),
     (
         "release-version",
@@ -158,9 +158,7 @@ impl Args for PathArgs {
         );
         OPTIONS
             .iter()
-            .fold(command, |command, (name, value, help, read)| {
-                let read = *read;
-                let parser = move |text: &str| read(text);
+            .fold(command, |command, (name, value, help, parser)| {
                 let arg = Arg::new(*name)
                     .long(*name)
                     .help(*help)
@@ -170,7 +168,7 @@ impl Args for PathArgs {
                     "roll" => arg.num_args(1..=2).value_name(*value),
                     _ => arg.value_name(*value),
                 };
-                command.arg(arg.allow_hyphen_values(false).value_parser(parser))
+                command.arg(arg.allow_hyphen_values(false).value_parser(*parser))
             })
     }
 
@@ -184,22 +182,18 @@ impl FromArgMatches for PathArgs {
         let mut steps = Vec::new();
         for name in OPTIONS.iter().map(|(name, ..)| *name).chain([STEP_PLACE]) {
             let values = matches.get_many::<TypedStep>(name).into_iter().flatten();
-            let places = matches.indices_of(name).into_iter().flatten();
-            steps.extend(places.zip(values.cloned()));
+            let indices = matches.indices_of(name).into_iter().flatten();
+            steps.extend(indices.zip(values.cloned()));
         }
         let lines = matches
             .get_many::<Vec<TypedStep>>(SCENARIO_STEP)
             .into_iter()
             .flatten();
-        for (place, line) in matches
-            .indices_of(SCENARIO_STEP)
-            .into_iter()
-            .flatten()
-            .zip(lines)
-        {
-            steps.extend(line.iter().map(|step| (place, step.clone())));
+        let indices = matches.indices_of(SCENARIO_STEP).into_iter().flatten();
+        for (index, line) in indices.zip(lines) {
+            steps.extend(line.iter().map(|step| (index, step.clone())));
         }
-        steps.sort_by_key(|(place, _)| *place);
+        steps.sort_by_key(|(index, _)| *index);
         let steps = steps.into_iter().map(|(_, step)| step).collect();
         Ok(PathArgs { steps })
     }
@@ -224,7 +218,7 @@ fn roll(text: &str) -> Result<TypedStep, String> {
 /// `ID[=RELEASE]`
 fn start(text: &str) -> Result<TypedStep, String> {
     let (id, release) = match text.split_once('=') {
-        Some((id, release)) => (id, Some(crate::builds::release(release)?)),
+        Some((id, release)) => (id, Some(crate::builds::parse_release(release)?)),
         None => (text, None),
     };
     Ok(TypedStep::Start(Group::Ids(vec![node(id)?]), release))
@@ -238,7 +232,7 @@ fn node(text: &str) -> Result<NodeId, String> {
 }
 
 /// `ID=…`
-fn assigned(text: &str) -> Result<(NodeId, &str), String> {
+fn node_and_value(text: &str) -> Result<(NodeId, &str), String> {
     let (id, rest) = text
         .split_once('=')
         .ok_or_else(|| format!("`{text}` names no node: write ID={text}"))?;
@@ -255,12 +249,12 @@ fn level(text: &str) -> Result<(String, String), String> {
 
 fn start_order(text: &str) -> Result<Vec<StartEvent>, String> {
     let parse_entry = |word: &str| match word.strip_prefix('+') {
-        Some(time) => length(time).map(StartEvent::Wait),
+        Some(time) => parse_delay(time).map(StartEvent::Wait),
         None => node(word).map(StartEvent::Start),
     };
     text.split(',').map(parse_entry).collect()
 }
 
-fn length(text: &str) -> Result<Time, String> {
+fn parse_delay(text: &str) -> Result<Time, String> {
     duration::parse(text).map_err(|problem| problem.to_string())
 }

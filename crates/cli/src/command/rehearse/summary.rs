@@ -8,11 +8,11 @@ use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, Timings};
 
+use super::cluster::LoadedCluster;
 use super::descriptions;
-use super::given::Given;
 use super::runner::Runs;
-use files::given::node_files::NodeFile;
-use files::given::subject::Subject;
+use files::cluster::node_files::NodeFile;
+use files::cluster::subject::Subject;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
 use terminal::console::Tone;
 
@@ -70,7 +70,7 @@ pub(in crate::command) fn line(tone: Tone, text: impl Into<String>) -> SummaryLi
     }
 }
 
-/// Keeps the first of equal lines, unless it is among those `above`.
+/// Removes duplicate lines, and lines that already appear in `above`.
 pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[SummaryLine]) {
     let mut seen: BTreeSet<String> = above.iter().map(|line| line.text.clone()).collect();
     lines.retain(|line| seen.insert(line.text.clone()));
@@ -78,15 +78,15 @@ pub(in crate::command) fn drop_repeated(lines: &mut Vec<SummaryLine>, above: &[S
 
 impl Summary {
     /// Renders the verdict of a plan.
-    pub(super) fn of(given: &Given, verdict: &Verdict, runs: &Runs) -> Self {
+    pub(super) fn of(cluster: &LoadedCluster, verdict: &Verdict, runs: &Runs) -> Self {
         let results = verdict.timings;
-        let phases = (0..results.active.len()).map(|at| PhaseSummary::of(verdict, runs, at));
+        let phases = (0..results.active.len()).map(|index| PhaseSummary::of(verdict, runs, index));
         let mut details = details(verdict);
-        let found = given.inputs.inventory().differences().into_iter();
-        let found = found.filter(|_| !given.is_live || !verdict.is_lossless());
+        let found = cluster.inputs.inventory().differences().into_iter();
+        let found = found.filter(|_| !cluster.is_live || !verdict.is_lossless());
         details.extend(found.map(|text| line(Tone::Warning, format!("before the start, {text}"))));
         if verdict.is_lossless() {
-            details.extend(unused_bootstrap_files(&given.subjects, results));
+            details.extend(unused_bootstrap_files(&cluster.subjects, results));
         }
         details.extend(notes(verdict));
         drop_repeated(&mut details, &[]);
@@ -114,12 +114,8 @@ impl Summary {
         };
         let phases = (1..).zip(&self.phases).flat_map(|(number, phase)| {
             let lines = phase.lines.iter().map(|line| format!("   {}", line.text));
-            std::iter::once(format!(
-                "{number}. {}: {}",
-                phase.whole_title(),
-                phase.active
-            ))
-            .chain(lines)
+            let heading = format!("{number}. {}: {}", phase.full_title(), phase.active);
+            std::iter::once(heading).chain(lines)
         });
         let details = self.details.iter().map(|line| line.text.clone());
         let advice = self
@@ -236,55 +232,53 @@ fn unused_bootstrap_files(subjects: &[Subject], results: &Timings) -> Option<Sum
 
 impl PhaseSummary {
     /// The title with an implied step, for output that has one line for a phase.
-    pub(super) fn whole_title(&self) -> String {
+    pub(super) fn full_title(&self) -> String {
         self.implied.as_ref().map_or_else(
             || self.title.clone(),
             |implied| format!("{implied}, then {}", self.title),
         )
     }
 
-    fn of(verdict: &Verdict, runs: &Runs, at: usize) -> Self {
+    fn of(verdict: &Verdict, runs: &Runs, index: usize) -> Self {
         let (plan, results) = (verdict.plan, verdict.timings);
-        let step = at.checked_sub(1).map(|step| &plan.steps[step]);
-        let usual = results.endings.first().map(|group| &group.example.phases);
+        let step = index.checked_sub(1).map(|step| &plan.steps[step]);
+        let example_phases = results.endings.first().map(|group| &group.example.phases);
         let mut lines = Vec::new();
-        if let Some(phases) = usual {
-            let (before, now) = (at.checked_sub(1).map(|before| &phases[before]), &phases[at]);
+        if let Some(phases) = example_phases {
+            let (before, now) = (
+                index.checked_sub(1).map(|before| &phases[before]),
+                &phases[index],
+            );
             let facts = now.facts.as_ref();
             let facts = facts.and_then(|facts| descriptions::facts(before, facts));
             lines.extend(facts.map(|text| line(Tone::Faint, text)));
         }
-        lines.extend(faults(results, at));
-        // A problem without a step counts for the first one.
+        lines.extend(faults(results, index));
+        // A problem without a step is attributed to the first phase.
         let problems = || {
             verdict
                 .problems
                 .iter()
-                .filter(|problem| problem.step.unwrap_or(0) == at)
+                .filter(|problem| problem.step.unwrap_or(0) == index)
         };
         lines.extend(
             problems()
                 .filter(|problem| !problem.kind.is_on_top())
                 .flat_map(lines_of),
         );
-        if at > 0 && problems().any(|problem| problem.kind.is_loss()) {
+        if index > 0 && problems().any(|problem| problem.kind.is_loss()) {
             lines.push(line(Tone::Bad, "this step loses data: see above"));
         }
-        // The runs keep the directories that a new container would not have.
-        if !verdict.has(|kind| {
-            matches!(
-                kind,
-                ProblemKind::NoVolume {
-                    is_replaced: true,
-                    ..
-                }
-            )
-        }) {
-            lines.extend(rollbacks(&runs.first.phases[at]));
+        // Omit the rollbacks if a container without a volume is replaced: the simulation keeps data that the real node would
+        // lose.
+        if !verdict
+            .has(|kind| matches!(kind, ProblemKind::NoVolume { is_replaced, .. } if *is_replaced))
+        {
+            lines.extend(rollbacks(&runs.first.phases[index]));
         }
         let failure = problems().find(|problem| problem.kind.status() >= Status::Unhealthy);
         let implied = results.endings.iter().find_map(|group| {
-            let audit = &group.example.phases[at].audit;
+            let audit = &group.example.phases[index].audit;
             let mut ids: Vec<NodeId> = audit.old_brokers.iter().map(|broker| broker.id).collect();
             ids.sort_unstable();
             Some(format!(
@@ -296,7 +290,7 @@ impl PhaseSummary {
         PhaseSummary {
             implied,
             title: descriptions::phase(plan, step),
-            active: describe_active(&results.active[at], results),
+            active: describe_active(&results.active[index], results),
             lines,
             failure: failure.map(|problem| visible(&problem.headline(results)).into_owned()),
         }
@@ -304,28 +298,28 @@ impl PhaseSummary {
 }
 
 /// The faults and error responses of a phase. Each line appears once, with the number of runs that have it.
-fn faults(results: &Timings, at: usize) -> Vec<SummaryLine> {
-    let mut counted: Vec<(SummaryLine, usize)> = Vec::new();
+fn faults(results: &Timings, index: usize) -> Vec<SummaryLine> {
+    let mut counts: Vec<(SummaryLine, usize)> = Vec::new();
     for group in &results.endings {
-        for new in of_phase(&group.example.phases[at]) {
-            let known = counted.iter_mut().find(|(line, _)| line.text == new.text);
+        for new in phase_problems(&group.example.phases[index]) {
+            let known = counts.iter_mut().find(|(line, _)| line.text == new.text);
             match known {
                 Some((_, count)) => *count += group.runs.len(),
-                None => counted.push((new, group.runs.len())),
+                None => counts.push((new, group.runs.len())),
             }
         }
     }
-    let all = results.count();
-    let shown = counted.into_iter().map(|(mut line, count)| {
-        if count < all {
-            line.text = format!("{} ({count} of {all})", line.text);
+    let total = results.count();
+    let shown = counts.into_iter().map(|(mut line, count)| {
+        if count < total {
+            line.text = format!("{} ({count} of {total})", line.text);
         }
         line
     });
     shown.collect()
 }
 
-fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
+fn phase_problems(phase: &PhaseOutcome) -> Vec<SummaryLine> {
     let mut lines = Vec::new();
     // Successful requests are omitted, because the state of the quorum shows their effect.
     let responses = phase.answers.iter().zip(&phase.codes);
@@ -358,14 +352,14 @@ fn of_phase(phase: &PhaseOutcome) -> Vec<SummaryLine> {
 
 /// One line for all releases that the cluster can roll back to, and one for each blocked rollback.
 fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
-    let open = phase
+    let possible = phase
         .way_back
         .iter()
         .filter(|rollback| rollback.barred_by.is_none());
-    let open: Vec<&str> = open.map(|rollback| rollback.release.name()).collect();
+    let possible: Vec<&str> = possible.map(|rollback| rollback.release.name()).collect();
     let mut lines = Vec::new();
-    if !open.is_empty() {
-        let text = format!("can roll back to {}", open.join(" and "));
+    if !possible.is_empty() {
+        let text = format!("can roll back to {}", possible.join(" and "));
         lines.push(line(Tone::Faint, text));
     }
     for rollback in &phase.way_back {
@@ -379,7 +373,7 @@ fn rollbacks(phase: &PhaseOutcome) -> Vec<SummaryLine> {
 
 /// `node 2 is active`, or who is active how often, the most frequent first.
 fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) -> String {
-    let (all, unit) = (results.count(), unit(results));
+    let (total, unit) = (results.count(), unit(results));
     let name = |id: Option<NodeId>| match id {
         Some(id) => format!("node {id}"),
         None => "no controller".to_owned(),
@@ -393,7 +387,10 @@ fn describe_active(active: &BTreeMap<Option<NodeId>, usize>, results: &Timings) 
             let others = others.iter();
             let others = others.map(|(count, id)| format!(", {} in {count}", name(*id)));
             let others: String = others.collect();
-            format!("{} is active in {count} of {all} {unit}{others}", name(*id))
+            format!(
+                "{} is active in {count} of {total} {unit}{others}",
+                name(*id)
+            )
         }
     }
 }
@@ -459,14 +456,14 @@ fn advice(verdict: &Verdict) -> Vec<String> {
         None => {}
     }
     advice.extend(verdict.remedies());
-    let barred = verdict
+    let blocked = verdict
         .problems
         .iter()
         .find(|problem| matches!(problem.kind, ProblemKind::NoRollback(_)));
-    if let Some(at) = barred.and_then(|problem| problem.step) {
+    if let Some(index) = blocked.and_then(|problem| problem.step) {
         advice.push(format!(
             "copy every node's directories before step {}: there is no other rollback from it",
-            at + 1
+            index + 1
         ));
     }
     advice

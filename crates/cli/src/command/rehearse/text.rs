@@ -8,15 +8,15 @@ use terminal::console::Tone;
 
 /// Prints the summary, with the worst problem first.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {
-    painted(console, "", &summary.headline)?;
+    print_indented(console, "", &summary.headline)?;
     for detail in &summary.details {
-        painted(console, "  ", detail)?;
+        print_indented(console, "  ", detail)?;
     }
     for gap in &summary.not_checked {
         let mark = console.paint(Tone::Warning, "not checked");
         writeln!(console.out, "  {mark}: {gap}")?;
     }
-    for (at, phase) in summary.phases.iter().enumerate() {
+    for (number, phase) in (1..).zip(&summary.phases) {
         let title = console.paint(Tone::Strong, &phase.title);
         let active = if phase.failure.is_some() {
             console.paint(Tone::Bad, &phase.active)
@@ -24,21 +24,13 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
             phase.active.clone()
         };
         if let Some(implied) = &phase.implied {
-            writeln!(
-                console.out,
-                "{}a. {}",
-                at + 1,
-                console.paint(Tone::Strong, implied)
-            )?;
+            let implied = console.paint(Tone::Strong, implied);
+            writeln!(console.out, "{number}a. {implied}")?;
         }
-        writeln!(
-            console.out,
-            "{}{}. {title}: {active}",
-            at + 1,
-            phase.implied.as_ref().map_or("", |_| "b")
-        )?;
+        let suffix = if phase.implied.is_some() { "b" } else { "" };
+        writeln!(console.out, "{number}{suffix}. {title}: {active}")?;
         for line in &phase.lines {
-            painted(console, "   ", line)?;
+            print_indented(console, "   ", line)?;
         }
     }
 
@@ -52,7 +44,7 @@ pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> 
     Ok(())
 }
 
-pub(in crate::command) fn painted(
+pub(in crate::command) fn print_indented(
     console: &mut Console,
     indent: &str,
     line: &SummaryLine,

@@ -1,4 +1,4 @@
-//! What Kafka's tools would print, below their names.
+//! Prints the simulated output of Kafka's command-line tools.
 
 use std::io;
 

@@ -1,15 +1,16 @@
-//! A step as an option or a line of a path file states it.
+//! An upgrade step as the user typed it, on the command line or in a path file.
 
 use records::NodeId;
 use rehearse::StartEvent;
 use releases::Release;
 use terminal::Diagnosis;
 
-use super::arguments::Assignments;
+use super::assignment::Assignments;
 
-/// One option of a path, or a word that belongs to the one before it.
+/// A step before validation, or a modifier of the previous step.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TypedStep {
+    /// `--then`: restarts all nodes together.
     Then(Assignments),
     Roll(Assignments),
     /// Follows `--roll RELEASE`.

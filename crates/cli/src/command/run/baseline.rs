@@ -14,30 +14,30 @@ use super::schedules::rerun;
 
 /// A way in which a scenario fails. Commands are named by their position in the text.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Failed {
-    /// With its signature.
+enum Failure {
+    /// A violation, identified by its signature.
     Violation(String),
     Command(usize),
-    /// With the lines that were printed instead.
+    /// A transcript mismatch, with the actual output.
     Output(usize, Vec<String>),
-    /// More than this many nodes exit by themselves. That alone fails no scenario, but a patch must not add to it.
+    /// The n-th unrequested node exit, from 0. Exits alone do not fail a scenario, but a patch must not add any.
     Exits(usize),
 }
 
-fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
+fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failure> {
     let violations = outcome
         .unexpected_violations()
         .map(invariants::signature)
-        .map(Failed::Violation);
+        .map(Failure::Violation);
     let commands = outcome
         .failures
         .iter()
-        .map(|problem| Failed::Command(problem.span.start));
+        .map(|problem| Failure::Command(problem.span.start));
     let outputs = outcome
         .mismatches
         .iter()
-        .map(|mismatch| Failed::Output(mismatch.span.start, mismatch.printed.clone()));
-    let exits = (0..outcome.bootstrap.exited.len()).map(Failed::Exits);
+        .map(|mismatch| Failure::Output(mismatch.span.start, mismatch.printed.clone()));
+    let exits = (0..outcome.bootstrap.exited.len()).map(Failure::Exits);
     violations
         .chain(commands)
         .chain(outputs)
@@ -45,67 +45,65 @@ fn failures(outcome: &ScenarioOutcome) -> BTreeSet<Failed> {
         .collect()
 }
 
-/// Runs the scenario of a report with `baseline` in the place of its jars.
+/// Reruns the scenario on `baseline` and classifies its failures. `None` if none is introduced, shared or fixed.
 pub(super) fn compare(report: &RunReport, baseline: Release) -> Result<Option<Change>, Diagnosis> {
     let jars = Jars::of(baseline).expect("the option's parser has opened them");
-    let theirs: Vec<Release> = report
-        .jars
-        .iter()
-        .map(|release| jars.bind(*release))
-        .collect();
-    let theirs = parse(&report.source.text)
+    let bindings: Vec<Release> = report.jars.iter().map(|name| jars.bind(*name)).collect();
+    let on_baseline = parse(&report.source.text)
         .expect("this text has just been run")
-        .with_jars(&theirs);
-    let swapped = |release: Release| {
+        .with_jars(&bindings);
+    let rebind = |release: Release| {
         if release.is_jars() {
             jars.bind(release)
         } else {
             release
         }
     };
-    let their_options = Options {
-        release: report.options.release.map(swapped),
+    let baseline_options = Options {
+        release: report.options.release.map(rebind),
         ..report.options.clone()
     };
     let run = |scenario: &Scenario, options: &Options| -> Result<_, Problem> {
         Ok(failures(&rerun(report, scenario, options)?))
     };
-    // Another schedule prints other lines, and one in which a command is impossible shows nothing.
-    let under = |scenario: &Scenario, options: &Options, schedule| {
+    // Transcripts vary with the schedule, so they are not compared. A schedule that cannot run counts as passing.
+    let run_schedule = |scenario: &Scenario, options: &Options, schedule| {
         let mut found = run(&scenario.with_schedule(schedule), options).unwrap_or_default();
-        found.retain(|failure| !matches!(failure, Failed::Output(..)));
+        found.retain(|failure| !matches!(failure, Failure::Output(..)));
         found
     };
-    let first = rerun(report, &theirs, &their_options).map(|mut outcome| {
+    let baseline_failures = rerun(report, &on_baseline, &baseline_options).map(|mut outcome| {
         if report.inserted.is_some() || !report.scenario.has_transcript() {
             outcome.ignore_transcript();
         }
-        outcome.excuse_timing(&theirs, &mut |path| {
+        outcome.excuse_timing(&on_baseline, &mut |path| {
             report.loaded.get(path).cloned().ok_or_else(String::new)
         });
         failures(&outcome)
     });
-    crate::jars_args::check([baseline])?;
-    let first = first.map_err(|problem| {
+    crate::jars_args::check_drivers([baseline])?;
+    let baseline_failures = baseline_failures.map_err(|problem| {
         Diagnosis::new("the scenario cannot run on the baseline, so there is no comparison")
             .at(report.source.name.clone())
             .found(problem.message)
             .advice("run it with the baseline's directory in --jars, to see the place")
     })?;
-    let own = failures(&report.outcome);
+    let patched_failures = failures(&report.outcome);
     let mut compared = Comparison::of(
-        (own.clone(), |schedule| {
-            under(&report.scenario, &report.options, schedule)
+        (patched_failures.clone(), |schedule| {
+            run_schedule(&report.scenario, &report.options, schedule)
         }),
-        (first, |schedule| under(&theirs, &their_options, schedule)),
+        (baseline_failures, |schedule| {
+            run_schedule(&on_baseline, &baseline_options, schedule)
+        }),
     );
     compared
         .shared
-        .retain(|failure| !matches!(failure, Failed::Exits(_)));
-    let fails = |all: &BTreeSet<Failed>| !all.is_disjoint(&own);
+        .retain(|failure| !matches!(failure, Failure::Exits(_)));
+    let occurs_on_patch = |set: &BTreeSet<Failure>| !set.is_disjoint(&patched_failures);
     Ok(match compared {
-        _ if fails(&compared.introduced) => Some(Change::Introduced),
-        _ if fails(&compared.shared) => Some(Change::Shared),
+        _ if occurs_on_patch(&compared.introduced) => Some(Change::Introduced),
+        _ if occurs_on_patch(&compared.shared) => Some(Change::Shared),
         _ => (!compared.fixed.is_empty()).then_some(Change::Fixed),
     })
 }

@@ -122,7 +122,7 @@ struct OnJars<'a> {
 }
 
 fn scenario(report: &RunReport, include: Include) -> ScenarioResult<'_> {
-    let (outcome, text) = (&report.outcome, &report.shown());
+    let (outcome, text) = (&report.outcome, &report.display_text());
     let problems = |problems: &[Problem]| {
         let located = problems.iter().map(|problem| locate(problem, text, None));
         located.collect()

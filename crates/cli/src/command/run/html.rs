@@ -13,7 +13,7 @@ use terminal::{Diagnosis, Exit};
 /// The name of the page in a folder of scenarios.
 pub(crate) const PAGE_NAME: &str = "report.html";
 
-/// The top of a page that shows only some runs of a command. All of these can have passed although the command did not.
+/// The banner for a command that did not succeed. The report may show only some runs, all of which may have passed.
 fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     let verdict = match exit {
         Exit::Held => return None,
@@ -23,11 +23,11 @@ fn verdict(exit: Exit, details: Vec<String>) -> Option<Verdict> {
     Some(verdict.details(details))
 }
 
-/// What a page has besides its runs.
+/// The settings of an HTML report.
 pub(crate) struct PageOptions<'a> {
     pub(crate) verdict: Option<Verdict>,
     pub(crate) grids: &'a [Grid],
-    /// The command line that made the runs; `None` if their scenario files say everything.
+    /// The command line that produced the runs; `None` if the scenario files alone reproduce them.
     pub(crate) typed: Option<&'a [String]>,
     pub(crate) secrets: Secrets,
 }
@@ -62,7 +62,7 @@ impl PageOptions<'_> {
     }
 }
 
-/// Options that create files, which exist now, and those that depend on earlier runs.
+/// The options to drop from the repeat command, each with whether it takes a value. They create files or depend on earlier runs.
 const NOT_REPEATED: [(&str, bool); 5] = [
     ("--report", true),
     ("--write", true),
@@ -72,7 +72,7 @@ const NOT_REPEATED: [(&str, bool); 5] = [
 ];
 
 /// The command that makes the same runs again, and no files.
-fn repeated(typed: &[String]) -> String {
+fn repeat_command(typed: &[String]) -> String {
     let mut words = vec!["kraftsim"];
     let mut arguments = typed.iter().skip(1).map(String::as_str);
     while let Some(argument) = arguments.next() {
@@ -106,7 +106,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>)
         loaded: &report.loaded,
     });
     let recordings: Vec<Recording<'_>> = recordings.collect();
-    let made_by = options.typed.map(repeated);
+    let made_by = options.typed.map(repeat_command);
     let mut report = Report::default();
     report.verdict = options.verdict.as_ref();
     report.grids = options.grids;
@@ -122,26 +122,11 @@ mod tests {
     use super::repeated;
 
     #[test]
-    fn a_command_is_repeated_without_its_page() {
-        let typed = [
-            "./kraftsim",
-            "rehearse",
-            "my dir",
-            "--report",
-            "a.html",
-            "--to",
-            "4.4.0",
-        ];
-        let repeated_with = |typed: &[&str]| {
-            let typed: Vec<String> = typed.iter().map(ToString::to_string).collect();
-            repeated(&typed)
-        };
-        assert_eq!(
-            repeated_with(&typed),
-            "kraftsim rehearse 'my dir' --to 4.4.0"
-        );
-        let typed = "kraftsim explore --report=a.html --write b --resume --seeds 7";
-        let typed: Vec<&str> = typed.split(' ').collect();
-        assert_eq!(repeated_with(&typed), "kraftsim explore --seeds 7");
+    fn the_repeat_command_omits_output_options() {
+        let repeat = |line| repeat_command(&shlex::split(line).unwrap());
+        let line = "./kraftsim rehearse 'my dir' --report a.html --to 4.4.0";
+        assert_eq!(repeat(line), "kraftsim rehearse 'my dir' --to 4.4.0");
+        let line = "kraftsim explore --report=a.html --write b --resume --seeds 7";
+        assert_eq!(repeat(line), "kraftsim explore --seeds 7");
     }
 }

@@ -4,12 +4,12 @@ use files::scenarios::ScenarioText;
 use terminal::Diagnosis;
 
 /// Adds `[LINE:]COMMAND; [LINE:]COMMAND…` before those lines. A command without a number follows the previous one, or ends the text.
-pub(crate) fn insert(source: &mut ScenarioText, given: &str) -> Result<(), Diagnosis> {
+pub(crate) fn insert(source: &mut ScenarioText, argument: &str) -> Result<(), Diagnosis> {
     let count = source.text.lines().count();
     let mut is_quoted = false;
-    let commands = given.split(|letter| {
-        is_quoted ^= letter == '"';
-        letter == ';' && !is_quoted
+    let commands = argument.split(|character| {
+        is_quoted ^= character == '"';
+        character == ';' && !is_quoted
     });
     let (mut lines, mut line) = (Vec::new(), count + 1);
     for mut command in commands {

@@ -9,20 +9,17 @@ use terminal::Diagnosis;
 use super::report::RunReport;
 use super::schedules::rerun;
 
-/// What Kafka's own classes have logged, in simulated time. It is empty for a scenario without jars.
+/// What the real Kafka nodes have logged, in simulated time. It is empty for a scenario without jars.
 #[derive(Default)]
 pub(crate) struct KafkaLogs {
     logs: Logs,
     /// Whether logging has changed the run, which happens if a log statement has a side effect.
-    differs: bool,
+    changes_run: bool,
 }
 
 fn lines(prefix: &str, entry: &LogEntry) -> String {
-    let text = format!(
-        "[{}] {prefix}{}",
-        entry.at,
-        entry.text.replace('\t', "    ")
-    );
+    let message = entry.text.replace('\t', "    ");
+    let text = format!("[{}] {prefix}{message}", entry.at);
     text.lines()
         .flat_map(|line| [visible(line), "\n".into()])
         .collect()
@@ -35,9 +32,9 @@ impl KafkaLogs {
             return Ok(KafkaLogs::default());
         }
         let (outcome, logs) = Logs::record(|| rerun(report, &report.scenario, &report.options));
-        crate::jars_args::check(report.all_jars())?;
-        let differs = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
-        Ok(KafkaLogs { logs, differs })
+        crate::jars_args::check_drivers(report.all_jars())?;
+        let changes_run = !outcome.is_ok_and(|outcome| outcome.hash == report.outcome.hash);
+        Ok(KafkaLogs { logs, changes_run })
     }
 
     /// Every fault, uncaught exception and endless loop, with its stack trace and causes. It is empty if there was none.
@@ -53,7 +50,7 @@ impl KafkaLogs {
     pub(crate) fn files(&self) -> BTreeMap<String, String> {
         let caveats = [
             (
-                self.differs,
+                self.changes_run,
                 "# Logging has changed the run: a log statement of this build has a side effect.\n",
             ),
             (

@@ -1,4 +1,4 @@
-//! Writes the remaining directories of a scenario to the real file system.
+//! `run --keep`: writes the nodes' final directories to the real file system.
 
 use std::collections::BTreeMap;
 use std::path::{Path, absolute};
@@ -13,17 +13,17 @@ use files::scenarios::{ScenarioText, access_for};
 use terminal::Diagnosis;
 
 /// Settings whose values are lists of directories.
-const DIRECTORIES: [&str; 2] = ["log.dirs", "log.dir"];
+const LOG_DIR_KEYS: [&str; 2] = ["log.dirs", "log.dir"];
 /// The setting whose value is a single directory, whatever characters its name contains.
-const METADATA_DIRECTORY: &str = "metadata.log.dir";
+const METADATA_DIR_KEY: &str = "metadata.log.dir";
 /// Why `log.dirs` cannot contain this folder.
-const COMMA: &str = "a comma in its name, which separates directories in log.dirs";
+const COMMA_PROBLEM: &str = "a comma in its name, which separates directories in log.dirs";
 /// The name of the configuration next to the directories of a node.
-const CONFIGURATION: &str = "server.properties";
+const CONFIG_FILE: &str = "server.properties";
 
 /// Checks before the start that every scenario can have its own new folder below `dir`.
 pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosis> {
-    let dir = target(dir)?;
+    let dir = absolute_dir(dir)?;
     let mut taken: BTreeMap<&str, &str> = BTreeMap::new();
     for source in sources {
         let name = name_of(source)?;
@@ -34,7 +34,7 @@ pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosi
         }
         let folder = Path::new(&dir).join(name);
         if folder.symlink_metadata().is_ok() {
-            return Err(exists(&folder));
+            return Err(already_exists(&folder));
         }
     }
     Ok(())
@@ -42,16 +42,9 @@ pub(crate) fn check(sources: &[ScenarioText], dir: &Path) -> Result<(), Diagnosi
 
 /// Writes `dir/SCENARIO/node-N` for every node of every scenario. Existing files are not changed.
 pub(crate) fn keep(reports: &[RunReport], dir: &Path) -> Result<(), Diagnosis> {
-    let dir = target(dir)?;
+    let dir = absolute_dir(dir)?;
     for report in reports {
-        let written = scenario(report, &dir);
-        written.map_err(|error| match error {
-            KeepError::Diagnosis(diagnosis) => diagnosis,
-            KeepError::Write(WriteError::Exists { path }) => exists(&path),
-            KeepError::Write(error) => Diagnosis::new("what the nodes left cannot be kept")
-                .at(report.source.name.as_str())
-                .found(error.to_string()),
-        })?;
+        write_scenario(report, &dir)?;
     }
     Ok(())
 }
@@ -65,45 +58,28 @@ pub(crate) fn access(report: &RunReport) -> Access {
     }
 }
 
-enum KeepError {
-    Diagnosis(Diagnosis),
-    Write(WriteError),
-}
-
-impl From<WriteError> for KeepError {
-    fn from(error: WriteError) -> Self {
-        KeepError::Write(error)
-    }
-}
-
-impl From<Diagnosis> for KeepError {
-    fn from(diagnosis: Diagnosis) -> Self {
-        KeepError::Diagnosis(diagnosis)
-    }
-}
-
-fn exists(path: &Path) -> Diagnosis {
+fn already_exists(path: &Path) -> Diagnosis {
     Diagnosis::new("a file or folder with this name exists")
         .at(path.display().to_string())
         .advice("--keep writes new directories only; name another one")
 }
 
 /// The path of the folder in a form that configurations can contain.
-fn target(dir: &Path) -> Result<String, Diagnosis> {
-    let cannot = |why: String| {
+fn absolute_dir(dir: &Path) -> Result<String, Diagnosis> {
+    let invalid = |why: String| {
         Diagnosis::new(format!("nothing can be kept here: {why}")).at(dir.display().to_string())
     };
-    let absolute = absolute(dir).map_err(|error| cannot(error.to_string()))?;
+    let absolute = absolute(dir).map_err(|error| invalid(error.to_string()))?;
     match absolute.to_str() {
-        None => Err(cannot("its name is not UTF-8".to_owned())),
-        Some(path) if path.contains(',') => Err(cannot(format!("it has {COMMA}"))),
+        None => Err(invalid("its name is not UTF-8".to_owned())),
+        Some(path) if path.contains(',') => Err(invalid(format!("it has {COMMA_PROBLEM}"))),
         Some(path) => Ok(path.to_owned()),
     }
 }
 
 /// The name of a scenario's folder, which is the file name without its suffix.
 fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
-    let cannot = |why: String| {
+    let invalid = |why: String| {
         Diagnosis::new(format!("nothing can be kept of this scenario: {why}"))
             .at(source.name.as_str())
             .advice("give it another name")
@@ -111,34 +87,41 @@ fn name_of(source: &ScenarioText) -> Result<&str, Diagnosis> {
     let stem = source.path.file_stem().unwrap_or_default();
     let name = stem
         .to_str()
-        .ok_or_else(|| cannot("its name is not UTF-8".to_owned()))?;
+        .ok_or_else(|| invalid("its name is not UTF-8".to_owned()))?;
     disk::path::below(name)
-        .map_err(|misplaced| cannot(format!("its folder would have {misplaced}")))?;
+        .map_err(|misplaced| invalid(format!("its folder would have {misplaced}")))?;
     if name.contains(',') {
-        return Err(cannot(format!("its folder would have {COMMA}")));
+        return Err(invalid(format!("its folder would have {COMMA_PROBLEM}")));
     }
     Ok(name)
 }
 
-fn scenario(report: &RunReport, dir: &str) -> Result<(), KeepError> {
-    let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))?;
-    for left in &report.outcome.left {
-        write_node(left, &folder, &format!("node-{}", left.node))?;
+fn write_scenario(report: &RunReport, dir: &str) -> Result<(), Diagnosis> {
+    let write_error = |error: WriteError| match error {
+        WriteError::Exists { path } => already_exists(&path),
+        error => Diagnosis::new("what the nodes left cannot be kept")
+            .at(report.source.name.as_str())
+            .found(error.to_string()),
+    };
+    let folder = NewFolder::create_with(Path::new(dir), name_of(&report.source)?, access(report))
+        .map_err(write_error)?;
+    for state in &report.outcome.left {
+        write_node(state, &folder, &format!("node-{}", state.node)).map_err(write_error)?;
     }
     for (name, text) in super::kafka_logs::KafkaLogs::of(report)?.files() {
-        folder.file(&name, text.as_bytes())?;
+        folder.file(&name, text.as_bytes()).map_err(write_error)?;
     }
     Ok(())
 }
 
 /// Writes the directories of a node with new names, and a `server.properties` next to them.
 pub(crate) fn write_node(
-    left: &FinalNodeState,
+    state: &FinalNodeState,
     folder: &NewFolder,
     node: &str,
 ) -> Result<(), WriteError> {
-    let names = names(&left.directories);
-    let mut disk = left.disk.clone();
+    let names = names(&state.directories);
+    let mut disk = state.disk.clone();
     for (directory, name) in &names {
         let target = format!("{node}/{name}");
         if disk.list(directory).is_ok() {
@@ -152,18 +135,18 @@ pub(crate) fn write_node(
         None => dir.to_owned(),
     };
     let mut properties = Properties::default();
-    for (key, value) in &left.properties {
-        let value = if DIRECTORIES.contains(&key.as_str()) {
+    for (key, value) in &state.properties {
+        let value = if LOG_DIR_KEYS.contains(&key.as_str()) {
             let moved: Vec<String> = value.split(',').map(|dir| moved(dir.trim())).collect();
             moved.join(",")
-        } else if key == METADATA_DIRECTORY {
+        } else if key == METADATA_DIR_KEY {
             moved(value.trim())
         } else {
             value.clone()
         };
         properties.set(key, &value);
     }
-    folder.file(&format!("{node}/{CONFIGURATION}"), &properties.to_bytes())
+    folder.file(&format!("{node}/{CONFIG_FILE}"), &properties.to_bytes())
 }
 
 /// A name for each directory: its path with `-` instead of `/`, and with a number if the name is already used or
@@ -176,7 +159,7 @@ fn names(directories: &[String]) -> BTreeMap<String, String> {
             .replace('/', "-");
         let usable = |name: &str| {
             disk::path::below(name).is_ok_and(|path| path == name)
-                && name != CONFIGURATION
+                && name != CONFIG_FILE
                 && !name.contains(',')
                 && !names.values().any(|taken| taken == name)
         };
@@ -194,7 +177,7 @@ mod tests {
 
     #[test]
     fn directory_names_are_unique_and_stay_inside_the_folder() {
-        let of = |directories: &[&str]| {
+        let names_for = |directories: &[&str]| {
             let directories: Vec<String> = directories.iter().map(ToString::to_string).collect();
             let names = names(&directories);
             directories
@@ -202,12 +185,12 @@ mod tests {
                 .map(|directory| names[directory].clone())
                 .collect::<Vec<_>>()
         };
-        assert_eq!(of(&["/data", "/a/b"]), ["data", "a-b"]);
-        assert_eq!(of(&["/a/b", "/a-b"]), ["a-b", "directory-1"]);
+        assert_eq!(names_for(&["/data", "/a/b"]), ["data", "a-b"]);
+        assert_eq!(names_for(&["/a/b", "/a-b"]), ["a-b", "directory-1"]);
         assert_eq!(
-            of(&["..", "/", ".", "/server.properties"]),
+            names_for(&["..", "/", ".", "/server.properties"]),
             ["directory-1", "directory-2", "directory-3", "directory-4"]
         );
-        assert_eq!(of(&["/a/../.."]), ["a-..-.."]);
+        assert_eq!(names_for(&["/a/../.."]), ["a-..-.."]);
     }
 }

@@ -18,8 +18,7 @@ use files::scenarios::ScenarioText;
 use terminal::console::Tone;
 use terminal::{CommandError, Console};
 
-/// How many events of a cause are printed.
-const MAX_CAUSES: usize = 20;
+const MAX_CAUSAL_EVENTS: usize = 20;
 
 const LEGEND: &str =
     "Bootstrap records are the first metadata of a new cluster, such as its metadata.version.";
@@ -33,18 +32,18 @@ pub(crate) fn print(
 ) -> Result<(), CommandError> {
     for report in reports {
         if trace {
-            trace_of(console, report)?;
+            print_trace(console, report)?;
         }
-        details(console, report)?;
+        print_details(console, report)?;
     }
     if !reports.is_empty() {
-        table(console, reports)?;
-        summary(console, reports, unreadable)?;
+        print_table(console, reports)?;
+        print_summary(console, reports, unreadable)?;
     }
     Ok(())
 }
 
-fn table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandError> {
+fn print_table(console: &mut Console, reports: &[RunReport]) -> Result<(), CommandError> {
     let folder = common_folder(reports);
     let first = folder.map_or("scenario".to_owned(), |folder| {
         format!("scenario in {}", visible(folder))
@@ -125,7 +124,7 @@ fn bootstrap_sources(activations: &[ActivationRow]) -> String {
     }
 }
 
-fn summary(
+fn print_summary(
     console: &mut Console,
     reports: &[RunReport],
     unreadable: usize,
@@ -140,10 +139,8 @@ fn summary(
         0 => String::new(),
         count => format!(", {count} {words}"),
     });
-    let (undecided, has_jars) = (
-        undecided.concat(),
-        reports.iter().any(|report| !report.all_jars().is_empty()),
-    );
+    let undecided = undecided.concat();
+    let has_jars = reports.iter().any(|report| !report.all_jars().is_empty());
     let events: u64 = reports.iter().map(|report| report.outcome.events).sum();
     let unread = match unreadable {
         0 => String::new(),
@@ -187,17 +184,17 @@ fn summary(
     crate::command::checks::print_gaps(console, &checks)?;
     print_line(console, tone, &line)?;
     if has_jars {
-        real_node_notes(console, reports)?;
+        print_real_node_notes(console, reports)?;
     }
     Ok(())
 }
 
-fn real_node_notes(console: &mut Console, reports: &[RunReport]) -> std::io::Result<()> {
+fn print_real_node_notes(console: &mut Console, reports: &[RunReport]) -> std::io::Result<()> {
     let real = reports
         .iter()
         .filter(|report| report.has_real_node())
         .count();
-    let limits = crate::jars_args::not_applied().join(" ");
+    let limits = crate::jars_args::limitations().join(" ");
     writeln!(
         console.out,
         "real nodes ran in {real} of {}. {limits}",
@@ -214,7 +211,7 @@ fn real_node_notes(console: &mut Console, reports: &[RunReport]) -> std::io::Res
     Ok(())
 }
 
-pub(crate) fn warnings(
+pub(crate) fn print_warnings(
     console: &mut Console,
     source: &ScenarioText,
     warnings: &[Problem],
@@ -226,8 +223,9 @@ pub(crate) fn warnings(
     })
 }
 
-/// Prints the warnings that conditions get only in some runs of a search. Other commands may lose their effect to a fault.
-pub(crate) fn warnings_of_search(
+/// Prints the warnings about conditions that occur only in some runs of a search. Other commands are skipped, because a fault
+/// can legitimately leave them without effect.
+pub(crate) fn print_search_warnings(
     console: &mut Console,
     (source, scenario): (&ScenarioText, &scenario::Scenario),
     printed: &[Problem],
@@ -239,12 +237,8 @@ pub(crate) fn warnings_of_search(
         .map(|statement| &statement.command);
     let new = commands
         .filter(|command| {
-            command
-                .value
-                .deferred()
-                .unwrap_or(&command.value)
-                .condition()
-                .is_some()
+            let inner = command.value.deferred().unwrap_or(&command.value);
+            inner.condition().is_some()
         })
         .filter_map(|command| by_position.get(&command.span.start))
         .filter(|warning| printed.iter().all(|known| known.span != warning.span))
@@ -254,25 +248,22 @@ pub(crate) fn warnings_of_search(
                 format!("in some runs, {}", warning.message),
             )
         });
-    warnings(console, source, &new.collect::<Vec<_>>())
+    print_warnings(console, source, &new.collect::<Vec<_>>())
 }
 
 /// Prints the failed expectations, and the commands without effect.
-pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
-    let (name, text) = (&*visible(&report.source.name), &report.shown());
+pub(crate) fn print_details(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+    let (name, text) = (&*visible(&report.source.name), &report.display_text());
     let file = shell::path(&report.source.path);
     let file = visible(&file);
-    warnings(console, &report.source, &report.outcome.warnings)?;
-    warnings_of_schedules(console, report)?;
+    print_warnings(console, &report.source, &report.outcome.warnings)?;
+    print_seed_warnings(console, report)?;
     for failure in &report.outcome.failures {
-        write!(
-            console.out,
-            "{}",
-            rendered(name, text, failure, console.style)
-        )?;
+        let failure = rendered(name, text, failure, console.style);
+        write!(console.out, "{failure}")?;
     }
-    violations(console, report)?;
-    cause(console, report)?;
+    print_violations(console, report)?;
+    print_cause(console, report)?;
     if report.status() == RunStatus::Failed && !report.only_output_differs() {
         write!(console.out, "{}", KafkaLogs::of(report)?.stack_traces())?;
     }
@@ -286,7 +277,7 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
         )?;
     }
     for mismatch in &report.outcome.mismatches {
-        differences(console, name, text, mismatch)?;
+        print_diff(console, name, text, mismatch)?;
     }
     if !report.outcome.mismatches.is_empty() {
         let lines = "lines with - are only in the scenario, lines with + were printed";
@@ -303,16 +294,14 @@ pub(crate) fn details(console: &mut Console, report: &RunReport) -> Result<(), C
             "{name}: only the transcript differs; all expectations and invariants hold"
         )?;
     }
-    failed_seeds(console, report)?;
-    Ok(crate::command::outcomes::print(
-        console,
-        &format!("{name}: the outcomes of its seeds"),
-        &report.outcomes(),
-    )?)
+    print_failed_seeds(console, report)?;
+    let heading = format!("{name}: the outcomes of its seeds");
+    crate::command::outcomes::print(console, &heading, &report.outcomes())?;
+    Ok(())
 }
 
 /// Prints the violations that fail the run, and the known causes of the exits that are only warnings.
-fn violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
+fn print_violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
     let (name, judgement) = (visible(&report.source.name), &report.outcome.judgement);
     let mut failures: Vec<_> = judgement.failures().collect();
     while !failures.is_empty() {
@@ -349,22 +338,22 @@ fn violations(console: &mut Console, report: &RunReport) -> std::io::Result<()> 
 }
 
 /// Prints the first failing seed for each set of known causes.
-fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
-    let Some(others) = report
+fn print_failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()> {
+    let Some(seeds) = report
         .schedules
         .as_ref()
-        .filter(|others| !others.failed.is_empty())
+        .filter(|seeds| !seeds.failed.is_empty())
     else {
         return Ok(());
     };
     let mut by_causes = BTreeMap::new();
-    for (seed, failure) in &others.failed {
+    for (seed, failure) in &seeds.failed {
         by_causes
             .entry(&failure.causes)
             .or_insert((0, *seed, &failure.what))
             .0 += 1;
     }
-    let (name, ran) = (&report.source.name, others.ran);
+    let (name, ran) = (&report.source.name, seeds.ran);
     for (causes, (count, seed, what)) in by_causes {
         let line =
             format!("{name}: fails in {count} of {ran} seeds, first with seed {seed}: {what}");
@@ -378,7 +367,7 @@ fn failed_seeds(console: &mut Console, report: &RunReport) -> std::io::Result<()
 }
 
 /// Prints the lines that have warnings only with other seeds.
-fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+fn print_seed_warnings(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let warned = report.schedules.iter().flat_map(|others| &others.warned);
     let new = warned.filter(|(start, _)| {
         report
@@ -394,21 +383,18 @@ fn warnings_of_schedules(console: &mut Console, report: &RunReport) -> Result<()
         );
         Problem::new(warning.span.clone(), what)
     });
-    warnings(console, &report.source, &new.collect::<Vec<_>>())?;
+    print_warnings(console, &report.source, &new.collect::<Vec<_>>())?;
     if report.fails_by_warnings() {
-        writeln!(
-            console.out,
-            "{}: fails because of --deny-warnings",
-            visible(&report.source.name)
-        )?;
+        let name = visible(&report.source.name);
+        writeln!(console.out, "{name}: fails because of --deny-warnings")?;
     }
     Ok(())
 }
 
 /// Prints the last events that led to the first violation, and the earlier commands among them.
-fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+fn print_cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     let lines = report.cause_lines();
-    let earlier = lines.len().saturating_sub(MAX_CAUSES);
+    let earlier = lines.len().saturating_sub(MAX_CAUSAL_EVENTS);
     if !lines.is_empty() {
         let events = counted(report.outcome.events, "event");
         writeln!(console.out, "  what led to it, out of {events}:")?;
@@ -422,7 +408,7 @@ fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> 
     let commands: Vec<usize> = (0..earlier)
         .rev()
         .filter(is_command)
-        .take(MAX_CAUSES)
+        .take(MAX_CAUSAL_EVENTS)
         .collect();
     for at in commands.iter().rev() {
         writeln!(console.out, "  {}", visible(&lines[*at]))?;
@@ -441,7 +427,7 @@ fn cause(console: &mut Console, report: &RunReport) -> Result<(), CommandError> 
 }
 
 /// Prints missing lines with `-`, and unexpected lines with `+`.
-fn differences(
+fn print_diff(
     console: &mut Console,
     name: &str,
     text: &str,
@@ -460,19 +446,19 @@ fn differences(
         lines.map(|line| visible(line).into_owned()).collect()
     };
     let (expected, printed) = (&shown(&mismatch.expected), &shown(&mismatch.printed));
-    let same = expected
+    let head = expected
         .iter()
         .zip(printed)
         .take_while(|(line, other)| line == other)
         .count();
-    let rest = (expected.len() - same).min(printed.len() - same);
+    let rest = (expected.len() - head).min(printed.len() - head);
     let tail = expected.iter().rev().zip(printed.iter().rev()).take(rest);
     let tail = tail.take_while(|(line, other)| line == other).count();
-    for line in &expected[..same] {
+    for line in &expected[..head] {
         writeln!(console.out, "    {line}")?;
     }
     for (tone, sign, lines) in [(Tone::Bad, '-', expected), (Tone::Good, '+', printed)] {
-        for line in &lines[same..lines.len() - tail] {
+        for line in &lines[head..lines.len() - tail] {
             print_line(console, tone, &format!("  {sign} {line}"))?;
         }
     }
@@ -482,16 +468,11 @@ fn differences(
     Ok(())
 }
 
-pub(crate) fn trace_of(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
+pub(crate) fn print_trace(console: &mut Console, report: &RunReport) -> Result<(), CommandError> {
     print_line(console, Tone::Strong, &visible(&report.source.name))?;
     for entry in &report.outcome.journal {
-        let what = report.worded(entry);
-        writeln!(
-            console.out,
-            "{:>12}  {}",
-            entry.at.to_string(),
-            visible(&what)
-        )?;
+        let (time, event) = (entry.at.to_string(), report.describe(entry));
+        writeln!(console.out, "{time:>12}  {}", visible(&event))?;
     }
     writeln!(console.out)?;
     Ok(())

@@ -29,7 +29,7 @@ pub(crate) struct RunReport {
     pub(crate) cause: Vec<JournalEntry>,
     /// The result of `--seeds`.
     pub(crate) schedules: Option<Schedules>,
-    /// The lines of the commands whose output on real nodes differs only as it does between schedules of the model.
+    /// The lines whose transcript differs on real nodes, but only in ways that timing explains.
     pub(crate) timing_lines: Vec<usize>,
     /// The value of `--insert`.
     pub(crate) inserted: Option<String>,
@@ -43,11 +43,11 @@ pub(crate) struct Schedules {
     pub(crate) ran: u64,
     /// The distinct outcomes, each with its first seed.
     pub(crate) outcomes: Tally<u64>,
-    /// Whether Ctrl-C came before the last one.
+    /// Whether Ctrl-C skipped some seeds.
     pub(crate) is_interrupted: bool,
     /// The seeds that failed, each with its first failure and its known causes.
     pub(crate) failed: Vec<(u64, SeedFailure)>,
-    /// The number of warnings in all of them.
+    /// The total number of warnings over all seeds.
     pub(crate) warnings: usize,
     /// By the position of each line with warnings: the first seed, its warning, and the number of seeds that have one.
     pub(crate) warned: BTreeMap<usize, (u64, Problem, u64)>,
@@ -65,7 +65,7 @@ pub(crate) enum RunStatus {
     Failed,
     /// Nothing has failed, but some seeds did not run.
     Interrupted,
-    /// It fails only as it does on the baseline.
+    /// The scenario fails, but the baseline has the same failures.
     Shared,
 }
 
@@ -105,21 +105,19 @@ impl RunReport {
 
     /// Like [`Self::blessed`], but for output: without secrets, and without control characters.
     pub(crate) fn transcript(&self) -> String {
-        let text = self.scenario.bless(&self.shown(), &self.outcome.printed);
+        let text = self
+            .scenario
+            .bless(&self.display_text(), &self.outcome.printed);
         text.lines()
             .flat_map(|line| [visible(line), "\n".into()])
             .collect()
     }
 
     /// The text for a new file, in the current version.
-    pub(crate) fn written(&self) -> String {
-        written(
-            &self.source.text,
-            &self.options,
-            &self.loaded,
-            Refusals::Allowed,
-        )
-        .unwrap_or_else(|| versioned(&self.blessed()))
+    pub(crate) fn file_text(&self) -> String {
+        let text = &self.source.text;
+        to_current_version(text, &self.options, &self.loaded, Refusals::Allowed)
+            .unwrap_or_else(|| versioned(&self.blessed()))
     }
 
     /// The command that repeats the run with one seed of `--seeds`.
@@ -136,14 +134,14 @@ impl RunReport {
             "kraftsim run --seed {seed}{}{}{} {file}",
             inserted.unwrap_or_default(),
             outcomes::flags(&self.options),
-            crate::jars_args::options(&self.jars)
+            crate::jars_args::binding_flags(&self.jars)
         )
     }
 
     /// The distinct outcomes of `--seeds`.
     pub(crate) fn outcomes(&self) -> Vec<Row> {
-        let rows = self.schedules.iter().flat_map(|others| {
-            others
+        let rows = self.schedules.iter().flat_map(|seeds| {
+            seeds
                 .outcomes
                 .rows(|seed| format!("{} --transcript", self.repeat_command(*seed)))
         });
@@ -152,18 +150,18 @@ impl RunReport {
 
     /// The warnings of this run, and of the runs with all other seeds.
     pub(crate) fn warnings(&self) -> usize {
-        self.outcome.warnings.len() + self.schedules.as_ref().map_or(0, |others| others.warnings)
+        self.outcome.warnings.len() + self.schedules.as_ref().map_or(0, |seeds| seeds.warnings)
     }
 
     /// An entry of the journal in the wording of the scenario's version.
-    pub(crate) fn worded(&self, entry: &JournalEntry) -> String {
+    pub(crate) fn describe(&self, entry: &JournalEntry) -> String {
         entry
             .worded(self.scenario.demands_effects())
             .unwrap_or_else(|| entry.to_string())
     }
 
-    /// The text of the scenario for output, with the same positions.
-    pub(crate) fn shown(&self) -> String {
+    /// The scenario text, with secrets masked unless they are shown. Masking preserves byte positions.
+    pub(crate) fn display_text(&self) -> String {
         if self.secrets == Secrets::Shown {
             self.source.text.clone()
         } else {
@@ -181,8 +179,8 @@ impl RunReport {
     /// The result of each invariant in this run and in those of `--seeds`.
     pub(crate) fn checks(&self) -> Checks {
         let mut checks = self.outcome.judgement.checks();
-        if let Some(others) = &self.schedules {
-            checks.merge(others.outcomes.checks.clone());
+        if let Some(seeds) = &self.schedules {
+            checks.merge(seeds.outcomes.checks.clone());
         }
         checks
     }
@@ -193,7 +191,7 @@ impl RunReport {
         self.jars.iter().copied().chain(forced).collect()
     }
 
-    /// Whether Kafka's own classes have started as a node.
+    /// Whether any node ran from real Kafka jars.
     pub(crate) fn has_real_node(&self) -> bool {
         self.outcome
             .judgement
@@ -208,8 +206,8 @@ impl RunReport {
             _ if self.change == Some(Change::Introduced) => RunStatus::Failed,
             _ if self.change == Some(Change::Shared) => RunStatus::Shared,
             _ if !self.outcome.judgement.passed() => RunStatus::Failed,
-            Some(others) if !others.failed.is_empty() => RunStatus::Failed,
-            Some(others) if others.is_interrupted => RunStatus::Interrupted,
+            Some(seeds) if !seeds.failed.is_empty() => RunStatus::Failed,
+            Some(seeds) if seeds.is_interrupted => RunStatus::Interrupted,
             _ => RunStatus::Passed,
         }
     }
@@ -221,7 +219,7 @@ impl RunReport {
     fn passed_with_all_seeds(&self) -> bool {
         self.schedules
             .as_ref()
-            .is_none_or(|others| others.failed.is_empty() && !others.is_interrupted)
+            .is_none_or(|seeds| seeds.failed.is_empty() && !seeds.is_interrupted)
     }
 
     /// Whether all expectations and invariants hold, and only the printed lines differ from the file.
@@ -234,7 +232,7 @@ impl RunReport {
 }
 
 /// A scenario in the current version; `None` if one of its commands is impossible.
-fn written(
+fn to_current_version(
     text: &str,
     options: &Options,
     loaded: &BTreeMap<String, Files>,
@@ -258,8 +256,8 @@ pub(crate) fn hash(reports: &[RunReport]) -> u64 {
     hash.value()
 }
 
-/// The file for a run of `sweep` or `exhaust` with its faults. If `original` demands effects, a refused request still fails the
-/// file, because that may be its only failure.
+/// The scenario file that reproduces a run of `sweep` or `exhaust`. If `original` requires its commands to take effect, a
+/// rejected request still fails the file, because that may be its only failure.
 pub(crate) fn reproducer(
     original: &Scenario,
     text: &str,
@@ -271,7 +269,7 @@ pub(crate) fn reproducer(
     } else {
         Refusals::Allowed
     };
-    written(text, options, loaded, refusals).unwrap_or_else(|| versioned(text))
+    to_current_version(text, options, loaded, refusals).unwrap_or_else(|| versioned(text))
 }
 
 /// Another text under the name and the path of `source`.

@@ -30,7 +30,7 @@ pub(super) fn seeds(text: &str) -> Result<Seeds, String> {
     })
 }
 
-/// Runs each scenario with these seeds. Returns whether Ctrl-C came first.
+/// Runs each scenario with these seeds. Returns whether Ctrl-C was pressed.
 pub(super) fn check(
     reports: &mut [RunReport],
     seeds: Seeds,
@@ -70,24 +70,24 @@ pub(super) fn check(
 }
 
 /// The changed rules without which every run is the same.
-pub(super) fn not_consulted(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
+pub(super) fn unused_rules(reports: &[RunReport], seeds: Option<Seeds>) -> Vec<String> {
     let changes = |report: &RunReport| outcomes::changed_by(&report.source.text, &report.options);
-    outcomes::not_consulted(reports.iter().flat_map(changes).collect(), |id| {
-        let mut users = reports
+    outcomes::unused_rules(reports.iter().flat_map(changes).collect(), |id| {
+        let mut affected = reports
             .iter()
             .filter(|report| changes(report).iter().any(|change| change.id() == id));
-        users.any(|report| {
+        affected.any(|report| {
             let hash = |scenario: &Scenario, options: &Options| {
                 rerun(report, scenario, options)
                     .ok()
                     .map(|outcome| outcome.hash_with_files)
             };
-            let others = seeds
+            let reseeded = seeds
                 .iter()
                 .flat_map(|seeds| seeds.from..seeds.to)
                 .map(|seed| report.scenario.with_schedule(seed));
-            let mut all = std::iter::once(report.scenario.clone()).chain(others);
-            all.any(|scenario| {
+            let mut scenarios = std::iter::once(report.scenario.clone()).chain(reseeded);
+            scenarios.any(|scenario| {
                 hash(&scenario, &report.options)
                     != hash(&scenario, &outcomes::without(&report.options, id))
             })
@@ -116,18 +116,18 @@ pub(super) fn rerun(
     run(scenario, &options, &mut load)
 }
 
-/// The failure with one seed, and the outcome unless a command is impossible.
+/// Runs one seed. Returns its failure, if any, and its outcome, which is `None` if a command cannot be executed.
 fn run_seed(report: &RunReport, seed: u64) -> (Option<SeedFailure>, Option<ScenarioOutcome>) {
     let located = |problem: &Problem| problem.clone().located(&report.source.text).to_string();
     let scenario = report.scenario.with_schedule(seed);
     let mut outcome = match rerun(report, &scenario, &report.options) {
         Ok(outcome) => outcome,
-        Err(impossible) => {
-            let (what, causes) = (located(&impossible), Vec::new());
+        Err(problem) => {
+            let (what, causes) = (located(&problem), Vec::new());
             return (Some(SeedFailure { what, causes }), None);
         }
     };
-    // Results wait for those of earlier seeds, and these parts are large.
+    // Drop the large fields, because results are buffered until earlier seeds finish.
     (outcome.journal, outcome.left) = Default::default();
     let judgement = &mut outcome.judgement;
     Repeatable::new(&scenario, &report.options, &report.loaded)

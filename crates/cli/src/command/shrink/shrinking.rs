@@ -9,7 +9,7 @@ use scenario::{Problem, Scenario};
 use search::{FirstOf, Given, Repeatable, Shrunk, one_by_one, shrink_until};
 use terminal::progress_bar;
 
-/// A search for a shorter scenario, which ends with its effort, at Ctrl-C or at a deadline.
+/// A search for a shorter scenario. It stops after `effort` simulated events, at Ctrl-C, or at `until`.
 pub(crate) struct Shrinking<'a> {
     pub(crate) jobs: &'a Jobs,
     pub(crate) effort: u64,
@@ -23,7 +23,7 @@ impl Shrinking<'_> {
         self.jobs.interrupted() || self.until.is_some_and(|until| Instant::now() >= until)
     }
 
-    /// Lets a search try its candidates on the jobs.
+    /// Runs `search` with a progress bar, and gives it a function that tests candidates in parallel.
     pub(super) fn with_progress<T>(&self, search: impl FnOnce(&FirstOf<'_>) -> T) -> T {
         let progress = progress_bar(0, "{msg}, {elapsed}");
         progress.set_message(self.what.clone());
@@ -36,26 +36,25 @@ impl Shrinking<'_> {
         result
     }
 
-    /// Shrinks the violation of an invariant that these known bugs cause. If the shorter scenario has another cause, the
-    /// result is the given one.
+    /// Shrinks the violation `end`, which `bugs` cause. Returns the original scenario if the shrunk one has different causes.
     pub(crate) fn run(
         &self,
         scenario: &Scenario,
-        given: &Given,
+        loaded: &Given,
         (end, bugs): (TrialEnd, &[&str]),
     ) -> Result<Option<Shrunk>, Problem> {
         let shrunk = self
-            .with_progress(|first_of| shrink_until(scenario, end, given, first_of, self.effort));
+            .with_progress(|first_of| shrink_until(scenario, end, loaded, first_of, self.effort));
         let has_same_cause = |shrunk: &Shrunk| {
             let found =
-                Repeatable::new(&shrunk.scenario, &Options::default(), given).causes_of(end);
+                Repeatable::new(&shrunk.scenario, &Options::default(), loaded).causes_of(end);
             found.is_some_and(|found| {
                 found.len() == bugs.len() && found.iter().all(|bug| bugs.contains(bug))
             })
         };
         match shrunk? {
             Some(shrunk) if !shrunk.is_given && !has_same_cause(&shrunk) => {
-                shrink_until(scenario, end, given, &one_by_one, 0)
+                shrink_until(scenario, end, loaded, &one_by_one, 0)
             }
             shrunk => Ok(shrunk),
         }

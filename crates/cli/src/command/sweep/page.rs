@@ -57,26 +57,16 @@ fn print_group(console: &mut Console, results: &Results<'_>, group: &Group<'_>) 
         ),
         (false, false) => (Tone::Good, group.description()),
     };
-    writeln!(
-        console.out,
-        "{:>7}  {}",
-        group.count,
-        console.paint(tone, &visible(text))
-    )?;
+    let text = console.paint(tone, &visible(text));
+    writeln!(console.out, "{:>7}  {text}", group.count)?;
     if !group.causes.is_empty() {
         writeln!(console.out, "         {}", describe_causes(&group.causes))?;
     }
     if group.has_failed() || group.has_exit_warning {
-        writeln!(
-            console.out,
-            "         first: {}",
-            visible(&group.first.to_string())
-        )?;
-        writeln!(
-            console.out,
-            "         {}",
-            visible(&results.repeat_command(&group.trial))
-        )?;
+        let fault = group.first.to_string();
+        let command = results.repeat_command(&group.trial);
+        writeln!(console.out, "         first: {}", visible(&fault))?;
+        writeln!(console.out, "         {}", visible(&command))?;
     }
     Ok(())
 }

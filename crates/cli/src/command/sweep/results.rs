@@ -23,7 +23,7 @@ pub(super) struct Group<'a> {
     /// The first run, without its outcome.
     pub(super) trial: SweepTrial,
     pub(super) causes: Vec<&'static str>,
-    /// Whether a process exits in them, and only version 3 would fail that.
+    /// Whether a process exits unexpectedly, which is only a warning before scenario version 3.
     pub(super) has_exit_warning: bool,
 }
 
@@ -47,7 +47,7 @@ pub(super) struct Results<'a> {
     pub(super) source: &'a ScenarioText,
     pub(super) scenario: &'a Scenario,
     /// The releases of `--jars`.
-    pub(super) bound: &'a [Release],
+    pub(super) jars: &'a [Release],
     pub(super) sweep: &'a Sweep<'a>,
     /// The runs that passed, and then the failures with the rarest last.
     pub(super) groups: Vec<Group<'a>>,
@@ -62,7 +62,7 @@ impl<'a> Results<'a> {
     /// Runs the scenario with a fault at each point, until Ctrl-C.
     pub(super) fn of(
         (source, scenario): (&'a ScenarioText, &'a Scenario),
-        bound: &'a [Release],
+        jars: &'a [Release],
         sweep: &'a Sweep<'a>,
         points: &[&'a SweepPoint],
         jobs: &Jobs,
@@ -70,7 +70,7 @@ impl<'a> Results<'a> {
         let mut results = Results {
             source,
             scenario,
-            bound,
+            jars,
             sweep,
             groups: Vec::new(),
             outcomes: Tally::default(),
@@ -103,7 +103,7 @@ impl<'a> Results<'a> {
         results
     }
 
-    /// Counts the outcome and the checks of a run, and returns an empty group for the runs like it.
+    /// Records a run's outcome and warnings. Returns its group with a count of 0, for the caller to insert if it is new.
     fn add(&mut self, first: &'a SweepPoint, mut trial: SweepTrial) -> Group<'a> {
         let (mut causes, mut has_exit_warning) = (Vec::new(), false);
         if let Some(outcome) = trial.outcome.take() {
@@ -146,11 +146,11 @@ impl<'a> Results<'a> {
             (Some(line(self.sweep.position())), &trial.fault[..]),
             (Some(end), &trial.recovery),
         ];
-        outcomes::with_inserted(
+        outcomes::insert_command(
             (self.source, self.scenario),
             self.sweep.options(),
             &insertions,
-        ) + &crate::jars_args::options(self.bound)
+        ) + &crate::jars_args::binding_flags(self.jars)
     }
 
     pub(super) fn failure_without_fault(&self) -> Option<String> {

@@ -14,12 +14,12 @@ use terminal::console::Tone;
 const RELEASE_CHANGING_STEPS: usize = 3;
 
 pub(super) fn print(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
-    between_releases(console, coverage)?;
-    by_fault(console, coverage)
+    print_by_release(console, coverage)?;
+    print_by_fault(console, coverage)
 }
 
 /// Prints how many combinations of a step and a fault were reached for each pair of releases.
-fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
+fn print_by_release(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut reached: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     let mut releases = BTreeSet::new();
     for (transition, _) in coverage.iter() {
@@ -30,10 +30,10 @@ fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io:
                 .or_default() += 1;
         }
     }
-    let all = RELEASE_CHANGING_STEPS * (fault_names().len() + 1);
+    let combinations = RELEASE_CHANGING_STEPS * (fault_names().len() + 1);
     let steps = STEPS[..RELEASE_CHANGING_STEPS].join(", ");
     let heading = format!(
-        "reached from release (down) to release, of {all} combinations of {steps} with a fault"
+        "reached from release (down) to release, of {combinations} combinations of {steps} with a fault"
     );
     print_line(console, Tone::Strong, &heading)?;
     let names = releases.iter().map(|to| format!("{to:>6}"));
@@ -44,17 +44,13 @@ fn between_releases(console: &mut Console, coverage: &Counts<Transition>) -> io:
             Some(count) => format!("{count:>6}"),
             None => format!("{:>6}", "."),
         });
-        writeln!(
-            console.out,
-            "{from:8}{}",
-            cells.collect::<Vec<_>>().concat()
-        )?;
+        writeln!(console.out, "{from:8}{}", cells.collect::<String>())?;
     }
     writeln!(console.out)
 }
 
 /// Prints the number of paths for each fault and step.
-fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
+fn print_by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<()> {
     let mut counts: BTreeMap<(Option<&str>, &str), u64> = BTreeMap::new();
     for (transition, count) in coverage.iter() {
         let cell = (transition.fault.as_deref(), &*transition.step);
@@ -72,11 +68,7 @@ fn by_fault(console: &mut Console, coverage: &Counts<Transition>) -> io::Result<
             format!("  {count:>width$}", width = step.len())
         });
         let name = fault.unwrap_or("none");
-        writeln!(
-            console.out,
-            "{name:42}{}",
-            cells.collect::<Vec<_>>().concat()
-        )?;
+        writeln!(console.out, "{name:42}{}", cells.collect::<String>())?;
     }
     writeln!(console.out)
 }

@@ -1,17 +1,17 @@
 //! The steps that stop, start, restart or roll a group of nodes.
 
 use config::ProcessRole;
-use files::given::Subject;
+use files::cluster::Subject;
 use records::NodeId;
 use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
 use terminal::Diagnosis;
 
-use super::Steps;
+use super::StepBuilder;
 use crate::command::rehearse::typed_step::{Group, TypedRollOrder, TypedStep};
 
-impl Steps<'_> {
-    /// The given nodes of a group.
+impl StepBuilder<'_> {
+    /// The members of a group among the nodes that have a configuration.
     fn members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
         match group {
             Group::All => Ok(self.nodes.to_vec()),
@@ -23,11 +23,11 @@ impl Steps<'_> {
                     .filter(|subject| subject.server().has_role(ProcessRole::Broker));
                 Ok(brokers.map(Subject::node).collect())
             }
-            Group::Ids(ids) => ids.iter().map(|id| self.known(*id)).collect(),
+            Group::Ids(ids) => ids.iter().map(|id| self.check_known(*id)).collect(),
         }
     }
 
-    fn some_members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
+    fn nonempty_members(&self, group: &Group) -> Result<Vec<NodeId>, Diagnosis> {
         let members = Some(self.members(group)?).filter(|ids| !ids.is_empty());
         members.ok_or_else(|| {
             Diagnosis::new("this step names the brokers, and none is given")
@@ -35,18 +35,18 @@ impl Steps<'_> {
         })
     }
 
-    fn exchange_of(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
-        let mut exchange = NodeChanges::default();
+    fn changes_for(&mut self, ids: &[NodeId], release: Option<Release>) -> NodeChanges {
+        let mut changes = NodeChanges::default();
         for id in ids {
-            exchange
+            changes
                 .releases
                 .extend(release.map(|release| (*id, release)));
-            exchange
+            changes
                 .configs
                 .extend(self.pending_configs.remove_entry(id));
         }
-        self.runs.extend(&exchange.releases);
-        exchange
+        self.node_releases.extend(&changes.releases);
+        changes
     }
 
     fn roll_in_order(
@@ -58,8 +58,8 @@ impl Steps<'_> {
             return Ok(());
         }
         TypedRollOrder::check_distinct(&ids)?;
-        let exchange = self.exchange_of(&ids, release);
-        self.done.push(Step::Roll(exchange, RollOrder::Given(ids)));
+        let changes = self.changes_for(&ids, release);
+        self.steps.push(Step::Roll(changes, RollOrder::Given(ids)));
         Ok(())
     }
 
@@ -69,18 +69,18 @@ impl Steps<'_> {
         group: &Group,
         release: Option<Release>,
     ) -> Result<(), Diagnosis> {
-        let (members, steps_before) = (self.members(group)?, self.done.len());
+        let (members, steps_before) = (self.members(group)?, self.steps.len());
         let (controllers, brokers): (Vec<NodeId>, Vec<NodeId>) =
             members.iter().partition(|id| self.controllers.contains(id));
         match group {
             Group::Ids(_) => return self.roll_in_order(members, release),
             Group::Brokers => self.roll_in_order(controllers, release)?,
             Group::All | Group::Controllers => {
-                let exchange = self.exchange_of(&controllers, release);
-                self.done.push(Step::Roll(exchange, RollOrder::LeaderLast));
+                let changes = self.changes_for(&controllers, release);
+                self.steps.push(Step::Roll(changes, RollOrder::LeaderLast));
             }
         }
-        let has_others = || {
+        let has_unconfigured_brokers = || {
             Inventory::of(self.first_start)
                 .brokers()
                 .iter()
@@ -88,12 +88,13 @@ impl Steps<'_> {
         };
         match release {
             Some(release)
-                if *group != Group::Controllers && (!brokers.is_empty() || has_others()) =>
+                if *group != Group::Controllers
+                    && (!brokers.is_empty() || has_unconfigured_brokers()) =>
             {
-                self.take(&TypedStep::RollBrokers(release))
+                self.push(&TypedStep::RollBrokers(release))
             }
-            _ if self.done.len() == steps_before => {
-                self.roll_in_order(self.some_members(group)?, release)
+            _ if self.steps.len() == steps_before => {
+                self.roll_in_order(self.nonempty_members(group)?, release)
             }
             _ => self.roll_in_order(brokers, release),
         }
@@ -104,11 +105,11 @@ impl Steps<'_> {
         group: &Group,
         release: Option<Release>,
     ) -> Result<(), Diagnosis> {
-        let ids = self.some_members(group)?;
+        let ids = self.nonempty_members(group)?;
         if self.nodes.iter().all(|id| ids.contains(id)) {
-            let exchange = self.exchange_of(&ids, release);
-            self.done
-                .push(Step::Restart(exchange, StartOrder::default()));
+            let changes = self.changes_for(&ids, release);
+            self.steps
+                .push(Step::Restart(changes, StartOrder::default()));
             return Ok(());
         }
         match ids.as_slice() {
@@ -118,14 +119,14 @@ impl Steps<'_> {
         }
     }
 
-    /// The ids are checked later, because they can be of brokers that only the metadata name.
+    /// The ids are validated later, because they may belong to brokers that appear only in the metadata log.
     pub(super) fn stop(&mut self, group: &Group) -> Result<(), Diagnosis> {
         let ids = match group {
             Group::Ids(ids) => ids.clone(),
-            _ => self.some_members(group)?,
+            _ => self.nonempty_members(group)?,
         };
         for id in ids {
-            self.done.push(Step::Stop(self.running(id)?));
+            self.steps.push(Step::Stop(self.check_running(id)?));
         }
         Ok(())
     }
@@ -135,24 +136,28 @@ impl Steps<'_> {
         group: &Group,
         release: Option<Release>,
     ) -> Result<(), Diagnosis> {
-        let ids = self.some_members(group)?;
+        let ids = self.nonempty_members(group)?;
         let stops = self
-            .done
+            .steps
             .iter()
             .rev()
             .take_while(|step| matches!(step, Step::Stop(id) if ids.contains(id)));
         if stops.count() == self.nodes.len() {
-            // One step, so that the planned downtime does not count as a missing controller.
-            self.done.truncate(self.done.len() - self.nodes.len());
+            // Merge the stops and the start into one restart, so that the planned downtime is not reported as an outage.
+            self.steps.truncate(self.steps.len() - self.nodes.len());
             return self.restart_group(group, release);
         }
         for id in ids {
-            let release = release.unwrap_or(self.runs[&id]);
+            let release = release.unwrap_or(self.node_releases[&id]);
             match self.last_step_of(id) {
                 Some(Step::Stop(_)) => {}
                 None if matches!(group, Group::Ids(_)) => {}
-                // A scenario starts a node after `kill` or `format`. Here those steps have done that.
-                last @ Some(_) if last == self.done.last() && release == self.runs[&id] => continue,
+                // Unlike in a scenario, `kill` and `format` have already restarted the node.
+                last @ Some(_)
+                    if last == self.steps.last() && release == self.node_releases[&id] =>
+                {
+                    continue;
+                }
                 _ => {
                     return Err(Diagnosis::new(format!(
                         "node {id} is already running, so it cannot be started"
@@ -164,8 +169,8 @@ impl Steps<'_> {
                 // A roll configures a stopped node without starting it.
                 self.roll_in_order(vec![id], None)?;
             }
-            self.runs.insert(id, release);
-            self.done.push(Step::Start(id, release));
+            self.node_releases.insert(id, release);
+            self.steps.push(Step::Start(id, release));
         }
         Ok(())
     }
@@ -175,7 +180,7 @@ impl Steps<'_> {
         let mut nodes = self.first_start.nodes.iter();
         let has_files = nodes
             .any(|node| node.config.node_id() == id && node.disk.files_in("").next().is_some());
-        if has_files && self.done.last() != Some(&Step::Reformat(id)) {
+        if has_files && self.steps.last() != Some(&Step::Reformat(id)) {
             return Err(Diagnosis::new(format!("node {id} is formatted already"))
                 .advice(format!("to replace its disk, write: format {id} again")));
         }
@@ -183,7 +188,7 @@ impl Steps<'_> {
     }
 
     /// Refuses a node that a step has stopped.
-    pub(super) fn running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
+    pub(super) fn check_running(&self, id: NodeId) -> Result<NodeId, Diagnosis> {
         if self.is_stopped(id) {
             return Err(Diagnosis::new(format!("node {id} is stopped already"))
                 .advice(format!("start it first: --start {id}")));
@@ -197,7 +202,7 @@ impl Steps<'_> {
 
     /// The last step that stopped or started only this node.
     fn last_step_of(&self, node: NodeId) -> Option<&Step> {
-        self.done.iter().rfind(|step| {
+        self.steps.iter().rfind(|step| {
             matches!(step, Step::Stop(id) | Step::Start(id, _) | Step::Kill(id) | Step::Reformat(id) if *id == node)
         })
     }

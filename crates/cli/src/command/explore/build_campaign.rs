@@ -1,4 +1,4 @@
-//! The campaign that the arguments choose.
+//! Builds the campaign from the arguments.
 
 use campaign::{Campaign, SeedKind};
 use engine::run::BugOverrides;
@@ -27,11 +27,12 @@ impl ExploreArgs {
             let what = format!("--with injects {bug}, and an injected bug is never accepted");
             return Err(Diagnosis::new(what).advice("remove it from --with or from --accept"));
         }
-        let runs = self.runs(releases, selection)?;
-        Ok(accepted.into_iter().fold(runs, Campaign::accepting))
+        let campaign = self.base_campaign(releases, selection)?;
+        Ok(accepted.into_iter().fold(campaign, Campaign::accepting))
     }
 
-    /// The bugs of `--with` that all of `releases` have. There are none with `--new-only`, where `--with` keeps a bug from being removed.
+    /// The `--with` bugs that are redundant, because every release has them. Empty with `--new-only`, where `--with` keeps a bug
+    /// from being removed.
     pub(super) fn already_present(&self, releases: &[Release]) -> Vec<&'static str> {
         if self.new_only || releases.is_empty() {
             return Vec::new();
@@ -45,8 +46,12 @@ impl ExploreArgs {
             .collect()
     }
 
-    fn runs(&self, releases: &[Release], selection: &Selection) -> Result<Campaign, Diagnosis> {
-        if let Some((from, to)) = self.upgrade.lists() {
+    fn base_campaign(
+        &self,
+        releases: &[Release],
+        selection: &Selection,
+    ) -> Result<Campaign, Diagnosis> {
+        if let Some((from, to)) = self.upgrade.sources_and_targets() {
             return self.upgrades(from.0, to.0);
         }
         let releases = if releases.is_empty() {
@@ -54,9 +59,9 @@ impl ExploreArgs {
         } else {
             releases
         };
-        let quirks = self.quirks_on(releases)?;
+        let quirks = self.bug_overrides(releases)?;
         let exploration = |profile: &SeedKind| {
-            check_kind_of_quorum(profile, releases, selection)?;
+            check_quorum_kind(profile, releases, selection)?;
             let exploration =
                 exploration_of(profile, releases, quirks.clone())?.with(selection.clone());
             exploration.map_err(|error| Diagnosis::new(error.to_string()))
@@ -99,7 +104,7 @@ impl ExploreArgs {
     }
 
     fn upgrades(&self, from: Vec<Release>, to: Vec<Release>) -> Result<Campaign, Diagnosis> {
-        let quirks = self.quirks_on(&[&from[..], &to].concat())?;
+        let quirks = self.bug_overrides(&[&from[..], &to].concat())?;
         let mut generator = self
             .quorum
             .into_iter()
@@ -126,22 +131,18 @@ impl ExploreArgs {
     }
 
     /// The bugs that are added to these releases, and removed from them.
-    fn quirks_on(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
+    fn bug_overrides(&self, releases: &[Release]) -> Result<BugOverrides, Diagnosis> {
         for release in releases {
             self.quirks.rules_of(*release)?;
         }
-        let quirks = self.quirks.quirks()?;
-        Ok(
-            if self.new_only && self.profile == SeedKind::Faults(Profile::Limits) {
-                quirks
-                    .without_known_bugs(releases)
-                    .without_pedantic_bugs(releases)
-            } else if self.new_only {
-                quirks.without_known_bugs(releases)
-            } else {
-                quirks
-            },
-        )
+        let mut quirks = self.quirks.quirks()?;
+        if self.new_only {
+            quirks = quirks.without_known_bugs(releases);
+            if self.profile == SeedKind::Faults(Profile::Limits) {
+                quirks = quirks.without_pedantic_bugs(releases);
+            }
+        }
+        Ok(quirks)
     }
 }
 
@@ -167,7 +168,7 @@ pub(crate) fn exploration_of(
 }
 
 /// Refuses runs that need KIP-853 on a release that lacks it.
-fn check_kind_of_quorum(
+fn check_quorum_kind(
     profile: &SeedKind,
     releases: &[Release],
     selection: &Selection,
@@ -177,9 +178,9 @@ fn check_kind_of_quorum(
         SeedKind::Recipe { recipe, .. } => selection.quorum.or(recipe.quorum),
         _ => selection.quorum,
     };
-    let lacks =
+    let lacks_kip_853 =
         |release: &&Release| release.rules().raft.voter_records == VoterRecords::Unsupported;
-    match releases.iter().find(lacks) {
+    match releases.iter().find(lacks_kip_853) {
         Some(release) if quorum == Some(QuorumKind::Dynamic) => {
             let problem = format!("these runs need a dynamic quorum, but Kafka {release} has none");
             let advice =

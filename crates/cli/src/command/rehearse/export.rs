@@ -17,7 +17,7 @@ use crate::command::run;
 use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
-use files::given::DataLocation;
+use files::cluster::DataLocation;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError};
@@ -25,15 +25,15 @@ use files::scenarios::ScenarioText;
 use terminal::{Console, Diagnosis};
 
 /// The folder for the directories that the scenarios load.
-const FOUND: &str = "found";
+const INPUT_DIR: &str = "found";
 
-/// What the page of a rehearsal has besides its runs.
+/// The settings of a rehearsal's HTML report.
 pub(super) struct Page<'a> {
     pub(super) verdict: &'a viewer::Verdict,
     pub(super) secrets: Secrets,
     /// The command line that repeats the rehearsal.
     pub(super) typed: &'a [String],
-    /// The jars that its runs name.
+    /// The releases that run real jars.
     pub(super) jars: &'a [releases::Release],
 }
 
@@ -64,7 +64,7 @@ fn private_folder(
 pub(super) fn check_outside_data(
     option: &str,
     target: &Path,
-    gathered: &[DataLocation],
+    data_dirs: &[DataLocation],
     plans: &[Plan],
 ) -> Result<(), Diagnosis> {
     let target = std::path::absolute(target).unwrap_or_else(|_| target.to_path_buf());
@@ -74,8 +74,8 @@ pub(super) fn check_outside_data(
     };
     let configured = plans.iter().flat_map(|plan| &plan.nodes);
     let configured = configured.flat_map(|node| node.config.server().all_directories());
-    let gathered = gathered.iter().map(|data| data.path.clone());
-    for place in configured.chain(gathered) {
+    let data_dirs = data_dirs.iter().map(|data| data.path.clone());
+    for place in configured.chain(data_dirs) {
         let inside = Path::new(&place).canonicalize();
         if inside.is_ok_and(|place| place.is_dir() && existing.starts_with(place)) {
             return Err(Diagnosis::new(format!(
@@ -102,7 +102,7 @@ fn outcomes<'a>(
         .map(|(number, (plan, group))| (number, plan, group))
 }
 
-/// Writes `DIR/ending-N/node-ID` with what each node leaves.
+/// Writes the final directories of each node to `DIR/ending-N/node-ID`.
 pub(super) fn keep(
     plans: &[Plan],
     runs: &Runs,
@@ -126,13 +126,13 @@ fn keep_in(folder: &NewFolder, plans: &[Plan], runs: &Runs) -> Result<(), Diagno
                 .expect("a rehearsal has the plan's nodes")
                 .config
                 .server();
-            let left = FinalNodeState {
+            let state = FinalNodeState {
                 node: *id,
                 properties: config.lines.clone(),
                 directories: config.all_directories(),
                 disk: node.disk.clone(),
             };
-            keep::write_node(&left, folder, &format!("ending-{number}/node-{id}"))
+            keep::write_node(&state, folder, &format!("ending-{number}/node-{id}"))
                 .map_err(|error| error.of_option("--keep"))?;
         }
     }
@@ -162,7 +162,7 @@ pub(super) fn write(
             copied.map_err(failed)?;
         }
         for report in &reports {
-            let text = report.written();
+            let text = report.file_text();
             folder
                 .file(&report.source.name, text.as_bytes())
                 .map_err(failed)?;
@@ -178,7 +178,7 @@ pub(super) fn write(
     })
 }
 
-/// Makes a file with a page that shows one run per outcome.
+/// Writes an HTML report with one run per outcome.
 pub(super) fn report(
     plans: &[Plan],
     runs: &Runs,
@@ -192,13 +192,13 @@ pub(super) fn report(
     Ok(())
 }
 
-/// The directories of a plan's nodes, each with the name that the scenarios have for it.
+/// Yields `(node, path in the output folder, configured path)` for each directory of each node.
 fn directories(plan: &Plan) -> impl Iterator<Item = (&PlannedNode, String, String)> {
     plan.nodes.iter().flat_map(|node| {
         let id = node.config.node_id();
         let all = node.config.server().all_directories().into_iter();
         all.enumerate().map(move |(at, directory)| {
-            let name = format!("{FOUND}/node-{id}/directory-{}", at + 1);
+            let name = format!("{INPUT_DIR}/node-{id}/directory-{}", at + 1);
             (node, name, directory)
         })
     })
@@ -264,10 +264,10 @@ fn load(id: NodeId, from: &str, into: &str) -> Command {
 }
 
 fn as_scenario(plan: &Plan, run: &Rehearsal, loads: &[Command]) -> String {
-    let declared = |command: &&Command| matches!(command, Command::Declaration(_));
-    let world = run.script.iter().take_while(declared).count();
-    let (world, actions) = run.script.split_at(world);
-    let commands = world.iter().chain(loads).chain(actions).cloned();
+    let is_declaration = |command: &&Command| matches!(command, Command::Declaration(_));
+    let count = run.script.iter().take_while(is_declaration).count();
+    let (declarations, actions) = run.script.split_at(count);
+    let commands = declarations.iter().chain(loads).chain(actions).cloned();
     let lines = commands.map(|command| ScenarioLine::Statement(Statement::made(command)));
     let scenario = Scenario {
         lines: lines.collect(),

@@ -1,4 +1,4 @@
-//! `[ID=]RELEASE`, one or several, and the release that each of a set of nodes runs.
+//! Parses `[ID=]RELEASE` arguments, and resolves them to a release for each node.
 
 use std::collections::BTreeMap;
 use std::str::FromStr;
@@ -6,7 +6,7 @@ use std::str::FromStr;
 use records::NodeId;
 use releases::Release;
 
-use files::given::no_such_node;
+use files::cluster::no_such_node;
 use terminal::Diagnosis;
 
 /// One release for all nodes, or for one.
@@ -32,7 +32,7 @@ impl FromStr for Assignment {
                 (Some(NodeId(id)), release)
             }
         };
-        let release = crate::builds::release(release)?;
+        let release = crate::builds::parse_release(release)?;
         Ok(Assignment { node, release })
     }
 }
@@ -52,7 +52,7 @@ impl FromStr for Assignments {
     }
 }
 
-/// What each node runs: `before` with the assignments applied, those for all first.
+/// Applies the assignments to `before`. An assignment for one node overrides the default for all nodes.
 pub(super) fn assign(
     nodes: &[NodeId],
     before: &BTreeMap<NodeId, Release>,
@@ -84,10 +84,10 @@ fn check_default_is_used(
     assignments: &[Assignment],
     assigned: &BTreeMap<NodeId, Release>,
 ) -> Result<(), Diagnosis> {
-    let mut for_all = assignments
+    let mut defaults = assignments
         .iter()
         .filter(|assignment| assignment.node.is_none());
-    let unused = for_all.find(|assignment| {
+    let unused = defaults.find(|assignment| {
         !assigned
             .values()
             .any(|release| *release == assignment.release)
@@ -103,8 +103,7 @@ fn check_default_is_used(
     }
 }
 
-/// Refuses two releases for the same node, or twice for all nodes, in one phase: one of them would be dropped. One for
-/// all and another for a single node is not a contradiction.
+/// Rejects two different releases for the same node, and two different defaults.
 fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
     for (at, assignment) in assignments.iter().enumerate() {
         let mut earlier = assignments[..at].iter();
@@ -112,12 +111,12 @@ fn check_no_conflict(assignments: &[Assignment]) -> Result<(), Diagnosis> {
             continue;
         };
         if other.release != assignment.release {
-            let whose = match assignment.node {
+            let target = match assignment.node {
                 Some(node) => format!("node {node}"),
                 None => "all nodes".to_owned(),
             };
             let what = format!(
-                "two releases for {whose} in one step: {} and {}",
+                "two releases for {target} in one step: {} and {}",
                 other.release, assignment.release
             );
             return Err(Diagnosis::new(what)
@@ -157,7 +156,7 @@ mod tests {
     }
 
     #[test]
-    fn a_release_for_all_that_no_node_runs_is_an_error() {
+    fn an_unused_default_is_an_error() {
         let nodes = [NodeId(1), NodeId(2)];
         let assigned = |text: &str| assign(&nodes, &BTreeMap::new(), &parsed(text));
         let error = assigned("4.0.2,1=4.4.0,2=4.3.1").unwrap_err().to_string();

@@ -1,8 +1,8 @@
 //! Builds the inputs of a verdict from the arguments and the user's files.
 
+use files::cluster::node_files::NodeFile;
+use files::cluster::{EntryPointExit, Moment, NotChecked, Subject};
 use files::collect::Unread;
-use files::given::node_files::NodeFile;
-use files::given::{EntryPointExit, Moment, NotChecked, Subject};
 use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};
@@ -13,35 +13,37 @@ use super::args::CopiesArgs;
 use super::plan::plans;
 use super::typed_step::TypedStep;
 
-/// The input of a command, read once.
-pub(in crate::command) struct Given {
+/// The nodes that the user has supplied, and the plans to rehearse on them.
+pub(in crate::command) struct LoadedCluster {
+    /// The configuration and files of each node.
     pub(in crate::command) subjects: Vec<Subject>,
     pub(in crate::command) inputs: Inputs,
+    /// Whether the directories were copied from running nodes.
     pub(super) is_live: bool,
 }
 
-impl Given {
+impl LoadedCluster {
     /// Reads the nodes, and makes the plans of their first start and these steps.
     pub(super) fn read(
         copies: &CopiesArgs,
         steps: &[TypedStep],
         console: &mut Console,
     ) -> Result<Self, CommandError> {
-        let releases = rules_named(copies, steps)?;
+        let releases = release_rules(copies, steps)?;
         let mut subjects = copies
             .nodes
             .read_with_archives(&copies.archives, &releases, console)?;
-        let copies = &as_collected(copies, &subjects);
+        let copies = &with_archive_defaults(copies, &subjects);
         let plans = plans(copies, steps, &mut subjects, &releases)?;
         let not_checked = subjects.iter().flat_map(|subject| &subject.not_checked);
-        let doubtful = not_checked.filter_map(|gap| match gap {
+        let unverified_services = not_checked.filter_map(|gap| match gap {
             NotChecked::HostName { service, .. } => Some(service.clone()),
             _ => None,
         });
-        let doubtful: Vec<String> = doubtful.collect();
+        let unverified_services: Vec<String> = unverified_services.collect();
         let nodes = subjects
             .iter_mut()
-            .map(|subject| (subject.node(), node_input(subject, &doubtful)))
+            .map(|subject| (subject.node(), node_input(subject, &unverified_services)))
             .collect();
         let mut inputs = if copies.live_copies {
             Inputs::of_running(plans, nodes)
@@ -49,7 +51,7 @@ impl Given {
             Inputs::of_stopped(plans, nodes)
         };
         copies.assume.iter().for_each(|name| inputs.confirm(name));
-        Ok(Given {
+        Ok(LoadedCluster {
             subjects,
             inputs,
             is_live: copies.live_copies,
@@ -73,11 +75,11 @@ impl Given {
 }
 
 /// The arguments with the time and the state that the archives have recorded.
-fn as_collected(copies: &CopiesArgs, subjects: &[Subject]) -> CopiesArgs {
+fn with_archive_defaults(copies: &CopiesArgs, subjects: &[Subject]) -> CopiesArgs {
     let collections = || subjects.iter().filter_map(|subject| subject.collection);
     let last_ms = collections().map(|collection| collection.time_ms).max();
     let mut copies = copies.clone();
-    // `--now` has whole seconds, and must be able to repeat the run.
+    // Round up to whole seconds, so that `--now` can reproduce the run.
     copies.nodes.now = copies
         .nodes
         .now
@@ -96,23 +98,25 @@ fn unread_folder(reason: Unread) -> UnreadFolder {
     }
 }
 
-/// `doubtful` are the services that may not have the host name under which the quorum looks for them.
-fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
+/// `unverified_services` are the Compose services whose host name may not match their address in the quorum configuration.
+fn node_input(subject: &mut Subject, unverified_services: &[String]) -> NodeInput {
     let mut node = NodeInput::default();
     node.segments = std::mem::take(&mut subject.segments);
     let unread = std::mem::take(&mut subject.unread_folders).into_iter();
     node.unread_folders = unread
         .map(|(folder, reason)| (folder, unread_folder(reason)))
         .collect();
-    // A server that has left its lock file has not stopped cleanly, so no copy of it can have omitted a shutdown marker.
+    // A leftover lock file means an unclean stop, so a missing clean-shutdown marker was not lost in copying.
     node.is_complete = subject.collection.is_some() || subject.has_lock_file;
     node.was_stopped = subject
         .collection
         .is_some_and(|collection| !collection.was_running);
     node.notes = [subject.notes.as_slice(), &subject.loaded.notes].concat();
     let service = subject.setting("node.id").service;
-    node.is_vote_assumed =
-        subject.has_idle_command() || service.as_ref().is_some_and(|name| doubtful.contains(name));
+    node.is_vote_assumed = subject.has_idle_command()
+        || service
+            .as_ref()
+            .is_some_and(|name| unverified_services.contains(name));
     for gap in &subject.not_checked {
         node.not_checked.push((gap.name(), gap.to_string()));
         node.assumed
@@ -130,14 +134,15 @@ fn node_input(subject: &mut Subject, doubtful: &[String]) -> NodeInput {
     node.cluster_id_variable = subject.cluster_id_variable();
     node.has_links = subject.has_links;
     node.is_container = service.is_some();
-    let found = subject
+    let on_disk = subject
         .found
         .iter()
         .filter(|file| NodeFile::is_meta_properties(file));
     let files = subject.loaded.disk.files_in("");
-    let now =
+    let in_memory =
         files.filter(|file| disk::path::file_name(file.name) == config::meta_properties::FILE_NAME);
-    node.is_formatted_in_memory = now.count() > found.count() + subject.other_directories.len();
+    node.is_formatted_in_memory =
+        in_memory.count() > on_disk.count() + subject.other_directories.len();
     node.other_directories
         .clone_from(&subject.other_directories);
     node
@@ -154,7 +159,7 @@ fn early_exit(exit: &EntryPointExit) -> EarlyExit {
 }
 
 /// The rules of every release that is named, in that order.
-pub(super) fn rules_named(
+pub(super) fn release_rules(
     copies: &CopiesArgs,
     steps: &[TypedStep],
 ) -> Result<Vec<Rules>, Diagnosis> {
