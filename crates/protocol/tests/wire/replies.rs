@@ -330,7 +330,7 @@ fn a_registration_keeps_its_outcome() {
         registration,
     };
     for outcome in [
-        Ok(ControllerResponse::Resp),
+        Ok(ControllerResponse::Done),
         Err(RequestError::NotController { active: None }),
         Err(RequestError::TimedOut),
         Err(ApiError::new(ErrorCode::UnsupportedVersion, "too old").into()),
@@ -386,7 +386,7 @@ fn finalized_features_omit_kraft_version() {
 #[test]
 fn recorded_raft_responses_take_the_correlation_id_of_the_request() {
     let (mut runner, mut apis) = (TestRunner::deterministic(), Vec::new());
-    for recorded in recorded::items() {
+    for recorded in recorded::all() {
         let (kind, version) = (recorded.kind, recorded.version);
         let (Api::Raft(api), Side::Response, Ok((header, bytes, _))) =
             (kind.api, kind.side, &recorded.written)

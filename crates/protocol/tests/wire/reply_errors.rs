@@ -359,10 +359,7 @@ fn the_response_of_another_api_is_a_fault() {
 
     let vote = frame(
         0,
-        Message::Response(Response::decode_failure(
-            ApiKey::Vote,
-            Errors::INVALID_REQUEST,
-        )),
+        Message::Response(Response::failed(ApiKey::Vote, Errors::INVALID_REQUEST)),
     );
     for request in [
         Payload::RaftRequest {

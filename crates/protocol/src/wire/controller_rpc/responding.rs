@@ -71,8 +71,8 @@ impl ControllerMessage {
             Resp::Configs { resource, outcome } => response!(IncrementalAlterConfigsResponse {
                 responses: vec![altered_resource(resource, outcome)]
             }),
-            Resp::ConfigsAltered(outcomes) => response!(IncrementalAlterConfigsResponse {
-                responses: map_all(outcomes, |(resource, outcome)| altered_resource(
+            Resp::ConfigsAltered(items) => response!(IncrementalAlterConfigsResponse {
+                responses: map_all(items, |(resource, outcome)| altered_resource(
                     resource, outcome
                 ))
             }),
@@ -97,31 +97,28 @@ impl ControllerMessage {
                 producer_id_start: *first,
                 producer_id_len: *count
             }),
-            Resp::PartitionsCreated(outcomes) => response!(CreatePartitionsResponse {
-                results: map_all(outcomes, |(name, outcome)| item!(
+            Resp::PartitionsCreated(items) => response!(CreatePartitionsResponse {
+                results: map_all(items, |(name, outcome)| item!(
                     status(outcome),
                     CreatePartitionsResult { name: name.clone() }
                 ))
             }),
-            Resp::AclsCreated(outcomes) => response!(CreateAclsResponse {
-                results: map_all(outcomes, |outcome| item!(
-                    status(outcome),
-                    AclCreationResult {}
-                ))
+            Resp::AclsCreated(items) => response!(CreateAclsResponse {
+                results: map_all(items, |acl| item!(status(acl), AclCreationResult {}))
             }),
-            Resp::AclsDeleted(outcomes) => response!(DeleteAclsResponse {
-                filter_results: map_all(outcomes, deleted_acls)
+            Resp::AclsDeleted(items) => response!(DeleteAclsResponse {
+                filter_results: map_all(items, deleted_acls)
             }),
-            Resp::ScramCredentialsAltered(outcomes) => {
+            Resp::ScramCredentialsAltered(items) => {
                 response!(AlterUserScramCredentialsResponse {
-                    results: map_all(outcomes, |(user, outcome)| item!(
+                    results: map_all(items, |(user, outcome)| item!(
                         status(outcome),
                         ScramCredentialResult { user: user.clone() }
                     ))
                 })
             }
-            Resp::ClientQuotasAltered(outcomes) => response!(AlterClientQuotasResponse {
-                entries: map_all(outcomes, altered_quota)
+            Resp::ClientQuotasAltered(items) => response!(AlterClientQuotasResponse {
+                entries: map_all(items, altered_quota)
             }),
         })
     }
