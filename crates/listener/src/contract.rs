@@ -8,11 +8,11 @@ use crate::{Event, LeaderAndEpoch};
 /// Checks the events of one listener against the contract between raft and its listeners. The check is always active.
 /// It remembers the first violation and never panics.
 ///
-/// | id | sentence |
+/// | id | invariant |
 /// |---|---|
-/// | CB-1 | at most one bootstrap or snapshot load per jump, then gap-free commits; "you lead epoch e" only after the position has passed e's start offset |
+/// | CB-1 | each checkpoint load advances the listener; commits have no gaps; a listener learns that it leads only after passing the epoch's start offset |
 /// | CB-2 | no snapshot or bootstrap load while active |
-/// | CB-3 | raft leader of epoch e on node n implies, in bounded time, controller active at e on n, or raft resigned e on n |
+/// | CB-3 | within a bounded time, a raft leader's controller becomes active in the same epoch, or raft resigns |
 ///
 /// The dispatcher reports the events for CB-1 and CB-2 itself. CB-3 concerns both raft and the controller, so their
 /// owner must call [`Contract::observe_sides`].
@@ -46,7 +46,7 @@ impl Contract {
 
     /// The dispatcher queued a leadership notification. `acknowledged` is the position of the listener at this
     /// moment.
-    pub(crate) fn announced(
+    pub(crate) fn on_leader_announced(
         &mut self,
         leader: LeaderAndEpoch,
         epoch_start_offset: Option<i64>,
@@ -65,7 +65,7 @@ impl Contract {
         }
     }
 
-    /// The listener receives an event.
+    /// Checks an event as it is delivered to the listener.
     pub fn observe(&mut self, event: &Event) {
         match event {
             Event::LoadSnapshot(reader) | Event::LoadBootstrap(reader) => {
@@ -94,18 +94,18 @@ impl Contract {
                         base_offset: committed.base_offset,
                     });
                 }
-                let mut at = committed.base_offset;
+                let mut next_offset = committed.base_offset;
                 for batch in &committed.batches {
-                    let starts_late = batch.base_offset() > at;
-                    if starts_late || batch.last_offset() < at {
+                    let starts_late = batch.base_offset() > next_offset;
+                    if starts_late || batch.last_offset() < next_offset {
                         self.record_violation(ContractViolation::Gap {
-                            expected: at,
+                            expected: next_offset,
                             base_offset: batch.base_offset(),
                         });
                     }
-                    at = batch.last_offset() + 1;
+                    next_offset = batch.last_offset() + 1;
                 }
-                self.position = Some(at);
+                self.position = Some(next_offset);
                 self.loaded_last = false;
             }
             Event::LeaderChange(leader) => {
@@ -149,31 +149,19 @@ pub enum ContractViolation {
     Gap {
         /// Position of the listener.
         expected: i64,
-        /// Base offset of the first batch.
         base_offset: i64,
     },
     /// CB-1: the checkpoint does not move the listener forward.
-    LoadWithoutJump {
-        /// Position of the listener.
-        position: i64,
-        /// End offset of the checkpoint.
-        end_offset: i64,
-    },
+    LoadWithoutJump { position: i64, end_offset: i64 },
     /// CB-1: the listener learned that it leads before it had acknowledged all records up to the start of the epoch.
     LedBeforeCaughtUp {
         epoch: i32,
         /// Start offset of the epoch, if raft knew it.
         epoch_start_offset: Option<i64>,
-        /// Position of the listener.
         position: i64,
     },
     /// CB-2: the listener received a checkpoint while its replica led.
-    LoadWhileActive {
-        /// Epoch of the leadership.
-        epoch: i32,
-        /// End offset of the checkpoint.
-        end_offset: i64,
-    },
+    LoadWhileActive { epoch: i32, end_offset: i64 },
     /// CB-3: raft leads, but the controller is not active.
     LeaderWithoutController { epoch: i32 },
 }
@@ -189,15 +177,7 @@ impl ContractViolation {
             ContractViolation::LeaderWithoutController { .. } => "CB-3",
         }
     }
-}
 
-impl fmt::Display for ContractViolation {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}: {}", self.id(), self.description())
-    }
-}
-
-impl ContractViolation {
     /// What happened, without the id.
     pub fn description(self) -> impl fmt::Display {
         fmt::from_fn(move |f| self.describe(f))
@@ -245,6 +225,12 @@ impl ContractViolation {
                 )
             }
         }
+    }
+}
+
+impl fmt::Display for ContractViolation {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}: {}", self.id(), self.description())
     }
 }
 

@@ -9,7 +9,7 @@ use crate::{
     SnapshotReader,
 };
 
-/// The id of the zero checkpoint.
+/// The id of the zero checkpoint, which `kafka-storage format` writes.
 const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch {
     offset: 0,
     epoch: 0,
@@ -17,7 +17,7 @@ const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch {
 
 /// The position of one listener, and the events that it has not received yet.
 ///
-/// Raft calls the methods of the first group, which decide about events. The listener receives events with
+/// Raft queues checkpoints, commits and leader changes. The listener receives events with
 /// [`Dispatcher::poll`], and acknowledges a commit with [`Dispatcher::close_reader`].
 ///
 /// Source: `ListenerContext` in `4.4:raft/…/KafkaRaftClient.java`.
@@ -156,15 +156,15 @@ impl Dispatcher {
     }
 
     /// Reports that the local replica leads since `epoch_start_offset`, if this is new and the position of the
-    /// listener is at least `needed`. Normally this is the offset after the start of the epoch. The listener then knows
+    /// listener is at least `min_position`. Normally this is the offset after the start of the epoch. The listener then knows
     /// all earlier committed records before it begins to write.
     pub fn local_leader_changed(
         &mut self,
         leader: LeaderAndEpoch,
         epoch_start_offset: i64,
-        needed: i64,
+        min_position: i64,
     ) {
-        if self.is_new_leader_or_epoch(leader) && self.next_offset >= needed {
+        if self.is_new_leader_or_epoch(leader) && self.next_offset >= min_position {
             self.announce(leader, Some(epoch_start_offset));
         }
     }
@@ -186,7 +186,7 @@ impl Dispatcher {
     fn announce(&mut self, leader: LeaderAndEpoch, epoch_start_offset: Option<i64>) {
         self.last_announced = leader;
         self.contract
-            .announced(leader, epoch_start_offset, self.next_offset);
+            .on_leader_announced(leader, epoch_start_offset, self.next_offset);
         self.queue.push_back(Event::LeaderChange(leader));
     }
 
@@ -225,7 +225,7 @@ impl Dispatcher {
         self.contract.take_violation()
     }
 
-    /// The contract, so that the owner can report facts that only it knows.
+    /// The contract checker, for [`Contract::observe_sides`].
     pub fn contract_mut(&mut self) -> &mut Contract {
         &mut self.contract
     }

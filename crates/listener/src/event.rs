@@ -34,7 +34,6 @@ pub struct SnapshotReader {
     pub snapshot_id: OffsetAndEpoch,
     /// Name of the file, for errors.
     pub file: Arc<str>,
-    /// Content of the file, shared.
     pub bytes: Bytes,
 }
 

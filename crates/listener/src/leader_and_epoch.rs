@@ -7,7 +7,6 @@ use records::NodeId;
 /// Source: `4.4:raft/…/LeaderAndEpoch.java`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct LeaderAndEpoch {
-    /// The leader, if it is known.
     pub leader: Option<NodeId>,
     pub epoch: i32,
 }

@@ -23,7 +23,7 @@ pub trait RaftClient {
         records: &[VersionedRecord],
     ) -> Result<i64, AppendError>;
 
-    /// The same, but refused unless the first record gets `base_offset`. This default cannot check that.
+    /// Like [`Self::prepare_append`], but refused unless the first record gets `base_offset`. This default cannot check that.
     fn prepare_append_at(
         &mut self,
         now: Time,
@@ -40,7 +40,6 @@ pub trait RaftClient {
     /// Resigns as the leader of `epoch`. If this epoch has already ended, nothing happens.
     fn resign(&mut self, epoch: i32) -> Result<(), ResignError>;
 
-    /// Log end offset of the local log.
     fn log_end_offset(&self) -> i64;
 
     /// The high watermark that the local replica knows.
@@ -72,7 +71,6 @@ pub trait RaftClient {
 /// Whether an upgrade is carried out or only checked.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum UpgradeMode {
-    /// The upgrade is checked and carried out.
     Apply,
     ValidateOnly,
 }
@@ -93,15 +91,11 @@ pub enum AppendError {
     /// `UnexpectedBaseOffsetException`, before 3.9.
     #[error("the append must begin at offset {wanted}, but the next offset is {next}")]
     UnexpectedBaseOffset { wanted: i64, next: i64 },
-    /// The append contains no records.
     #[error("append without records")]
     NoRecords,
     /// Too many full batches wait to be written.
     #[error("{waiting} batches wait to be written already, which is the limit")]
-    TooManyBatches {
-        /// Number of waiting batches.
-        waiting: usize,
-    },
+    TooManyBatches { waiting: usize },
     /// `RecordBatchTooLargeException`.
     #[error("the records need {bytes} bytes, more than the largest batch of {max_bytes} bytes")]
     BatchTooLarge {
@@ -140,7 +134,6 @@ pub enum ResignError {
 /// Why kraft.version was not raised.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum UpgradeError {
-    /// The release does not support this.
     #[error("this release cannot change kraft.version of a running cluster")]
     Unsupported,
     #[error("kraft.version stays: this replica does not lead epoch {epoch}")]
@@ -152,17 +145,7 @@ pub enum UpgradeError {
     #[error(
         "kraft.version stays at {from}, {to} was asked for, and an assumption is broken: {reason}"
     )]
-    IllegalState {
-        /// The current level.
-        from: i16,
-        to: i16,
-        reason: String,
-    },
+    IllegalState { from: i16, to: i16, reason: String },
     #[error("kraft.version stays at {from}, {to} was asked for: {reason}")]
-    Invalid {
-        /// The current level.
-        from: i16,
-        to: i16,
-        reason: String,
-    },
+    Invalid { from: i16, to: i16, reason: String },
 }

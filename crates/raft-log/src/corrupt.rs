@@ -1,4 +1,4 @@
-//! The error for files with wrong content.
+//! The error for corrupt files.
 
 use std::fmt;
 
@@ -11,7 +11,7 @@ pub enum Damage {
     Invalid,
 }
 
-/// A kind of wrong content for which Kafka has an exception of its own.
+/// A kind of corruption for which Kafka throws a specific exception.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flaw {
     /// The length, the magic or the checksum of a batch is wrong.
@@ -21,8 +21,9 @@ pub enum Flaw {
     JsonSyntax,
 }
 
-/// Wrong bytes in a file: their position, the expected content and the found content.
-#[derive(Clone, PartialEq, Eq)]
+/// Corruption in a file: its position, the expected content and the found content.
+#[derive(Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{file}: byte {position}: expected {expected}, found {found}")]
 pub struct Corrupt {
     /// Name or path of the file, or a description of the source.
     pub file: String,
@@ -87,21 +88,3 @@ impl fmt::Debug for Corrupt {
             .finish()
     }
 }
-
-impl fmt::Display for Corrupt {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Corrupt {
-            file,
-            position,
-            expected,
-            found,
-            ..
-        } = self;
-        write!(
-            f,
-            "{file}: byte {position}: expected {expected}, found {found}"
-        )
-    }
-}
-
-impl std::error::Error for Corrupt {}

@@ -17,7 +17,6 @@ pub enum Step {
 pub enum ReadError {
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// The content is wrong.
     #[error(transparent)]
     Corrupt(#[from] Corrupt),
 }

@@ -1,5 +1,7 @@
 //! Recognizes the files of a controller's directories by their names.
 
+use crate::batch::{ATTRIBUTES_AT, BATCH_OVERHEAD, CONTROL_BIT, MAGIC_AT};
+
 /// The kinds of files in a controller's directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -28,7 +30,7 @@ pub enum FileKind {
 }
 
 impl FileKind {
-    /// The kind in words.
+    /// The name in reports.
     pub fn name(self) -> &'static str {
         match self {
             FileKind::Segment => "log segment",
@@ -64,13 +66,9 @@ impl FileKind {
             _ => {}
         }
         // The suffixes for deletion and renaming do not change the kind of a file.
-        let stem = name
-            .strip_suffix(".deleted")
-            .or_else(|| name.strip_suffix(".part"))
-            .or_else(|| name.strip_suffix(".tmp"))
-            .or_else(|| name.strip_suffix(".swap"))
-            .or_else(|| name.strip_suffix(".cleaned"))
-            .unwrap_or(name);
+        let suffixes = [".deleted", ".part", ".tmp", ".swap", ".cleaned"];
+        let stem = suffixes.iter().find_map(|suffix| name.strip_suffix(suffix));
+        let stem = stem.unwrap_or(name);
         if stem != name && !matches!(FileKind::of_name(stem), FileKind::Unknown) {
             return FileKind::of_name(stem);
         }
@@ -99,10 +97,10 @@ impl FileKind {
 
     /// The kind of a file without a known name, recognized by its first bytes.
     pub fn of_content(content: &[u8]) -> FileKind {
-        let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
+        let is_batch = content.get(MAGIC_AT) == Some(&2) && content.len() >= BATCH_OVERHEAD;
         if is_batch {
-            let control = content[22] & 0x20 != 0 && content[..8] == [0; 8];
-            return if control {
+            let control = i16::from(content[ATTRIBUTES_AT + 1]) & CONTROL_BIT != 0;
+            return if control && content.starts_with(&0_i64.to_be_bytes()) {
                 FileKind::Checkpoint
             } else {
                 FileKind::Segment

@@ -58,7 +58,6 @@ pub struct LeaderEpochs {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[must_use]
 pub enum Changed {
-    /// The file is out of date.
     Yes,
     No,
 }
@@ -139,7 +138,6 @@ impl LeaderEpochs {
         }
     }
 
-    /// Removes every entry.
     pub fn clear(&mut self) -> Changed {
         if self.entries.is_empty() {
             return Changed::No;
@@ -241,7 +239,7 @@ mod tests {
     }
 
     #[test]
-    fn ends_of_epochs() {
+    fn epoch_end_offsets_are_found() {
         let epochs = LeaderEpochs::from_entries([entry(2, 5), entry(4, 10), entry(7, 20)]);
         let end = |epoch, end_offset| Some(EpochEnd { epoch, end_offset });
         assert_eq!(epochs.end_offset_for(1, 30), end(1, 5));
@@ -276,8 +274,8 @@ mod tests {
             let mut log: Vec<i32> = Vec::new();
             let mut epochs = LeaderEpochs::default();
             let mut epoch = 0;
-            for (rise, appended, cut) in steps {
-                epoch += rise;
+            for (epoch_bump, appended, cut) in steps {
+                epoch += epoch_bump;
                 log.truncate(log.len() - cut.min(log.len()));
                 let _ = epochs.truncate_from_end(log.len() as i64);
                 let _ = epochs.assign(epoch, log.len() as i64);

@@ -28,7 +28,6 @@ pub enum LegacyBatch {
 /// The content of the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LegacyFile {
-    /// The batches in order.
     pub batches: Vec<LegacyBatch>,
     /// The position and the reason, if the file ends inside a batch. Kafka treats this point as the end of the file.
     pub torn: Option<Corrupt>,
@@ -38,7 +37,7 @@ impl LegacyFile {
     /// Reads the file like Kafka's `BatchFileReader`. It requires neither header nor footer, and does not verify
     /// checksums. If the file ends inside a batch, this point counts as the end of the file.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<LegacyFile, Corrupt> {
-        let mut read = LegacyFile {
+        let mut parsed = LegacyFile {
             batches: Vec::new(),
             torn: None,
         };
@@ -46,12 +45,12 @@ impl LegacyFile {
         loop {
             let position = reader.position();
             match reader.next() {
-                None => return Ok(read),
+                None => return Ok(parsed),
                 Some(Err(error)) if error.damage == Damage::Torn => {
-                    read.torn = Some(error);
-                    return Ok(read);
+                    parsed.torn = Some(error);
+                    return Ok(parsed);
                 }
-                Some(batch) => read.batches.push(records_of(file, position, &batch?)?),
+                Some(batch) => parsed.batches.push(records_of(file, position, &batch?)?),
             }
         }
     }
@@ -78,7 +77,7 @@ impl LegacyFile {
 
 fn records_of(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch, Corrupt> {
     let views = batch.records_with(RecordRules::Plain);
-    let read = if batch.is_control() {
+    let parsed = if batch.is_control() {
         views
             .map(|view| view?.control(batch))
             .collect::<Result<_, _>>()
@@ -89,7 +88,7 @@ fn records_of(file: &str, position: u64, batch: &Batch) -> Result<LegacyBatch, C
             .collect::<Result<_, _>>()
             .map(LegacyBatch::Data)
     };
-    read.map_err(|error| error.in_file(file, position))
+    parsed.map_err(|error| error.in_file(file, position))
 }
 
 /// The content of a file with these records. `clock` is called once for each batch, when the batch begins.
@@ -100,13 +99,8 @@ pub fn to_bytes(
     records: &[VersionedRecord],
     mut clock: impl FnMut() -> i64,
 ) -> Result<Bytes, EncodeError> {
-    let mut batches = Vec::new();
-    push_control(
-        &mut batches,
-        &SnapshotHeaderRecord::default().into(),
-        0,
-        clock(),
-    )?;
+    let header = SnapshotHeaderRecord::default().into();
+    let mut batches = vec![control_batch(&header, 0, clock())?];
     let mut next_offset = 1;
     let mut open: Option<BatchBuilder> = None;
     for record in records {
@@ -124,26 +118,16 @@ pub fn to_bytes(
         next_offset = builder.next_offset();
     }
     batches.extend(open.map(BatchBuilder::finish));
-    push_control(
-        &mut batches,
-        &SnapshotFooterRecord::default().into(),
-        next_offset,
-        clock(),
-    )?;
+    let footer = SnapshotFooterRecord::default().into();
+    batches.push(control_batch(&footer, next_offset, clock())?);
     let bytes: Vec<&[u8]> = batches.iter().map(|batch| &batch.bytes()[..]).collect();
     Ok(Bytes::from(bytes.concat()))
 }
 
-fn push_control(
-    batches: &mut Vec<Batch>,
-    record: &ControlRecord,
-    offset: i64,
-    now_ms: i64,
-) -> Result<(), EncodeError> {
+fn control_batch(record: &ControlRecord, offset: i64, now_ms: i64) -> Result<Batch, EncodeError> {
     let mut builder = BatchBuilder::control(offset, 0, now_ms);
     builder.append_control(record)?;
-    batches.push(builder.finish());
-    Ok(())
+    Ok(builder.finish())
 }
 
 /// Writes the file to a log directory with Kafka's operations: it writes a `.tmp` file and renames it. There is no
@@ -181,7 +165,7 @@ mod tests {
         )
     }
 
-    fn written() -> Bytes {
+    fn sample_file() -> Bytes {
         let mut now = 0;
         let clock = || {
             now += 1;
@@ -192,7 +176,7 @@ mod tests {
 
     #[test]
     fn the_file_round_trips() {
-        let bytes = written();
+        let bytes = sample_file();
         assert_eq!(bytes.len(), 249);
         let file = LegacyFile::parse("bootstrap.checkpoint", &bytes).unwrap();
         assert_eq!(file.records().collect::<Vec<_>>(), [&feature(21)]);
@@ -202,7 +186,7 @@ mod tests {
 
     #[test]
     fn a_corrupt_level_is_not_detected() {
-        let mut bytes = written().to_vec();
+        let mut bytes = sample_file().to_vec();
         let index = bytes.windows(2).position(|pair| pair == [0, 21]).unwrap();
         bytes[index] = 0xff;
         let file = LegacyFile::parse("f", &Bytes::from(bytes)).unwrap();
@@ -211,7 +195,7 @@ mod tests {
 
     #[test]
     fn a_truncated_file_yields_its_complete_batches() {
-        let whole = written();
+        let whole = sample_file();
         for (cut, batches) in [(0, 0), (10, 0), (83, 1), (100, 1), (174, 2), (200, 2)] {
             let file = LegacyFile::parse("f", &whole.slice(..cut)).unwrap();
             assert_eq!(file.batches.len(), batches);
@@ -224,8 +208,8 @@ mod tests {
         let mut disk = MemDisk::new();
         disk.create("bootstrap.checkpoint").unwrap();
         disk.create("bootstrap.checkpoint.tmp").unwrap();
-        write(&mut disk, "", &written()).unwrap();
-        assert_eq!(disk.read("bootstrap.checkpoint").unwrap(), written());
+        write(&mut disk, "", &sample_file()).unwrap();
+        assert_eq!(disk.read("bootstrap.checkpoint").unwrap(), sample_file());
         assert_eq!(disk.list("").unwrap().len(), 1);
     }
 }

@@ -1,4 +1,4 @@
-//! The files of a controller: batches, segments, checkpoints, the legacy file and quorum-state.
+//! The files of a controller: batches, segments, checkpoints, `bootstrap.checkpoint` and quorum-state.
 //!
 //! This crate does not know quorums, elections or high watermarks, or the meaning of metadata records. It converts
 //! bytes to typed values and back without any loss, and manages the directory of the metadata log like Kafka.
@@ -11,7 +11,7 @@
 //! * [`quorum_state`], [`leader_epochs`] and [`partition_metadata`]: small files; [`file`](mod@file): how they are
 //!   replaced.
 //! * [`file_kind`]: recognizes files by their names.
-//! * [`Corrupt`]: the error of every reader for wrong bytes.
+//! * [`Corrupt`]: the error of every reader for corrupt input.
 //!
 //! ```
 //! use raft_log::batch::{BatchBuilder, read_batches};

@@ -29,27 +29,20 @@ impl PartitionMetadata {
     /// after the colon matters.
     pub fn parse(file: &str, bytes: &Bytes) -> Result<PartitionMetadata, Corrupt> {
         let lines = lines(file, bytes)?;
+        let invalid = |at: usize, expected: &str, found: &str| {
+            Corrupt::invalid(file, at as u64, expected, found)
+        };
         let (position, text) = value(file, bytes, lines.first(), "`version: ` and a number")?;
         let version: i32 = number(file, position, "the version", text)?;
         if version < 0 {
-            return Err(Corrupt::invalid(
-                file,
-                position as u64,
-                "version 0 or higher",
-                text,
-            ));
+            return Err(invalid(position, "version 0 or higher", text));
         }
         let (position, text) = value(file, bytes, lines.get(1), "`topic_id: ` and a topic id")?;
-        let topic_id: Uuid = text.parse().map_err(|_| {
-            Corrupt::invalid(file, position as u64, "a base64 topic id", quoted(text))
-        })?;
+        let topic_id: Uuid = text
+            .parse()
+            .map_err(|_| invalid(position, "a base64 topic id", &quoted(text)))?;
         if topic_id == Uuid::ZERO {
-            return Err(Corrupt::invalid(
-                file,
-                position as u64,
-                "a topic id",
-                "the zero id",
-            ));
+            return Err(invalid(position, "a topic id", "the zero id"));
         }
         Ok(PartitionMetadata { version, topic_id })
     }
@@ -71,12 +64,8 @@ fn value<'a>(
     expected: &str,
 ) -> Result<(usize, &'a str), Corrupt> {
     let Some(line) = line else {
-        return Err(Corrupt::torn(
-            file,
-            bytes.len() as u64,
-            expected,
-            "the end of the file",
-        ));
+        let end = bytes.len() as u64;
+        return Err(Corrupt::torn(file, end, expected, "the end of the file"));
     };
     let malformed = || Corrupt::invalid(file, line.position as u64, expected, quoted(line.text));
     let (_, rest) = line.text.split_once(':').ok_or_else(malformed)?;
@@ -99,7 +88,7 @@ mod tests {
     }
 
     #[test]
-    fn the_metadata_logs_file() {
+    fn the_metadata_log_file_round_trips() {
         let text = "version: 0\ntopic_id: AAAAAAAAAAAAAAAAAAAAAQ";
         assert_eq!(parse(text), Ok(PartitionMetadata::METADATA_LOG));
         assert_eq!(PartitionMetadata::METADATA_LOG.to_bytes(), text);

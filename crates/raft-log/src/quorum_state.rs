@@ -99,7 +99,6 @@ impl QuorumStateFile {
         self.voted_id.map(|id| ReplicaKey { id, directory_id })
     }
 
-    /// The value of `data_version`.
     pub fn data_version(&self) -> i16 {
         match self.version {
             QuorumStateVersion::V0 { .. } => 0,
@@ -131,7 +130,7 @@ impl QuorumStateFile {
             },
             _ => {
                 let found = fields.field("data_version")?;
-                return Err(fields.wrong(found, "data_version 0 or 1".to_owned()));
+                return Err(fields.invalid(found, "data_version 0 or 1".to_owned()));
             }
         };
         let leader_epoch = fields.number("leaderEpoch")?;
@@ -214,7 +213,7 @@ impl<'a> Fields<'a> {
         match BTreeMap::<String, &RawValue>::deserialize(&mut json) {
             Ok(values) => {
                 for value in values.values() {
-                    within_limits(file, line, value.get())?;
+                    check_limits(file, line, value.get())?;
                 }
                 Ok(Fields {
                     file,
@@ -248,16 +247,12 @@ impl<'a> Fields<'a> {
         let value = self.values.get(name).map(|value| value.get());
         value.ok_or_else(|| {
             let expected = format!("an object with field {name}");
-            Corrupt::invalid(
-                self.file,
-                self.position as u64,
-                expected,
-                "none of that name",
-            )
+            let position = self.position as u64;
+            Corrupt::invalid(self.file, position, expected, "none of that name")
         })
     }
 
-    fn wrong(&self, value: &str, expected: String) -> Corrupt {
+    fn invalid(&self, value: &str, expected: String) -> Corrupt {
         let at = position_in(self.line, value) as u64;
         Corrupt::invalid(self.file, at, expected, quoted(value))
     }
@@ -267,7 +262,7 @@ impl<'a> Fields<'a> {
     fn number<N: FromStr>(&self, name: &str) -> Result<N, Corrupt> {
         let value = self.field(name)?;
         let parsed = value.parse();
-        parsed.map_err(|_| self.wrong(value, format!("{name} as an integer")))
+        parsed.map_err(|_| self.invalid(value, format!("{name} as an integer")))
     }
 
     /// The lowest 16 bits of the number, like Jackson's `shortValue`; 0 if the value is not a number.
@@ -293,20 +288,20 @@ impl<'a> Fields<'a> {
         let text = value
             .strip_prefix('"')
             .and_then(|text| text.strip_suffix('"'));
-        text.ok_or_else(|| self.wrong(value, format!("{name} as a string")))
+        text.ok_or_else(|| self.invalid(value, format!("{name} as a string")))
     }
 
     fn uuid(&self, name: &str) -> Result<Uuid, Corrupt> {
         let value = self.field(name)?;
         let text: Option<String> = serde_json::from_str(value).ok();
         let id = text.and_then(|text| text.parse().ok());
-        id.ok_or_else(|| self.wrong(value, format!("{name} as a string: a base64 uuid")))
+        id.ok_or_else(|| self.invalid(value, format!("{name} as a string: a base64 uuid")))
     }
 
     fn voters(&self) -> Result<Vec<NodeId>, Corrupt> {
         let value = self.field("currentVoters")?;
         let items: Vec<&RawValue> = serde_json::from_str(value)
-            .map_err(|_| self.wrong(value, "an array of voters".to_owned()))?;
+            .map_err(|_| self.invalid(value, "an array of voters".to_owned()))?;
         let voters = items.into_iter().map(|item| {
             let voter = Fields::parse(self.file, self.line, item.get())?;
             voter.number("voterId").map(NodeId)
@@ -317,7 +312,7 @@ impl<'a> Fields<'a> {
 
 /// Returns an error if a value exceeds the limits of Jackson (`StreamReadConstraints`): 1000 levels, including the
 /// surrounding object, and 1000 characters for a number.
-fn within_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
+fn check_limits(file: &str, line: &str, value: &str) -> Result<(), Corrupt> {
     const LIMIT: usize = 1000;
     let (mut depth, mut digits, mut in_string, mut escaped) = (1, 0, false, false);
     for (index, byte) in value.bytes().enumerate() {

@@ -1,6 +1,6 @@
 use crate::file::Step;
 
-/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do mutants.
+/// Steps that protect the files of a log. Early releases of Kafka left some of them out, and so do injected bugs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SafetySteps {
     /// After a new segment was created, a flush syncs the directory (KAFKA-3968).
@@ -11,7 +11,7 @@ pub struct SafetySteps {
     pub sync_snapshots: Step,
     /// The checksums of a checkpoint are verified when it is read (KAFKA-14104).
     pub verify_snapshots: Step,
-    /// The age of a segment is no reason to delete it (KAFKA-14238).
+    /// Time-based topic retention does not delete segments (KAFKA-14238).
     pub keep_old_segments: Step,
     /// A log that starts after its latest checkpoint is refused (KAFKA-14240).
     pub require_first_snapshot: Step,
@@ -25,7 +25,7 @@ pub struct SafetySteps {
     pub keep_first_snapshot: Step,
     /// The segment that contains the start of the log is kept.
     pub keep_first_segment: Step,
-    /// The start of a new epoch is noted.
+    /// The start of a new epoch is added to the leader epoch cache.
     pub note_epochs: Step,
     /// At the start, the epochs are read from the log if `leader-epoch-checkpoint` begins later than the log.
     pub complete_epochs: Step,

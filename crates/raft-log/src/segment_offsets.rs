@@ -14,7 +14,7 @@ pub struct SegmentOffsets {
     pub torn_end: Option<i64>,
     /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.
     pub misnamed: Vec<String>,
-    /// The segments with bytes behind their last whole batch: the name, the number of these bytes, and whether it is the last segment.
+    /// The segments with bytes after their last whole batch: the name, the number of these bytes, and whether it is the last segment.
     pub excess: Vec<(String, u64, bool)>,
     /// Whether offsets are missing before a batch inside a segment, as after a compaction.
     pub skips_offsets: bool,

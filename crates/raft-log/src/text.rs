@@ -14,12 +14,8 @@ pub(crate) struct TextLine<'a> {
 pub(crate) fn lines<'a>(file: &str, bytes: &'a [u8]) -> Result<Vec<TextLine<'a>>, Corrupt> {
     let text = std::str::from_utf8(bytes).map_err(|error| {
         let at = error.valid_up_to();
-        Corrupt::invalid(
-            file,
-            at as u64,
-            "UTF-8 text",
-            format!("byte {:#04x}", bytes[at]),
-        )
+        let found = format!("byte {:#04x}", bytes[at]);
+        Corrupt::invalid(file, at as u64, "UTF-8 text", found)
     })?;
     let mut lines = Vec::new();
     let mut position = 0;
@@ -42,8 +38,8 @@ pub(crate) fn lines<'a>(file: &str, bytes: &'a [u8]) -> Result<Vec<TextLine<'a>>
 
 /// Puts a text in quotes for an error message, and cuts it after 60 characters.
 pub fn quoted(text: &str) -> String {
-    const LONGEST: usize = 60;
-    match text.char_indices().nth(LONGEST) {
+    const MAX_CHARS: usize = 60;
+    match text.char_indices().nth(MAX_CHARS) {
         None => format!("`{text}`"),
         Some((cut, _)) => format!("`{}…`", &text[..cut]),
     }
@@ -57,16 +53,12 @@ pub(crate) fn number<N: std::str::FromStr>(
     text: &str,
 ) -> Result<N, Corrupt> {
     text.parse().map_err(|_| {
-        Corrupt::invalid(
-            file,
-            position as u64,
-            format!("{what} as a number"),
-            quoted(text),
-        )
+        let expected = format!("{what} as a number");
+        Corrupt::invalid(file, position as u64, expected, quoted(text))
     })
 }
 
-/// `format!("{number:0width$}")` for widths up to 20. That macro writes the zeros one by one, for every file name.
+/// `format!("{number:0width$}")` for widths up to 20. It is faster than the macro, which pads one character at a time.
 pub(crate) fn padded(number: i64, width: usize) -> String {
     let digits = number.unsigned_abs().to_string();
     let sign = if number < 0 { "-" } else { "" };
@@ -98,12 +90,8 @@ pub(crate) fn checkpoint_entries<T>(
     let entries = entries?;
     if i32::try_from(entries.len()) != Ok(expected) {
         let expected = format!("the {} entries that follow", entries.len());
-        return Err(Corrupt::invalid(
-            file,
-            count.position as u64,
-            expected,
-            quoted(count.text),
-        ));
+        let at = count.position as u64;
+        return Err(Corrupt::invalid(file, at, expected, quoted(count.text)));
     }
     Ok(entries)
 }

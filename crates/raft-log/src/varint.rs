@@ -1,21 +1,21 @@
 //! Variable-length integers of Kafka's record format: zig-zag encoding, then base 128 with the lowest group first.
 
-/// Reads a varint; `None` if the bytes end too early, or the number has more than 32 bits.
+/// Returns a varint and its size in bytes; `None` if it is truncated or longer than 5 bytes.
 pub(crate) fn read_varint(bytes: &[u8]) -> Option<(i32, usize)> {
     let (raw, used) = read_unsigned(bytes, 5)?;
     let raw = u32::try_from(raw & 0xffff_ffff).ok()?;
     Some((((raw >> 1) as i32) ^ -((raw & 1) as i32), used))
 }
 
-/// Reads a varlong; `None` if the bytes end too early, or the number has more than 64 bits.
+/// Returns a varlong and its size in bytes; `None` if it is truncated or longer than 10 bytes.
 pub(crate) fn read_varlong(bytes: &[u8]) -> Option<(i64, usize)> {
     let (raw, used) = read_unsigned(bytes, 10)?;
     Some((((raw >> 1) as i64) ^ -((raw & 1) as i64), used))
 }
 
-fn read_unsigned(bytes: &[u8], longest: usize) -> Option<(u64, usize)> {
+fn read_unsigned(bytes: &[u8], max_bytes: usize) -> Option<(u64, usize)> {
     let mut value = 0_u64;
-    for (index, byte) in bytes.iter().take(longest).enumerate() {
+    for (index, byte) in bytes.iter().take(max_bytes).enumerate() {
         value |= u64::from(byte & 0x7f) << (7 * index);
         if byte & 0x80 == 0 {
             return Some((value, index + 1));

@@ -97,7 +97,7 @@ impl Accumulator {
     }
 
     #[must_use]
-    pub(crate) fn sharing(self, shared_batches: SharedBatches) -> Self {
+    pub(crate) fn with_shared_batches(self, shared_batches: SharedBatches) -> Self {
         Accumulator {
             shared_batches,
             ..self
@@ -105,7 +105,7 @@ impl Accumulator {
     }
 
     #[must_use]
-    pub(crate) fn draining(self, rule: BatchDrain) -> Self {
+    pub(crate) fn with_drain_rule(self, rule: BatchDrain) -> Self {
         Accumulator { rule, ..self }
     }
 
@@ -201,7 +201,7 @@ impl Accumulator {
     fn complete_current(&mut self, buffers: &mut BufferPool) {
         if let Some(open) = self.current.take_if(|open| open.builder.count() > 0) {
             let (batch, buffer) = (open.builder.finish(), open.buffer);
-            buffers.built(buffer, &batch);
+            buffers.record_batch(buffer, &batch);
             let origin = BatchOrigin::Listener;
             self.completed.push_back(CompletedBatch {
                 batch,
@@ -225,13 +225,13 @@ impl Accumulator {
         build: impl FnOnce(&mut BatchBuilder),
     ) -> i64 {
         let buffer = buffers.take();
-        self.finish_current(buffers);
+        self.complete_current_and_stop_linger(buffers);
         self.drain = Drain::AlreadyClosed;
         let mut builder = BatchBuilder::control(self.next_offset, self.epoch, now_ms);
         build(&mut builder);
         let batch = builder.finish();
         self.next_offset = batch.last_offset() + 1;
-        buffers.built(buffer, &batch);
+        buffers.record_batch(buffer, &batch);
         let origin = BatchOrigin::Control;
         self.completed.push_back(CompletedBatch {
             batch,
@@ -241,7 +241,7 @@ impl Accumulator {
         self.next_offset - 1
     }
 
-    fn finish_current(&mut self, buffers: &mut BufferPool) {
+    fn complete_current_and_stop_linger(&mut self, buffers: &mut BufferPool) {
         self.complete_current(buffers);
         self.linger_deadline_ms = None;
     }
@@ -270,7 +270,7 @@ impl Accumulator {
     /// Completes the open batch and returns all batches that can be drained.
     pub(crate) fn drain(&mut self, buffers: &mut BufferPool) -> Vec<CompletedBatch> {
         match std::mem::replace(&mut self.drain, Drain::ClosesOpenBatch) {
-            Drain::ClosesOpenBatch => self.finish_current(buffers),
+            Drain::ClosesOpenBatch => self.complete_current_and_stop_linger(buffers),
             Drain::AlreadyClosed => {}
         }
         let mut drained = Vec::new();
@@ -283,7 +283,7 @@ impl Accumulator {
         drained
     }
 
-    /// Ends the accumulator together with the epoch. Batches that were not appended are lost.
+    /// Closes the accumulator at the end of the epoch. Batches that were not appended are lost.
     pub(crate) fn close(&mut self, buffers: &mut BufferPool) {
         self.allow_drain();
         for batch in self.drain(buffers) {

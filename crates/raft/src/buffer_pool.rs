@@ -41,7 +41,7 @@ impl BufferPool {
     }
 
     /// Records that a batch was built in a buffer.
-    pub(crate) fn built(&mut self, buffer: BufferId, batch: &Batch) {
+    pub(crate) fn record_batch(&mut self, buffer: BufferId, batch: &Batch) {
         self.built_bytes[buffer.0] = batch.size();
     }
 
@@ -68,7 +68,6 @@ impl BufferPool {
         }
     }
 
-    /// Makes a buffer available again.
     pub(crate) fn release(&mut self, buffer: BufferId) {
         if self.free.len() < Self::MAX_RETAINED {
             self.free.push_back(buffer);
@@ -96,16 +95,16 @@ mod tests {
     }
 
     #[test]
-    fn a_longer_batch_in_the_same_buffer_hides_the_shorter_one() {
+    fn reusing_a_buffer_for_a_longer_batch_invalidates_the_old_batch() {
         let mut pool = BufferPool::new();
         let first = pool.take();
-        pool.built(first, &batch(2));
+        pool.record_batch(first, &batch(2));
         pool.release(first);
         assert_eq!(pool.take(), first);
         assert!(pool.is_intact(first, &batch(2)));
-        pool.built(first, &batch(1));
+        pool.record_batch(first, &batch(1));
         assert!(pool.is_intact(first, &batch(2)));
-        pool.built(first, &batch(3));
+        pool.record_batch(first, &batch(3));
         assert!(!pool.is_intact(first, &batch(2)));
         assert_ne!(pool.take(), first);
     }
@@ -115,23 +114,15 @@ mod tests {
         use BufferStep::{Built, Released, Taken};
         let mut pool = BufferPool::new();
         let (header, data, footer) = (0, 1, 2);
+        let built = |batch, bytes| Built { batch, bytes };
         pool.record_snapshot_use(&[
             Taken(header),
-            Built {
-                batch: header,
-                bytes: 90,
-            },
+            built(header, 90),
             Taken(data),
             Released(header),
             Taken(footer),
-            Built {
-                batch: data,
-                bytes: 200,
-            },
-            Built {
-                batch: footer,
-                bytes: 80,
-            },
+            built(data, 200),
+            built(footer, 80),
             Released(data),
             Released(footer),
         ]);

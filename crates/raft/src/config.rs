@@ -50,7 +50,6 @@ pub struct RaftConfig {
     pub partition_dir: String,
     /// `metadata.log.segment.*` and `metadata.max.retention.*`.
     pub log: LogConfig,
-    /// The wall clock.
     pub clock: WallClock,
 }
 
@@ -59,7 +58,7 @@ pub struct RaftConfig {
 pub enum SharedBatches {
     /// All appends until the leader writes them to its log.
     UntilDrain,
-    /// None. In Kafka, this happens if the raft thread writes to the log between all appends.
+    /// Each append gets its own batch. In Kafka, this happens if the raft thread writes to the log between all appends.
     Never,
 }
 
@@ -108,7 +107,7 @@ impl WallClock {
         if self.gain == 0 {
             steady
         } else {
-            steady.saturating_add(gained_ms(self.gain, now))
+            steady.saturating_add(drift_ms(self.gain, now))
         }
     }
 
@@ -121,8 +120,8 @@ impl WallClock {
         if self.gain == 0 {
             return Time::from_millis(since_start as u64);
         }
-        let pace = i128::from(PER_SECOND + i64::from(self.gain));
-        let micros = (since_start * 1_000 * i128::from(PER_SECOND) + pace - 1) / pace;
+        let rate = i128::from(MICROS_PER_SECOND + i64::from(self.gain));
+        let micros = (since_start * 1_000 * i128::from(MICROS_PER_SECOND) + rate - 1) / rate;
         Time::from_micros(u64::try_from(micros).unwrap_or(u64::MAX))
     }
 
@@ -138,8 +137,8 @@ impl WallClock {
     /// This clock with a drift of `gain` microseconds per second from `now` on. It runs at half speed at the slowest.
     #[must_use]
     pub fn gaining(self, gain: i32, now: Time) -> Self {
-        let gain = gain.max(-(PER_SECOND as i32) / 2);
-        let gained = gained_ms(self.gain, now) - gained_ms(gain, now);
+        let gain = gain.max(-(MICROS_PER_SECOND as i32) / 2);
+        let gained = drift_ms(self.gain, now) - drift_ms(gain, now);
         WallClock {
             at_start_ms: self.at_start_ms.saturating_add(gained),
             gain,
@@ -152,11 +151,10 @@ impl WallClock {
     }
 }
 
-/// Microseconds in a second.
-const PER_SECOND: i64 = 1_000_000;
+const MICROS_PER_SECOND: i64 = 1_000_000;
 
-fn gained_ms(gain: i32, now: Time) -> i64 {
-    let micros = i128::from(now.as_micros()) * i128::from(gain) / i128::from(PER_SECOND);
+fn drift_ms(gain: i32, now: Time) -> i64 {
+    let micros = i128::from(now.as_micros()) * i128::from(gain) / i128::from(MICROS_PER_SECOND);
     (micros / 1_000) as i64
 }
 
@@ -198,21 +196,21 @@ mod tests {
 
     #[test]
     fn a_drifting_clock_is_invertible() {
-        let right = WallClock::starting_at(1_000);
-        assert_eq!(right.millis(Time::from_secs(2)), 3_000);
+        let exact = WallClock::starting_at(1_000);
+        assert_eq!(exact.millis(Time::from_secs(2)), 3_000);
         for gain in [-500_000, -50_000, -1, 1, 50_000, 300_000] {
-            let wrong = right.gaining(gain, Time::from_secs(100));
-            let at = |second| wrong.millis(Time::from_secs(second));
+            let drifting = exact.gaining(gain, Time::from_secs(100));
+            let at = |second| drifting.millis(Time::from_secs(second));
             assert!((at(100) - 101_000).abs() <= 1, "it begins where it was");
             assert!((at(110) - at(100) - 10_000 - i64::from(gain) / 100).abs() <= 1);
             for ms in [101_500, 105_000, 200_001] {
-                let when = wrong.time_of(ms);
-                assert!((wrong.millis(when) - ms).abs() <= 1, "{gain} {ms}");
+                let when = drifting.time_of(ms);
+                assert!((drifting.millis(when) - ms).abs() <= 1, "{gain} {ms}");
             }
-            let again = wrong.gaining(0, Time::from_secs(110));
-            assert!((again.millis(Time::from_secs(110)) - at(110)).abs() <= 1);
+            let corrected = drifting.gaining(0, Time::from_secs(110));
+            assert!((corrected.millis(Time::from_secs(110)) - at(110)).abs() <= 1);
         }
-        assert_eq!(right.moved_by(-5_000).millis(Time::from_secs(1)), -3_000);
-        assert_eq!(right.time_of(i64::MAX), Time::MAX);
+        assert_eq!(exact.moved_by(-5_000).millis(Time::from_secs(1)), -3_000);
+        assert_eq!(exact.time_of(i64::MAX), Time::MAX);
     }
 }

@@ -11,12 +11,9 @@ use crate::VoterSet;
 
 /// Appends one control record to an open control batch.
 pub(crate) fn append(builder: &mut BatchBuilder, record: &ControlRecord) {
-    let (mut key, mut value) = (Vec::new(), Vec::new());
-    record.encode_key(&mut key);
-    record
-        .encode_value(&mut value)
+    builder
+        .append_control(record)
         .expect("control records of our own making can be written");
-    builder.append(Some(&key), Some(&value));
 }
 
 /// The first record of an epoch. It always has version 0, without directory ids.
@@ -52,7 +49,7 @@ pub(crate) fn voters(set: &VoterSet) -> ControlRecord {
     ControlRecord::KRaftVoters(voters_record(set))
 }
 
-/// The content of the voters record, in the order of Kafka's map.
+/// The content of the voters record, in the order of Kafka's `HashMap`.
 pub(crate) fn voters_record(set: &VoterSet) -> VotersRecord {
     let voters = set.in_map_order().map(|node| Voter {
         voter_id: node.voter_key.id.0,

@@ -9,7 +9,7 @@ use crate::quorum::majority;
 /// Source: `4.4:raft/…/internals/EpochElection.java`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct EpochElection {
-    /// In the order of Kafka's map.
+    /// In the order of Kafka's `HashMap`.
     voters: Vec<(ReplicaKey, VoteState)>,
 }
 
@@ -23,7 +23,7 @@ pub(crate) enum VoteState {
 impl EpochElection {
     /// Begins an election in which this replica votes for itself. `voters` must be in the order of their set. `None`
     /// if this replica is not one of the voters.
-    pub(crate) fn of(voters: Vec<ReplicaKey>, local: NodeId) -> Option<Self> {
+    pub(crate) fn new(voters: Vec<ReplicaKey>, local: NodeId) -> Option<Self> {
         let unrecorded = voters.into_iter().map(|key| (key, VoteState::Unrecorded));
         let mut voters: Vec<(ReplicaKey, VoteState)> = unrecorded.collect();
         HashTable::new().sort(&mut voters, |(key, _)| key.id.0);
@@ -32,28 +32,28 @@ impl EpochElection {
         Some(election)
     }
 
-    /// Records the response of a voter; `None` if the node is not a voter in this election.
-    pub(crate) fn record(&mut self, voter: NodeId, answer: VoteState) -> Option<VoteState> {
+    /// Records a vote and returns the previous state; `None` if the node is not a voter in this election.
+    pub(crate) fn record(&mut self, voter: NodeId, vote: VoteState) -> Option<VoteState> {
         let mut voters = self.voters.iter_mut();
         let (_, recorded) = voters.find(|(key, _)| key.id == voter)?;
-        Some(std::mem::replace(recorded, answer))
+        Some(std::mem::replace(recorded, vote))
     }
 
-    pub(crate) fn answer(&self, voter: NodeId) -> Option<VoteState> {
+    pub(crate) fn vote_of(&self, voter: NodeId) -> Option<VoteState> {
         let mut voters = self.voters.iter();
-        let (_, answer) = voters.find(|(key, _)| key.id == voter)?;
-        Some(*answer)
+        let (_, vote) = voters.find(|(key, _)| key.id == voter)?;
+        Some(*vote)
     }
 
-    fn voters_in_state(&self, wanted: VoteState) -> impl Iterator<Item = ReplicaKey> {
+    fn voters_in_state(&self, state: VoteState) -> impl Iterator<Item = ReplicaKey> {
         let voters = self.voters.iter();
         voters
-            .filter(move |(_, answer)| *answer == wanted)
+            .filter(move |(_, vote)| *vote == state)
             .map(|(key, _)| *key)
     }
 
-    fn count(&self, wanted: VoteState) -> usize {
-        self.voters_in_state(wanted).count()
+    fn count(&self, state: VoteState) -> usize {
+        self.voters_in_state(state).count()
     }
 
     /// Whether a majority granted the vote.
@@ -90,7 +90,7 @@ impl EpochElection {
         ids
     }
 
-    /// All voters of the election, in the order of Kafka's map.
+    /// All voters of the election, in the order of Kafka's `HashMap`.
     pub(crate) fn voter_ids(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.voters.iter().map(|(key, _)| key.id)
     }

@@ -9,13 +9,10 @@ pub enum RaftFault {
     /// A disk operation failed, or the process crashed during it.
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// A file has invalid content.
     #[error(transparent)]
     Corrupt(#[from] Corrupt),
-    /// The log cannot be opened.
     #[error(transparent)]
     Open(OpenError),
-    /// A record of a batch cannot be read.
     #[error(transparent)]
     Record(#[from] raft_log::batch::RecordError),
     /// The batches do not continue the log.
@@ -24,10 +21,8 @@ pub enum RaftFault {
     /// The truncation would remove committed records.
     #[error(transparent)]
     Truncate(TruncateError),
-    /// A read outside the range of the log.
     #[error(transparent)]
     OffsetOutOfRange(#[from] OffsetOutOfRange),
-    /// The log does not know its last epoch.
     #[error(transparent)]
     NoLastEpoch(#[from] NoLastEpoch),
     /// Kafka would loop forever here: it reads the log up to an end offset that no batch reaches.
@@ -37,7 +32,6 @@ pub enum RaftFault {
     EndlessRead {
         /// Offset at which Kafka looks for the next batch.
         next_offset: i64,
-        /// Log end offset.
         end_offset: i64,
     },
     /// A violated assumption of raft, described in words (`IllegalStateException` and similar exceptions in Kafka).
@@ -69,7 +63,7 @@ pub enum Assertion {
 }
 
 impl Assertion {
-    /// A name that stored files can rely on.
+    /// The stable name that is used in stored files.
     pub fn name(self) -> &'static str {
         match self {
             Assertion::IsFollower => "is-follower",
@@ -84,7 +78,6 @@ impl Assertion {
 }
 
 impl RaftFault {
-    /// An error for a violated assumption.
     pub(crate) fn illegal(reason: impl Into<String>) -> Self {
         RaftFault::Illegal(reason.into())
     }

@@ -42,7 +42,7 @@
 //!     let now = replica.next_poll();
 //!     replica.poll(now, &mut disk, None)?;
 //! }
-//! // The leader's own batch precedes it.
+//! // Offset 0 holds the leader change record.
 //! assert_eq!((last_offset, replica.log_end_offset()), (1, 2));
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```

@@ -30,20 +30,20 @@ pub(crate) struct PartitionState {
     schemas: Schemas,
 }
 
-/// How data batches are handled.
+/// Whether data batches are decoded to detect corruption.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Data {
     Decoded,
     Trusted,
 }
 
-/// The value before anything was read.
+/// The value of `next_offset` before anything was read.
 const STARTING_NEXT_OFFSET: i64 = -1;
 
 /// The highest level of kraft.version.
 const NEWEST_KRAFT_VERSION: i16 = 1;
 
-/// Whether a real leader can have written this batch with records that another release cannot read.
+/// Whether an unreleased Kafka build may have written this batch, with record types that older releases cannot decode.
 fn may_be_of_newer_build(batch: &Batch) -> bool {
     Schemas::Declared.has_new_records() && batch.data_records_in(Schemas::Declared).is_ok()
 }
@@ -62,7 +62,7 @@ impl PartitionState {
     }
 
     #[must_use]
-    pub(crate) fn reading(self, voter_records: VoterRecords, schemas: Schemas) -> Self {
+    pub(crate) fn with_record_support(self, voter_records: VoterRecords, schemas: Schemas) -> Self {
         PartitionState {
             voter_records,
             schemas,
@@ -172,18 +172,18 @@ impl PartitionState {
     fn handle_batch(
         &mut self,
         batch: &Batch,
-        all_at: Option<i64>,
+        override_offset: Option<i64>,
         data: Data,
     ) -> Result<(), RaftFault> {
         if !batch.is_control() {
-            // Kafka's raft thread also decodes data records, and ends the process if it cannot read one.
+            // Kafka's raft thread also decodes data records, and terminates the process if it cannot read one.
             if data == Data::Decoded || may_be_of_newer_build(batch) {
                 batch.shared_data_records_in(self.schemas)?;
             }
             return Ok(());
         }
         for (delta, record) in (0..).zip(batch.shared_control_records()?.iter()) {
-            let offset = all_at.unwrap_or(batch.base_offset() + delta);
+            let offset = override_offset.unwrap_or(batch.base_offset() + delta);
             let added = match record {
                 ControlRecord::KRaftVoters(_) | ControlRecord::KRaftVersion(_)
                     if self.voter_records == VoterRecords::Unsupported =>
@@ -382,7 +382,7 @@ mod tests {
 
     /// Kafka loops forever here (`maybeLoadLog` in `4.4:raft/…/internals/KRaftControlRecordStateMachine.java`).
     #[test]
-    fn a_gap_before_an_empty_segment_is_named() {
+    fn a_gap_before_an_empty_segment_is_an_endless_read() {
         let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
         fixture.append_records(1, 3);
         let mut disk = fixture.disk;
@@ -406,7 +406,7 @@ mod tests {
         /// Compares the state with a list of the records at each offset, which is read again from the beginning every
         /// time. Any voter set may follow any other (KAFKA-17973), because a replica accepts everything in the log.
         #[test]
-        fn equals_a_reading_of_the_whole_log(
+        fn matches_a_full_replay_of_the_log(
             steps in proptest::collection::vec((0..6_u8, 1..=255_u8, 0..30_i64), 1..40),
         ) {
             let mut fixture = Fixture::new(VotersAfterTruncation::ReadFromTheCut);
@@ -446,7 +446,7 @@ mod tests {
 
     #[test]
     fn kafka_misses_voters_appended_after_a_truncation() {
-        for (rule, known) in [
+        for (rule, expected) in [
             (VotersAfterTruncation::ReadFromTheOldEnd, 0b111),
             (VotersAfterTruncation::ReadFromTheCut, 0b011),
         ] {
@@ -454,9 +454,17 @@ mod tests {
             fixture.append_records(1, 5);
             fixture.truncate_to(0);
             fixture.append_voters(2, 0b011);
-            assert_eq!(fixture.state.last_voter_set(), &voters(known), "{rule:?}");
+            assert_eq!(
+                fixture.state.last_voter_set(),
+                &voters(expected),
+                "{rule:?}"
+            );
             fixture.append_records(2, 9);
-            assert_eq!(fixture.state.last_voter_set(), &voters(known), "{rule:?}");
+            assert_eq!(
+                fixture.state.last_voter_set(),
+                &voters(expected),
+                "{rule:?}"
+            );
         }
     }
 }

@@ -1,6 +1,6 @@
 use std::collections::VecDeque;
 
-/// Items that wait until an offset is reached, or until their timeout ends.
+/// Items that wait until an offset is reached, or until their timeout expires.
 ///
 /// Source: `4.4:raft/…/internals/ThresholdPurgatory.java`.
 #[derive(Clone, Debug)]
@@ -59,7 +59,7 @@ impl<T> Purgatory<T> {
         self.waiting.pop_front().map(|waiting| waiting.value)
     }
 
-    /// Removes and returns an item whose timeout has ended, the earliest first.
+    /// Removes and returns an item whose timeout has expired, the earliest first.
     pub(crate) fn pop_expired(&mut self, now_ms: i64) -> Option<T> {
         let (at, _) = self
             .waiting

@@ -116,11 +116,11 @@ impl RequestManager {
         }
         let count = self.bootstrap_servers.len();
         let start = draws.next_int(count as i32) as usize;
-        let at = (0..count).map(|i| (start + i) % count).find(|at| {
-            let id = self.bootstrap_servers[*at].id;
+        let index = (0..count).map(|i| (start + i) % count).find(|index| {
+            let id = self.bootstrap_servers[*index].id;
             self.is_ready(id, now_ms)
         })?;
-        Some(self.bootstrap_servers[at].clone())
+        Some(self.bootstrap_servers[index].clone())
     }
 
     /// The time until a bootstrap server is ready for a request.
@@ -155,14 +155,14 @@ impl RequestManager {
         }
     }
 
-    /// The voter that an observer of 3.7 asks: the last ready one after a random start. `None` while a request to any
+    /// The voter that an observer of 3.7 fetches from: the last ready voter after a random start. `None` while a request to any
     /// voter is in flight (`findReadyVoter` in `3.7:raft/…/RequestManager.java`).
     pub(crate) fn find_last_ready_voter(&self, now_ms: i64, draws: &mut Draws) -> Option<Node> {
         let count = self.bootstrap_servers.len();
         let start = draws.next_int(count as i32) as usize;
         let voters = (0..count).map(|i| &self.bootstrap_servers[(start + i) % count]);
-        let is_asked = |node: &Node| self.remaining_request_time_ms(node.id, now_ms) > 0;
-        if voters.clone().any(is_asked) {
+        let is_in_flight = |node: &Node| self.remaining_request_time_ms(node.id, now_ms) > 0;
+        if voters.clone().any(is_in_flight) {
             return None;
         }
         voters
@@ -328,7 +328,7 @@ mod tests {
     }
 
     #[test]
-    fn bootstrap_servers_are_tried_from_a_random_one_on() {
+    fn the_search_for_a_bootstrap_server_starts_at_random() {
         let mut manager = manager();
         let mut draws = Draws::like_java(1);
         draws.prescribe([1, 1]);

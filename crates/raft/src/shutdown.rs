@@ -4,6 +4,6 @@ use crate::timer::Timer;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Shutdown {
     pub(crate) timer: Timer,
-    /// The shutdown does not leave other replicas without a leader, or its timeout has ended.
+    /// Set once the replica can stop without leaving the quorum leaderless, or the timeout has expired.
     pub(crate) is_complete: bool,
 }

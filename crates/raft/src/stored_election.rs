@@ -24,15 +24,13 @@ impl Replica {
         stored: &Election,
         log_end: OffsetAndEpoch,
     ) -> Result<State, RaftFault> {
-        let (local, voters) = (
-            self.shared.local_key(),
-            self.shared.partition.last_voter_set().clone(),
-        );
+        let local = self.shared.local_key();
+        let voters = self.shared.partition.last_voter_set().clone();
         let is_own_vote = stored.voted_key.is_some_and(|voted| {
             voted.id == local.id
                 && (voted.directory_id.is_none() || voted.directory_id == local.directory_id)
         });
-        let may_stand = match self.shared.rules.raft.own_vote_at_start {
+        let may_be_candidate = match self.shared.rules.raft.own_vote_at_start {
             OwnVoteAtStart::VoterIsCandidate => self.shared.is_voter(),
             OwnVoteAtStart::AlwaysCandidate => true,
         };
@@ -49,9 +47,9 @@ impl Replica {
                 timer,
                 Vec::new(),
             ))
-        } else if is_own_vote && may_stand {
+        } else if is_own_vote && may_be_candidate {
             State::Candidate(self.candidate(cx, stored.epoch, None, 1)?)
-        } else if let (Some(leader), None) = (stored.leader, self.vote_that_hides_leader(stored)) {
+        } else if let (Some(leader), None) = (stored.leader, self.vote_overriding_leader(stored)) {
             let endpoints = voters.listeners(leader);
             if endpoints.is_empty()
                 && self.shared.rules.raft.stored_election != StoredElection::Readable
@@ -72,7 +70,7 @@ impl Replica {
     }
 
     /// If a release forgets the vote when it stores a leader, a stored vote has priority over a stored leader.
-    fn vote_that_hides_leader(&self, stored: &Election) -> Option<ReplicaKey> {
+    fn vote_overriding_leader(&self, stored: &Election) -> Option<ReplicaKey> {
         match self.shared.rules.raft.vote_memory {
             VoteMemory::ForgottenWithLeader => stored.voted_key,
             VoteMemory::KeptForEpoch => None,

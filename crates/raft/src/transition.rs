@@ -37,10 +37,10 @@ impl Replica {
     }
 
     /// Begins an election in which this replica votes for itself. `to` is the name of its new role.
-    fn own_election(&self, to: &str) -> Result<EpochElection, RaftFault> {
+    fn new_election(&self, to: &str) -> Result<EpochElection, RaftFault> {
         let order = self.shared.rules.raft.voter_keys_order;
         let voters = self.shared.partition.last_voter_set().set_of_keys(order);
-        EpochElection::of(voters, self.shared.config.node_id).ok_or_else(|| self.not_a_voter(to))
+        EpochElection::new(voters, self.shared.config.node_id).ok_or_else(|| self.not_a_voter(to))
     }
 
     pub(crate) fn candidate(
@@ -55,7 +55,7 @@ impl Replica {
         Ok(Candidate {
             epoch,
             local_key: self.shared.local_key(),
-            election: self.own_election("Candidate")?,
+            election: self.new_election("Candidate")?,
             high_watermark,
             election_timer,
             retries,
@@ -95,7 +95,7 @@ impl Replica {
         })
     }
 
-    fn wrong(&self, to: &str, reason: &str) -> RaftFault {
+    fn illegal(&self, to: &str, reason: &str) -> RaftFault {
         let (role, epoch) = (self.role.role(), self.role.epoch());
         RaftFault::illegal(format!(
             "no transition to {to} from {role} of epoch {epoch}: {reason}"
@@ -111,11 +111,9 @@ impl Replica {
     }
 
     fn not_a_voter(&self, to: &str) -> RaftFault {
-        let (key, voters) = (
-            self.shared.local_key(),
-            self.shared.partition.last_voter_set(),
-        );
-        self.wrong(to, &format!("replica {key} is none of the voters {voters}"))
+        let key = self.shared.local_key();
+        let voters = self.shared.partition.last_voter_set();
+        self.illegal(to, &format!("replica {key} is none of the voters {voters}"))
             .asserting(crate::Assertion::IsVoter)
     }
 
@@ -129,7 +127,7 @@ impl Replica {
         let current = self.role.epoch();
         let same_epoch = epoch == current && self.role.role() == Role::Prospective;
         if epoch <= current && !same_epoch {
-            return Err(self.wrong("Unattached", &format!("epoch {epoch} is not newer")));
+            return Err(self.illegal("Unattached", &format!("epoch {epoch} is not newer")));
         }
         let timeout_ms = self.unattached_timeout_ms(cx.now_ms);
         let voted_key = self.role.voted_key().filter(|_| same_epoch);
@@ -176,7 +174,7 @@ impl Replica {
         candidate: ReplicaKey,
     ) -> Result<(), RaftFault> {
         if candidate.id == self.shared.config.node_id {
-            return Err(self.wrong("a vote", "the candidate has the local node id"));
+            return Err(self.illegal("a vote", "the candidate has the local node id"));
         }
         let epoch = self.role.epoch();
         let (leader, high_watermark) = (self.role.leader(), self.role.high_watermark());
@@ -186,15 +184,10 @@ impl Replica {
             }
             State::Prospective(state) => {
                 let (retries, endpoints) = (state.retries, state.leader_endpoints.clone());
-                State::Prospective(self.prospective(
-                    cx,
-                    leader,
-                    endpoints,
-                    Some(candidate),
-                    retries,
-                )?)
+                let next = self.prospective(cx, leader, endpoints, Some(candidate), retries)?;
+                State::Prospective(next)
             }
-            _ => return Err(self.wrong("a vote", "neither Unattached nor Prospective")),
+            _ => return Err(self.illegal("a vote", "neither Unattached nor Prospective")),
         };
         if !mutant!(self.shared.rules, VoteNotStored) {
             self.store_election(cx, &*next)?;
@@ -216,14 +209,14 @@ impl Replica {
             leader,
             leader_endpoints,
             voted_key,
-            election: self.own_election("Prospective")?,
+            election: self.new_election("Prospective")?,
             high_watermark: self.role.high_watermark(),
             election_timer,
             retries,
         })
     }
 
-    /// Whether a replica that knows the leader of its epoch learns something from these endpoints.
+    /// Whether `endpoints` has more listeners than are known for the leader or, if the rules allow it, a changed address.
     pub(crate) fn are_new_leader_endpoints(&self, endpoints: &Endpoints) -> bool {
         let known = self.role.leader_endpoints();
         let has_moved = |(name, address)| known.address(name).is_some_and(|old| old != address);
@@ -246,31 +239,25 @@ impl Replica {
         let to = format!("Follower of {leader} in epoch {epoch}");
         if endpoints.is_empty() {
             return Err(self
-                .wrong(&to, "its endpoints are not known")
+                .illegal(&to, "its endpoints are not known")
                 .asserting(crate::Assertion::LeaderHasEndpoints));
         } else if leader == self.shared.config.node_id {
-            return Err(self.wrong(&to, "that is the local node"));
+            return Err(self.illegal(&to, "that is the local node"));
         } else if epoch < current {
-            return Err(self.wrong(&to, "the epoch is over"));
+            return Err(self.illegal(&to, "the epoch is over"));
         } else if epoch == current {
             match &self.role {
                 State::Follower(_) if !self.are_new_leader_endpoints(&endpoints) => {
-                    return Err(self.wrong(&to, "it follows already"));
+                    return Err(self.illegal(&to, "it follows already"));
                 }
-                State::Leader(_) => return Err(self.wrong(&to, "it leads itself")),
+                State::Leader(_) => return Err(self.illegal(&to, "it leads itself")),
                 _ => {}
             }
         }
         let voted = self.role.voted_key().filter(|_| epoch == current);
         let voted = self.remembered_vote(voted);
-        let next = self.follower(
-            cx,
-            epoch,
-            leader,
-            endpoints,
-            voted,
-            self.role.high_watermark(),
-        );
+        let high_watermark = self.role.high_watermark();
+        let next = self.follower(cx, epoch, leader, endpoints, voted, high_watermark);
         if !mutant!(self.shared.rules, LeaderNotStored) {
             self.store_election(cx, &*next)?;
         }
@@ -283,7 +270,7 @@ impl Replica {
         self.check_voter("Prospective")?;
         let retries = match &self.role {
             State::Leader(_) | State::Prospective(_) => {
-                return Err(self.wrong("Prospective", "that role does not stand for election"));
+                return Err(self.illegal("Prospective", "that role does not stand for election"));
             }
             State::Candidate(state) => state.retries + 1,
             _ => 1,
@@ -304,10 +291,10 @@ impl Replica {
         self.check_voter("Candidate")?;
         let retries = match (&self.role, self.shared.rules.raft.pre_vote) {
             (State::Prospective(state), _) => state.retries,
-            (_, PreVote::Asked) => return Err(self.wrong("Candidate", "without a pre-vote")),
+            (_, PreVote::Asked) => return Err(self.illegal("Candidate", "without a pre-vote")),
             (State::Leader(_), PreVote::Absent) => {
                 return Err(self
-                    .wrong("Candidate", "it leads already")
+                    .illegal("Candidate", "it leads already")
                     .asserting(crate::Assertion::IsNotLeader));
             }
             (State::Candidate(state), PreVote::Absent) => state.retries + 1,
@@ -341,11 +328,7 @@ impl Replica {
             epoch: elected.epoch,
             epoch_start_offset: self.shared.log.end_offset(),
             voter_set,
-            voter_set_offset: self
-                .shared
-                .partition
-                .last_voter_set_entry()
-                .map(|(offset, _)| offset),
+            voter_set_offset: self.voters_offset(),
             kraft_version,
             granting_voters: elected.granting_voters,
             fetch_timeout_ms: i64::from(self.shared.config.fetch_timeout_ms),
@@ -368,7 +351,7 @@ impl Replica {
         let updated = voters.update_voter_ignoring_directory_id(self.shared.local_voter_node());
         updated
             .map(KRaftVersionUpgrade::CollectsVoters)
-            .ok_or_else(|| self.wrong("Leader", "the replica has no entry in the voter set"))
+            .ok_or_else(|| self.illegal("Leader", "the replica has no entry in the voter set"))
     }
 
     /// Changes to Resigned and announces it. Nothing is written to disk.

@@ -16,7 +16,6 @@ pub struct VoterNode {
     pub voter_key: ReplicaKey,
     /// Its controller listeners.
     pub listeners: Endpoints,
-    /// The levels of kraft.version that this voter supports.
     pub supported_kraft_version: SupportedVersionRange,
 }
 
@@ -161,7 +160,6 @@ impl VoterSet {
             .is_some_and(|entry| entry.is_voter(node.voter_key) && entry != node)
     }
 
-    /// Number of voters.
     pub fn len(&self) -> usize {
         self.voters.len()
     }
@@ -185,7 +183,7 @@ impl VoterSet {
         self.iter().map(|voter| voter.voter_key)
     }
 
-    /// Iterates over the voters in the order of Kafka's map, which is also the order in a VOTERS record.
+    /// Iterates over the voters in the order of Kafka's `HashMap`, which is also the order in a VOTERS record.
     pub fn in_map_order(&self) -> impl Iterator<Item = &VoterNode> {
         self.order.iter().filter_map(|id| self.voters.get(id))
     }
@@ -279,15 +277,15 @@ mod tests {
     }
 
     #[test]
-    fn add_remove_update_keep_to_their_conditions() {
+    fn add_remove_and_update_check_their_preconditions() {
         let three = VoterSet::from_record([node(1, 1), node(2, 2), node(3, 3)]);
         assert!(three.add_voter(node(3, 9)).is_none());
         let four = three.add_voter(node(4, 4)).expect("4 is new");
         assert!(four.remove_voter(node(2, 9).voter_key).is_none());
-        let back = four
+        let restored = four
             .remove_voter(node(4, 4).voter_key)
             .expect("4 is a voter");
-        assert_eq!(back, three);
+        assert_eq!(restored, three);
         assert!(
             VoterSet::from_record([node(1, 1)])
                 .remove_voter(node(1, 1).voter_key)

@@ -20,7 +20,7 @@ pub(super) enum CodecError {
     Unsupported(&'static str),
     #[error("more than {MAX_BATCH_SIZE_BYTES} bytes of decompressed records")]
     TooLarge,
-    /// Kafka cannot read them either.
+    /// The data is corrupt, so Kafka cannot read it either.
     #[error("compression codec {0} with data that cannot be decompressed")]
     Corrupt(i16),
 }
@@ -53,7 +53,7 @@ pub struct UnsupportedBatch {
     cause: CodecError,
 }
 
-/// The first such batch in a file. Of an uncompressed batch, only the header is looked at.
+/// The first [`UnsupportedBatch`] in a file, if any. Only the headers of uncompressed batches are read.
 pub fn first_unsupported(kind: FileKind, content: &Bytes) -> Option<UnsupportedBatch> {
     if !matches!(
         kind,
@@ -69,7 +69,7 @@ pub fn first_unsupported(kind: FileKind, content: &Bytes) -> Option<UnsupportedB
         if !(BATCH_OVERHEAD..=rest.len()).contains(&size) {
             return None;
         }
-        // With a wrong checksum, the codec is corruption like any other.
+        // If the checksum is wrong, the batch is corrupt rather than unsupported.
         if i16::from(rest[ATTRIBUTES_AT + 1]) & COMPRESSION_MASK != 0
             && let Ok(batch) = Batch::parse("", &content.slice(position..position + size))
             && let Err(cause @ (CodecError::Unsupported(_) | CodecError::TooLarge)) =

@@ -1,11 +1,11 @@
-//! The numbers in the header of a batch and around its records, with their positions.
+//! The integer fields in the header of a batch and around its records, with their positions.
 
 use std::ops::Range;
 
 use super::{BATCH_OVERHEAD, Batch, RecordView};
 use crate::varint::read_varlong;
 
-/// A number in the bytes of a batch.
+/// An integer field of an encoded batch.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BatchField {
     pub name: &'static str,
@@ -40,17 +40,11 @@ impl Batch {
         let fields = HEADER.iter().map(|&(name, size)| {
             let bytes = at..at + size;
             at = bytes.end;
-            let of_first = |byte: u8| {
-                if name == CRC {
-                    0
-                } else {
-                    i64::from(byte as i8 >> 7)
-                }
-            };
-            let first = of_first(self.bytes()[bytes.start]);
+            let is_negative = name != CRC && (self.bytes()[bytes.start] as i8) < 0;
+            let sign = -i64::from(is_negative);
             let value = self.bytes()[bytes.clone()]
                 .iter()
-                .fold(first, |value, byte| (value << 8) | i64::from(*byte));
+                .fold(sign, |value, byte| (value << 8) | i64::from(*byte));
             BatchField { name, bytes, value }
         });
         let fields: Vec<BatchField> = fields.collect();
@@ -60,7 +54,7 @@ impl Batch {
 }
 
 impl RecordView {
-    /// The numbers before the key, before the value, and after the value.
+    /// The record's framing: all fields except the bytes of its key and value.
     pub fn frame_fields(&self, batch: &Batch) -> Vec<BatchField> {
         let length = |part: &Option<bytes::Bytes>| part.as_ref().map_or(0, bytes::Bytes::len);
         let mut fields = Vec::new();
@@ -104,10 +98,9 @@ mod tests {
                 feature_level,
                 ..Default::default()
             };
-            let mut value = Vec::new();
-            let written = VersionedRecord::new(0, record).encode(&mut value);
-            written.expect("the record can be written");
-            builder.append_value(&value);
+            builder
+                .append_data(&VersionedRecord::new(0, record))
+                .unwrap();
         }
         let batch = builder.finish();
         let header = batch.header_fields();

@@ -16,7 +16,7 @@ pub(super) struct SegmentIndex {
     pub(super) content: Bytes,
     pub(super) len: usize,
     chunks: Vec<Chunk>,
-    /// The indexes of the batches that have another epoch than the batch before them.
+    /// The indexes of the batches that begin a leader epoch.
     pub(super) epoch_starts: Vec<usize>,
     pub(super) memo: Memo,
 }
@@ -59,7 +59,7 @@ impl SegmentIndex {
         }
     }
 
-    /// The batches from a byte position on. They are not kept.
+    /// The batches from a byte position on. They are not cached.
     pub(super) fn scan(&self, position: usize) -> impl Iterator<Item = Batch> + use<> {
         read_batches_with("", &self.content, position as u64, Checksum::Ignore)
             .map_while(Result::ok)
@@ -105,10 +105,15 @@ impl SegmentIndex {
         )
     }
 
-    fn count(&self, is_reached: impl Fn(&Chunk) -> bool, counts: impl Fn(&Batch) -> bool) -> usize {
-        let last = self.chunks.partition_point(is_reached).checked_sub(1);
+    /// The number of leading batches that satisfy `batch_precedes`. The search is narrowed to one chunk first.
+    fn count(
+        &self,
+        chunk_precedes: impl Fn(&Chunk) -> bool,
+        batch_precedes: impl Fn(&Batch) -> bool,
+    ) -> usize {
+        let last = self.chunks.partition_point(chunk_precedes).checked_sub(1);
         last.map_or(0, |last| {
-            last * CHUNK_BATCHES + self.chunk(last).partition_point(counts)
+            last * CHUNK_BATCHES + self.chunk(last).partition_point(batch_precedes)
         })
     }
 }

@@ -70,23 +70,13 @@ impl Batch {
     /// Reads a single batch from `bytes`, and verifies its checksum. Errors use `name` for the bytes.
     pub fn parse(name: &str, bytes: &Bytes) -> Result<Batch, CorruptBatch> {
         let mut reader = read_batches(name, bytes, 0);
-        let batch = reader.next().unwrap_or_else(|| {
-            Err(CorruptBatch::torn(
-                name,
-                0,
-                "a record batch",
-                "no bytes at all",
-            ))
-        })?;
+        let empty = || CorruptBatch::torn(name, 0, "a record batch", "no bytes at all");
+        let batch = reader.next().ok_or_else(empty)??;
         let end = reader.position();
         if end < bytes.len() as u64 {
             let found = format!("{} more bytes", bytes.len() as u64 - end);
-            return Err(CorruptBatch::invalid(
-                name,
-                end,
-                "the end of the one batch",
-                found,
-            ));
+            let expected = "the end of the one batch";
+            return Err(CorruptBatch::invalid(name, end, expected, found));
         }
         Ok(batch)
     }
@@ -198,7 +188,7 @@ impl Batch {
         self.data_records_in(Schemas::Published)
     }
 
-    /// Like [`Batch::data_records`], for a reader that may know the records of a build.
+    /// Like [`Batch::data_records`], but `schemas` may include the record types of an unreleased Kafka build.
     #[doc(hidden)]
     pub fn data_records_in(&self, schemas: Schemas) -> Result<Vec<VersionedRecord>, RecordError> {
         // Most batches have one record. The count in the header is not used, because it can be wrong.
@@ -212,7 +202,7 @@ impl Batch {
     /// The result of [`Batch::data_records`], shared between all batches that recently had the same records.
     pub fn shared_data_records(&self) -> Result<Arc<Vec<VersionedRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<VersionedRecord>>> = const { RecentResults::new() });
-        DECODED.with(|recent| self.shared(recent, Batch::data_records))
+        DECODED.with(|recent| self.decode_cached(recent, Batch::data_records))
     }
 
     /// The result of [`Batch::data_records_in`], shared if it is the same for all readers.
@@ -228,19 +218,19 @@ impl Batch {
         }
     }
 
-    /// The shared result of [`Batch::control_records`].
+    /// The cached result of [`Batch::control_records`].
     pub fn shared_control_records(&self) -> Result<Arc<Vec<ControlRecord>>, RecordError> {
         thread_local!(static DECODED: RecentResults<Arc<Vec<ControlRecord>>> = const { RecentResults::new() });
-        DECODED.with(|recent| self.shared(recent, Batch::control_records))
+        DECODED.with(|recent| self.decode_cached(recent, Batch::control_records))
     }
 
-    fn shared<T>(
+    fn decode_cached<T>(
         &self,
         recent: &RecentResults<Arc<T>>,
         decode: fn(&Batch) -> Result<T, RecordError>,
     ) -> Result<Arc<T>, RecordError> {
         let decode = || decode(self).map(Arc::new);
-        // Of the header, only the codec and the count decide what the records are.
+        // The cache key starts at the record count: without compression, no earlier header field affects decoding.
         match self.compression() {
             0 => recent.get_or(&self.bytes[COUNT_AT..], decode),
             _ => decode(),

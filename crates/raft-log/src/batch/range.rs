@@ -10,15 +10,15 @@ use disk::{Memo, SharedFiles};
 use super::index::SegmentIndex;
 use super::{Batch, BatchReader, read_batches};
 
-/// One or more consecutive batches of a shared file. Their checksums are valid and their offsets ascend. A clone is cheap, whatever
-/// their number. Indexes count from the first batch of the range.
+/// One or more consecutive batches of a file in [`SharedFiles`]. Their checksums are valid and their offsets ascend. A clone is
+/// cheap. Indexes count from the first batch of the range.
 #[derive(Clone)]
 pub struct BatchRange {
     index: Arc<SegmentIndex>,
     batches: Range<usize>,
 }
 
-/// Reads a segment that consists of `extents`. Returns the ranges of shared batches at its start, as long as `accept` agrees, and a
+/// Reads a segment that consists of `extents`. Returns the ranges of shared batches at its start, while `accept` returns true, and a
 /// reader for the rest. Together they have the batches, positions and errors of [`read_batches`].
 pub fn read_segment(
     file: &str,
@@ -89,7 +89,7 @@ impl BatchRange {
         self.batch(self.count() - 1)
     }
 
-    /// The batches. Those that are visited stay in memory, so use [`Self::scan`] to visit all.
+    /// Iterates over the batches and caches them. Use [`Self::scan`] for a full pass.
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
         self.batches.clone().map(|index| self.index.batch(index))
     }
@@ -127,14 +127,14 @@ impl BatchRange {
         })
     }
 
-    /// The index of the next batch with another epoch than the one at `index`, or the number of batches.
+    /// The index of the next batch after `index` that begins an epoch, or the number of batches.
     pub fn epoch_end(&self, index: usize) -> usize {
         let (starts, Range { start, end }) = (&self.index.epoch_starts, self.batches.clone());
         let next = starts.get(starts.partition_point(|at| *at <= start + index));
         next.map_or(end, |next| end.min(*next)) - start
     }
 
-    /// The indexes of the first batch, and of each batch with another epoch than the one before it.
+    /// The indexes of the first batch, and of each batch that begins an epoch.
     pub fn epoch_starts(&self) -> impl Iterator<Item = usize> {
         std::iter::successors(Some(0), |index| {
             Some(self.epoch_end(*index)).filter(|next| *next < self.count())

@@ -69,36 +69,28 @@ impl BatchReader {
 
     fn next_batch(&mut self) -> Result<Batch, CorruptBatch> {
         let at = self.origin + self.position;
-        let left = self.remaining();
-        let place = |offset: usize| (at + offset) as u64;
+        let rest = self.remaining();
+        let torn = |expected: &str| {
+            let found = format!("the end of the file after {} bytes", rest.len());
+            CorruptBatch::torn(&self.file, (at + rest.len()) as u64, expected, found)
+        };
+        let invalid = |field_at: usize, expected: &str, found: String| {
+            CorruptBatch::invalid(&self.file, (at + field_at) as u64, expected, found)
+        };
         // Kafka reads all bytes up to the magic byte before it checks the length
         // (4.4:clients/…/internal/ByteBufferLogInputStream.java).
-        if left.len() <= MAGIC_AT {
-            let found = format!("the end of the file after {} bytes", left.len());
-            let end = place(left.len());
-            return Err(CorruptBatch::torn(
-                &self.file,
-                end,
-                "a whole batch header",
-                found,
-            ));
+        if rest.len() <= MAGIC_AT {
+            return Err(torn("a whole batch header"));
         }
         let mut length = [0; 4];
-        length.copy_from_slice(&left[LENGTH_AT..LENGTH_AT + 4]);
+        length.copy_from_slice(&rest[LENGTH_AT..LENGTH_AT + 4]);
         let length = i32::from_be_bytes(length);
         let wrong_length = |minimum: usize| {
             let expected = format!("a batch length of at least {minimum}");
-            CorruptBatch::invalid(&self.file, place(LENGTH_AT), expected, length.to_string())
+            invalid(LENGTH_AT, &expected, length.to_string())
         };
-        let magic = left[MAGIC_AT] as i8;
-        let wrong_magic = || {
-            CorruptBatch::invalid(
-                &self.file,
-                place(MAGIC_AT),
-                "magic 2",
-                format!("magic {magic}"),
-            )
-        };
+        let magic = rest[MAGIC_AT] as i8;
+        let wrong_magic = || invalid(MAGIC_AT, "magic 2", format!("magic {magic}"));
         // The order of these checks decides whether a damaged end counts as torn or as corrupt. Kafka treats a torn
         // batch as the end of the file, and a corrupt batch as an error. Its two readers differ in the second check.
         let size = match usize::try_from(length) {
@@ -108,15 +100,9 @@ impl BatchReader {
         if self.checksum == Checksum::Verify && !(0..=2).contains(&magic) {
             return Err(wrong_magic());
         }
-        if size > left.len() {
+        if size > rest.len() {
             let expected = format!("a batch of {size} bytes from byte {at} on");
-            let found = format!("the end of the file after {} bytes", left.len());
-            return Err(CorruptBatch::torn(
-                &self.file,
-                place(left.len()),
-                expected,
-                found,
-            ));
+            return Err(torn(&expected));
         }
         if magic != 2 {
             return Err(wrong_magic());
@@ -130,12 +116,7 @@ impl BatchReader {
             if stored != computed {
                 let expected = format!("CRC-32C {computed:08x} of the batch at byte {at}");
                 let found = format!("{stored:08x}");
-                return Err(CorruptBatch::invalid(
-                    &self.file,
-                    place(super::CRC_AT),
-                    expected,
-                    found,
-                ));
+                return Err(invalid(super::CRC_AT, &expected, found));
             }
         }
         Ok(batch)

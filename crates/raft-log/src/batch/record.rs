@@ -1,7 +1,5 @@
 //! The records of a batch.
 
-use std::fmt;
-
 use bytes::Bytes;
 use records::build::Schemas;
 use records::control::ControlRecord;
@@ -37,12 +35,8 @@ impl RecordView {
         schemas: Schemas,
     ) -> Result<VersionedRecord, RecordError> {
         if self.key.is_some() {
-            return Err(record_error(
-                batch,
-                self.position,
-                "a data record without a key",
-                "a key",
-            ));
+            let expected = "a data record without a key";
+            return Err(record_error(batch, self.position, expected, "a key"));
         }
         self.value_as_data(batch, schemas)
     }
@@ -59,7 +53,7 @@ impl RecordView {
                 let expected = format!("a control record with a key of {KEY_LENGTH} bytes");
                 record_error(batch, self.position, &expected, format!("{found} bytes"))
             })?;
-        let value = self.value_of(batch)?;
+        let value = self.required_value(batch)?;
         ControlRecord::decode(key, value).map_err(|error| {
             let position = self.value_position + error.position();
             record_error(batch, position, &error.expected(), error.found())
@@ -72,14 +66,14 @@ impl RecordView {
         batch: &Batch,
         schemas: Schemas,
     ) -> Result<VersionedRecord, RecordError> {
-        let value = self.value_of(batch)?;
+        let value = self.required_value(batch)?;
         schemas.decode(value).map_err(|error| {
             let position = self.value_position + error.position();
             record_error(batch, position, &error.expected(), error.found())
         })
     }
 
-    fn value_of(&self, batch: &Batch) -> Result<&Bytes, RecordError> {
+    fn required_value(&self, batch: &Batch) -> Result<&Bytes, RecordError> {
         self.value
             .as_ref()
             .filter(|value| !value.is_empty())
@@ -103,7 +97,8 @@ fn record_error(
 }
 
 /// A record that cannot be read, with its position in the batch.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("batch at offset {base_offset}: byte {position}: expected {expected}, found {found}")]
 pub struct RecordError {
     /// Base offset of the batch.
     pub base_offset: i64,
@@ -120,23 +115,6 @@ impl RecordError {
         Corrupt::invalid(file, position, self.expected, self.found)
     }
 }
-
-impl fmt::Display for RecordError {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let RecordError {
-            base_offset,
-            position,
-            expected,
-            found,
-        } = self;
-        write!(
-            f,
-            "batch at offset {base_offset}: byte {position}: expected {expected}, found {found}"
-        )
-    }
-}
-
-impl std::error::Error for RecordError {}
 
 /// The additional rules of a reader for valid records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -188,7 +166,8 @@ impl Records {
         Ok(())
     }
 
-    /// Reads a field with a length before it. The field must end at or before `end`. A negative length means that
+    /// Reads a length-prefixed field, and returns it with the next position.
+    /// The field must end at or before `end`. A negative length means that
     /// there is no field.
     fn field(
         &self,
@@ -205,11 +184,8 @@ impl Records {
         };
         if length > end - start {
             let expected = format!("a {what} that ends by byte {end}");
-            return Err(self.error(
-                at,
-                &expected,
-                format!("{length} bytes from byte {start} on"),
-            ));
+            let found = format!("{length} bytes from byte {start} on");
+            return Err(self.error(at, &expected, found));
         }
         Ok((Some(bytes.slice(start..start + length)), start + length))
     }
@@ -295,8 +271,7 @@ impl Iterator for Records {
         let size = self.batch.size();
         if self.index == self.batch.count() {
             self.ended = true;
-            // Kafka reads as many records as the header states, and ignores any bytes after them. The CRC makes such
-            // bytes unlikely.
+            // Trailing bytes are an error here, although Kafka ignores them. The CRC makes them unlikely.
             return (self.position < size).then(|| {
                 let found = format!("{} more bytes", size - self.position);
                 Err(self.error(self.position, "the end of the batch", found))

@@ -5,7 +5,7 @@ use super::*;
 use crate::Damage;
 
 /// The file `bootstrap.checkpoint` that 3.9.2 wrote, with metadata.version 3.9-IV0.
-fn measured() -> Bytes {
+fn kafka_file() -> Bytes {
     let text = "
         0000000000000000 00000047 00000000 02 083bf9f7 0020 00000000 000001a229115256 000001a229115256
         ffffffffffffffff ffff ffffffff 00000001 2a 00 00 00 08 00000003 16 0000 0000000000000000 00 00
@@ -19,17 +19,18 @@ fn measured() -> Bytes {
     digits.chunks(2).map(byte).collect()
 }
 
-fn rebuilt(batch: &Batch) -> Batch {
-    let (offset, epoch, time) = (
-        batch.base_offset(),
-        batch.leader_epoch(),
-        batch.base_timestamp(),
-    );
-    let mut builder = if batch.is_control() {
-        BatchBuilder::control(offset, epoch, time)
+/// An empty builder with the header of `batch`.
+fn builder_like(batch: &Batch) -> BatchBuilder {
+    let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
+    if batch.is_control() {
+        BatchBuilder::control(offset, epoch, batch.base_timestamp())
     } else {
-        BatchBuilder::data(offset, epoch, time)
-    };
+        BatchBuilder::data(offset, epoch, batch.base_timestamp())
+    }
+}
+
+fn rebuilt(batch: &Batch) -> Batch {
+    let mut builder = builder_like(batch);
     for record in batch.records() {
         let record = record.unwrap();
         assert_eq!(
@@ -41,20 +42,14 @@ fn rebuilt(batch: &Batch) -> Batch {
 }
 
 /// Decodes the records of a batch, and encodes them again.
-fn retyped(batch: &Batch) -> Batch {
-    let (offset, epoch, time) = (
-        batch.base_offset(),
-        batch.leader_epoch(),
-        batch.base_timestamp(),
-    );
+fn reencoded(batch: &Batch) -> Batch {
+    let mut builder = builder_like(batch);
     if batch.is_control() {
-        let mut builder = BatchBuilder::control(offset, epoch, time);
         for record in batch.control_records().unwrap() {
             builder.append_control(&record).unwrap();
         }
         return builder.finish();
     }
-    let mut builder = BatchBuilder::data(offset, epoch, time);
     for record in batch.data_records().unwrap() {
         builder.append_data(&record).unwrap();
     }
@@ -62,8 +57,8 @@ fn retyped(batch: &Batch) -> Batch {
 }
 
 #[test]
-fn a_file_of_kafka_is_read_and_rebuilt() {
-    let file = measured();
+fn a_file_written_by_kafka_round_trips() {
+    let file = kafka_file();
     assert_eq!(file.len(), 249);
     let batches: Vec<Batch> = read_batches("bootstrap.checkpoint", &file, 0)
         .collect::<Result<_, _>>()
@@ -75,7 +70,7 @@ fn a_file_of_kafka_is_read_and_rebuilt() {
     assert_eq!(sizes, [(0, true, 83), (1, false, 91), (2, true, 75)]);
     for batch in &batches {
         assert_eq!(rebuilt(batch), *batch);
-        assert_eq!(retyped(batch), *batch);
+        assert_eq!(reencoded(batch), *batch);
     }
     let value = batches[1].records().next().unwrap().unwrap().value.unwrap();
     assert_eq!(value[4..20], *b"metadata.version");
@@ -83,7 +78,7 @@ fn a_file_of_kafka_is_read_and_rebuilt() {
 
 #[test]
 fn every_flipped_byte_is_noticed_or_outside_the_checksum() {
-    let file = measured();
+    let file = kafka_file();
     for at in 0..file.len() {
         let mut flipped = file.to_vec();
         flipped[at] ^= 0x41;
@@ -103,8 +98,8 @@ fn every_flipped_byte_is_noticed_or_outside_the_checksum() {
 }
 
 #[test]
-fn every_cut_is_torn_and_says_how_much_is_valid() {
-    let file = measured();
+fn a_truncated_file_reports_its_valid_prefix() {
+    let file = kafka_file();
     for cut in 0..=file.len() {
         let part = file.slice(..cut);
         let mut reader = read_batches("f", &part, 0);
@@ -125,7 +120,7 @@ fn every_cut_is_torn_and_says_how_much_is_valid() {
 #[test]
 fn a_wrong_length_is_an_error_at_the_length() {
     for length in [-1, 0, 13, 48, i32::MIN] {
-        let mut bytes = measured().to_vec();
+        let mut bytes = kafka_file().to_vec();
         bytes[8..12].copy_from_slice(&i32::to_be_bytes(length));
         let error = read_batches("f", &Bytes::from(bytes), 0)
             .next()
@@ -134,7 +129,7 @@ fn a_wrong_length_is_an_error_at_the_length() {
         assert_eq!((error.position, error.damage), (8, Damage::Invalid));
         assert_eq!(error.found, length.to_string());
     }
-    let mut bytes = measured().to_vec();
+    let mut bytes = kafka_file().to_vec();
     bytes[8..12].copy_from_slice(&i32::MAX.to_be_bytes());
     let error = read_batches("f", &Bytes::from(bytes), 0)
         .next()
@@ -145,7 +140,7 @@ fn a_wrong_length_is_an_error_at_the_length() {
 
 #[test]
 fn the_checksum_can_be_ignored() {
-    let mut bytes = measured().to_vec();
+    let mut bytes = kafka_file().to_vec();
     bytes[83 + 89] ^= 0xff;
     let bytes = Bytes::from(bytes);
     assert_eq!(read_batches("f", &bytes, 0).flatten().count(), 1);
@@ -155,7 +150,7 @@ fn the_checksum_can_be_ignored() {
 
 #[test]
 fn a_crafted_record_never_reaches_past_its_batch() {
-    let batch = Batch::parse("f", &measured().slice(83..174)).unwrap();
+    let batch = Batch::parse("f", &kafka_file().slice(83..174)).unwrap();
     for at in BATCH_OVERHEAD..batch.size() {
         for value in [0x00, 0x01, 0x7e, 0x7f, 0x80, 0xfe, 0xff] {
             let mut bytes = batch.bytes().to_vec();
@@ -217,13 +212,13 @@ proptest! {
 }
 
 #[test]
-fn a_search_from_the_end_finds_every_place() {
+fn a_search_from_the_end_finds_every_partition_point() {
     for length in 0..40 {
         let log: Vec<usize> = (0..length).collect();
-        for place in 0..=length {
+        for point in 0..=length {
             assert_eq!(
-                super::partition_point_near_end(&log, |at| *at < place),
-                place
+                super::partition_point_near_end(&log, |at| *at < point),
+                point
             );
         }
     }

@@ -64,8 +64,8 @@ fn stem(id: OffsetAndEpoch) -> String {
     [&padded(id.offset, 20), "-", sign, &padded(epoch.into(), 10)].concat()
 }
 
-/// The letters from number `from` up to number `to`; `None` if there are fewer.
-fn letters(name: &str, from: usize, to: usize) -> Option<&str> {
+/// The characters with indexes `from..to`; `None` if the name is too short.
+fn char_range(name: &str, from: usize, to: usize) -> Option<&str> {
     if name.is_ascii() {
         return name.get(from..to);
     }
@@ -91,7 +91,7 @@ pub fn parse_name(name: &str) -> Result<Option<SnapshotName>, NameError> {
         reason,
     };
     let part = |from: usize, to: usize| {
-        let part = letters(name, from, to);
+        let part = char_range(name, from, to);
         part.ok_or_else(|| {
             let length = name.chars().count();
             error(format!("begin {from}, end {to}, length {length}"))

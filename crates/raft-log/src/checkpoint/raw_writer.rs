@@ -27,7 +27,7 @@ pub struct RawSnapshotWriter {
 
 impl RawSnapshotWriter {
     /// Creates the `.part` file in the directory of a partition. It creates the directory if it is missing. `random`
-    /// is the number in the file name, which Kafka draws.
+    /// is the number in the file name, which Kafka picks at random.
     pub fn create(
         disk: &mut dyn Disk,
         dir: &str,
@@ -101,7 +101,6 @@ impl RawSnapshotWriter {
 pub enum SnapshotWriterError {
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// The records cannot be written.
     #[error(transparent)]
     Write(#[from] WriteError),
 }
@@ -123,7 +122,7 @@ pub struct SnapshotWriter {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FrozenSnapshot {
     pub path: String,
-    /// The use of the buffers in which the batches were built, in order.
+    /// The buffer operations of the writer, in order, for raft's model of its buffer pool.
     pub buffer_steps: Vec<BufferStep>,
 }
 

@@ -93,7 +93,7 @@ impl Checkpoint {
         Ok(batches.header)
     }
 
-    /// The items of [`Self::batches`] without the data batches that can be decoded. A shared file is decoded only once.
+    /// The control batches, undecodable data batches and errors of [`Self::batches`]. A shared file is decoded only once.
     pub fn control_batches_and_errors(
         &self,
         shared: &SharedFiles,

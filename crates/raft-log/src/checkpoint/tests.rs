@@ -35,10 +35,7 @@ fn zero_checkpoint(quorum: KRaftRecords) -> Checkpoint {
 
 #[test]
 fn names_are_written_and_read() {
-    let id = OffsetAndEpoch {
-        offset: 27,
-        epoch: 3,
-    };
+    let id = OffsetAndEpoch::new(27, 3);
     assert_eq!(
         snapshot_file_name(id),
         "00000000000000000027-0000000003.checkpoint"
@@ -61,11 +58,8 @@ fn names_are_written_and_read() {
             "{name}"
         );
     }
-    let odd = OffsetAndEpoch {
-        offset: 0,
-        epoch: -1,
-    };
-    let name = snapshot_file_name(odd);
+    let negative_epoch = OffsetAndEpoch::new(0, -1);
+    let name = snapshot_file_name(negative_epoch);
     assert_eq!(name, "00000000000000000000--0000000001.checkpoint");
     let read = parse_name(&name).unwrap().unwrap();
     assert_eq!((read.id.offset, read.id.epoch), (0, 0));
@@ -85,7 +79,7 @@ fn names_are_written_and_read() {
 }
 
 #[test]
-fn sizes_are_those_measured() {
+fn sizes_match_the_files_that_kafka_writes() {
     assert_eq!(zero_checkpoint(KRaftRecords::Absent).size(), 249);
     let version = KRaftVersionRecord {
         kraft_version: 1,
@@ -101,14 +95,8 @@ fn sizes_are_those_measured() {
 #[test]
 fn a_checkpoint_is_read_back() {
     let checkpoint = zero_checkpoint(KRaftRecords::Absent);
-    assert_eq!(
-        checkpoint
-            .header()
-            .unwrap()
-            .unwrap()
-            .last_contained_log_timestamp,
-        5
-    );
+    let header = checkpoint.header().unwrap().unwrap();
+    assert_eq!(header.last_contained_log_timestamp, 5);
     let batches: Vec<_> = checkpoint.batches().collect::<Result<_, _>>().unwrap();
     let seen: Vec<_> = batches
         .iter()
@@ -206,12 +194,9 @@ fn an_append_that_fits_no_batch_is_refused() {
 }
 
 #[test]
-fn a_file_goes_through_its_states() {
+fn a_part_file_is_frozen_or_abandoned() {
     let mut disk = MemDisk::new();
-    let id = OffsetAndEpoch {
-        offset: 9,
-        epoch: 2,
-    };
+    let id = OffsetAndEpoch::new(9, 2);
     let raw = RawSnapshotWriter::create(&mut disk, "d", id, 77).unwrap();
     let partial = "d/00000000000000000009-0000000002-77.checkpoint.part";
     assert_eq!(disk.size(partial), Ok(Some(0)));
@@ -231,19 +216,11 @@ fn a_file_goes_through_its_states() {
 }
 
 #[test]
-fn a_few_bytes_are_an_error_and_no_bytes_are_none() {
+fn a_partial_header_is_an_error_but_an_empty_file_is_not() {
     let id = OffsetAndEpoch::new(0, 0);
-    let batches = |size: usize| {
-        Checkpoint::new("c", id, Bytes::from(vec![0; size]))
-            .batches()
-            .count()
-    };
-    let failing = |size: usize| {
-        Checkpoint::new("c", id, Bytes::from(vec![0; size]))
-            .control_records()
-            .is_err()
-    };
-    assert_eq!(batches(0), 0);
+    let zeros = |size| Checkpoint::new("c", id, Bytes::from(vec![0; size]));
+    let failing = |size| zeros(size).control_records().is_err();
+    assert_eq!(zeros(0).batches().count(), 0);
     assert!((1..17).all(failing));
     assert!(!failing(0));
 }

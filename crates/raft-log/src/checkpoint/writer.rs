@@ -15,9 +15,7 @@ pub enum KRaftRecords {
     Absent,
     /// From kraft.version 1 on: the version, and the voters if they are known.
     Present {
-        /// The finalized kraft.version.
         version: KRaftVersionRecord,
-        /// The voter set.
         voters: Option<VotersRecord>,
     },
 }
@@ -25,7 +23,6 @@ pub enum KRaftRecords {
 /// Why records cannot be appended.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum WriteError {
-    /// A record cannot be encoded.
     #[error(transparent)]
     Encode(#[from] EncodeError),
     /// Records that are appended together must fit into one batch.
@@ -38,9 +35,9 @@ pub enum WriteError {
     },
 }
 
-/// A step in the use of the buffers in which batches are built. The numbers identify batches.
+/// An operation on the pool of batch buffers. The numbers identify batches.
 ///
-/// Checkpoints and the leader's own batches use the same buffers, so the reuse of a buffer can be visible there.
+/// Checkpoints and the leader's own batches use the same buffers, so the reuse of a buffer can affect the leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BufferStep {
     /// A batch begins in a buffer.
@@ -101,7 +98,7 @@ impl CheckpointWriter {
         Ok(writer)
     }
 
-    /// Completes the open batch. The control batch already has its own buffer at this point.
+    /// Completes the open batch and adds a control batch. As in Kafka, its buffer is allocated first.
     fn push_control(&mut self, records: &[ControlRecord], now_ms: i64) -> Result<(), EncodeError> {
         let number = self.take_buffer();
         self.complete_current();
@@ -148,7 +145,7 @@ impl CheckpointWriter {
         completed.into_iter().map(|(_, batch)| batch).collect()
     }
 
-    /// The uses of buffers since the last call.
+    /// The buffer operations since the last call.
     pub(super) fn take_buffer_steps(&mut self) -> Vec<BufferStep> {
         std::mem::take(&mut self.buffer_steps)
     }

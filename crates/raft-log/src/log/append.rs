@@ -48,12 +48,12 @@ impl MetadataLog {
         epoch: i32,
         now_ms: i64,
     ) -> Result<(), LogAppendError> {
-        let known = batches
+        let accepted = batches
             .iter()
             .take_while(|batch| batch.leader_epoch() <= epoch)
             .count();
         let mut next = self.end_offset;
-        for batch in &batches[..known] {
+        for batch in &batches[..accepted] {
             let found = batch.base_offset();
             // The leader is responsible for gaps, so they are accepted. An offset that goes backwards is an error.
             if found < next || batch.last_offset() < found {
@@ -64,7 +64,7 @@ impl MetadataLog {
             }
             next = batch.next_offset();
         }
-        self.append(disk, &batches[..known], now_ms)
+        self.append(disk, &batches[..accepted], now_ms)
     }
 
     fn append(
@@ -78,11 +78,11 @@ impl MetadataLog {
         };
         self.check_online(Operation::Append)?;
         let mut epochs = Changed::No;
-        let noted = match self.config.steps.note_epochs {
+        let cached_batches = match self.config.steps.note_epochs {
             Step::Done => batches,
             Step::Omitted => &[],
         };
-        for batch in noted {
+        for batch in cached_batches {
             let changed = self.assign_epoch(batch.leader_epoch(), batch.base_offset())?;
             if changed == Changed::Yes {
                 epochs = Changed::Yes;
@@ -133,7 +133,7 @@ impl MetadataLog {
         producer_snapshot::write(disk, &self.dir, base_offset)
     }
 
-    /// Adds the entry that `epoch`, in which this replica leads, begins at the end of the log.
+    /// Records in the leader epoch cache that `epoch` begins at the log end offset.
     pub fn initialize_leader_epoch(
         &mut self,
         disk: &mut dyn Disk,
@@ -159,18 +159,15 @@ impl MetadataLog {
             return Ok(());
         }
         self.check_online(Operation::Sync)?;
-        let first = self
-            .segments
-            .partition_point(|segment| segment.base_offset() <= self.recovery_point)
-            .saturating_sub(1);
+        let first = self.segment_index(self.recovery_point);
         let unflushed = &self.segments[first..];
-        let new = unflushed
+        let has_new_segment = unflushed
             .iter()
             .any(|segment| segment.base_offset() >= self.recovery_point);
         for segment in unflushed {
             disk.sync(&self.path(&segment.file_name()))?;
         }
-        if new && self.config.steps.sync_new_names == Step::Done {
+        if has_new_segment && self.config.steps.sync_new_names == Step::Done {
             disk.sync_dir(&self.dir)?;
         }
         self.recovery_point = self.end_offset;

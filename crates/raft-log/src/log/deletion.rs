@@ -60,7 +60,7 @@ impl Deletions {
         self.waiting.iter().map(|waiting| waiting.due_ms).min()
     }
 
-    /// Removes all files whose time has come.
+    /// Removes all files that are due.
     pub(super) fn run(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
         if self.next_ms().is_none_or(|next_ms| next_ms > now_ms) {
             return Ok(());

@@ -24,9 +24,7 @@ pub enum OpenError {
     #[error("{file}: expected topic id {expected}, found {found}")]
     InconsistentTopicId {
         file: String,
-        /// Id of the metadata topic.
         expected: Uuid,
-        /// Id in the file.
         found: Uuid,
     },
     /// The log does not begin at 0, and no checkpoint covers the earlier records.
@@ -35,9 +33,7 @@ pub enum OpenError {
          checkpoint is {}", latest.map_or_else(|| "none".to_owned(), |id| id.to_string())
     )]
     InconsistentSnapshots {
-        /// Log start offset.
         start_offset: i64,
-        /// The latest existing checkpoint.
         latest: Option<OffsetAndEpoch>,
     },
 }
@@ -56,41 +52,21 @@ impl From<ReadError> for OpenError {
 pub enum LogAppendError {
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// There is nothing to append.
     #[error("attempt to append no batches")]
     Empty,
     /// The batch does not begin at the end of the log or of the batch before it.
     #[error("a batch begins at offset {found}; the next offset is {expected}")]
-    UnexpectedOffset {
-        /// The end of the log or of the batch before it.
-        expected: i64,
-        /// Base offset of the batch.
-        found: i64,
-    },
-    /// The epoch of a batch differs from the epoch of the leader.
+    UnexpectedOffset { expected: i64, found: i64 },
     #[error("a batch of the leader of epoch {expected} carries epoch {found}")]
-    WrongEpoch {
-        /// The leader's epoch.
-        expected: i32,
-        found: i32,
-    },
+    WrongEpoch { expected: i32, found: i32 },
     /// The epoch or its start offset is negative (4.4:storage/…/LeaderEpochFileCache.java, `assign`).
     #[error(
         "epoch {epoch} cannot begin at offset {start_offset}: expected an epoch and an offset of 0 or more; after the \
          greatest epoch, 2147483647, comes -2147483648"
     )]
-    InvalidEpochEntry {
-        epoch: i32,
-        /// Offset of its first record.
-        start_offset: i64,
-    },
-    /// The batches are larger than the maximum size of a segment.
+    InvalidEpochEntry { epoch: i32, start_offset: i64 },
     #[error("the batches take {size} bytes, more than the {segment_bytes} bytes of a segment")]
-    TooLarge {
-        /// Total size of the batches in bytes.
-        size: u64,
-        segment_bytes: u64,
-    },
+    TooLarge { size: u64, segment_bytes: u64 },
 }
 
 /// The log does not contain this offset.
@@ -98,7 +74,6 @@ pub enum LogAppendError {
 #[error("offset {offset} is outside the log, which holds {start_offset} up to {end_offset}")]
 pub struct OffsetOutOfRange {
     pub offset: i64,
-    /// Log start offset.
     pub start_offset: i64,
     /// Log end offset, which is the highest allowed offset.
     pub end_offset: i64,
@@ -112,9 +87,7 @@ pub struct OffsetOutOfRange {
 pub struct NoLastEpoch {
     /// The latest checkpoint.
     pub snapshot: OffsetAndEpoch,
-    /// Log start offset.
     pub start_offset: i64,
-    /// Log end offset.
     pub end_offset: i64,
 }
 
@@ -148,7 +121,6 @@ pub enum SnapshotError {
         /// The end of the largest epoch in the log that is not above the requested epoch.
         end: OffsetAndEpoch,
     },
-    /// The log cannot determine its last epoch.
     #[error(transparent)]
     NoLastEpoch(#[from] NoLastEpoch),
 }

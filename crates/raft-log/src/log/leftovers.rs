@@ -7,17 +7,15 @@ use disk::{Disk, DiskError};
 use super::deletion::DELETED_SUFFIX;
 use super::segment::{is_segment_file, offset_in_name, segment_file_name};
 use super::{MetadataLog, OpenError, RecoveryStep};
+use crate::batch::{LAST_OFFSET_DELTA_AT, LENGTH_AT};
 
 const CLEANED_SUFFIX: &str = ".cleaned";
 const SWAP_SUFFIX: &str = ".swap";
 const INDEX_SUFFIXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
-/// Position of the length field in a batch.
-const LENGTH_AT: usize = 8;
 const HEADER_UP_TO_MAGIC: usize = 17;
 /// Minimum value of the length field (`LegacyRecord.RECORD_OVERHEAD_V0`).
 const MIN_BATCH_LENGTH: i32 = 14;
-const LAST_OFFSET_DELTA_AT: usize = 23;
 
 impl MetadataLog {
     /// Removes segments with the suffix `.deleted`, and indexes without a segment. Completes an interrupted swap: it
@@ -28,7 +26,7 @@ impl MetadataLog {
         let names = self.file_names(disk)?;
         for name in &names {
             if INDEX_SUFFIXES.iter().any(|suffix| name.ends_with(suffix)) {
-                let offset = named_offset(name)?;
+                let offset = parse_offset(name)?;
                 if !names.contains(&segment_file_name(offset)) {
                     self.remove(disk, name)?;
                 }
@@ -41,23 +39,25 @@ impl MetadataLog {
     /// file is not valid, because it belongs to an unfinished split.
     fn remove_temporary_files(&mut self, disk: &mut dyn Disk) -> Result<Vec<String>, OpenError> {
         let names = self.file_names(disk)?;
-        let ending = |suffix| names.iter().filter(move |name| name.ends_with(suffix));
-        for name in ending(DELETED_SUFFIX).filter(|name| !name.ends_with(".checkpoint.deleted")) {
+        let with_suffix = |suffix| names.iter().filter(move |name| name.ends_with(suffix));
+        for name in
+            with_suffix(DELETED_SUFFIX).filter(|name| !name.ends_with(".checkpoint.deleted"))
+        {
             self.remove(disk, name)?;
         }
         let mut first_cleaned = i64::MAX;
-        for name in ending(CLEANED_SUFFIX) {
-            first_cleaned = first_cleaned.min(named_offset(name)?);
+        for name in with_suffix(CLEANED_SUFFIX) {
+            first_cleaned = first_cleaned.min(parse_offset(name)?);
         }
         let mut swaps = Vec::new();
-        for name in ending(SWAP_SUFFIX) {
-            if named_offset(name)? >= first_cleaned {
+        for name in with_suffix(SWAP_SUFFIX) {
+            if parse_offset(name)? >= first_cleaned {
                 self.remove(disk, name)?;
             } else {
                 swaps.push(name.clone());
             }
         }
-        for name in ending(CLEANED_SUFFIX) {
+        for name in with_suffix(CLEANED_SUFFIX) {
             self.remove(disk, name)?;
         }
         Ok(swaps)
@@ -70,10 +70,10 @@ impl MetadataLog {
             if !is_segment_file(target) {
                 continue;
             }
-            let base = named_offset(name)?;
+            let base = parse_offset(name)?;
             let content = disk.read(&self.path(name))?;
             from = from.min(base);
-            to = to.max(next_offset(&content, base).ok_or_else(|| self.damaged(name))?);
+            to = to.max(next_offset(&content, base).ok_or_else(|| self.short_batch_error(name))?);
         }
         for name in self.file_names(disk)? {
             let offset = offset_in_name(&name).filter(|_| name.contains('.'));
@@ -92,7 +92,7 @@ impl MetadataLog {
         Ok(())
     }
 
-    fn damaged(&self, name: &str) -> OpenError {
+    fn short_batch_error(&self, name: &str) -> OpenError {
         let expected = format!("a batch of at least {MIN_BATCH_LENGTH} bytes behind its length");
         let corrupt = crate::Corrupt::invalid(&self.path(name), 0, expected, "a shorter one");
         corrupt.with_flaw(crate::Flaw::Batch).into()
@@ -107,7 +107,7 @@ impl MetadataLog {
     }
 }
 
-fn named_offset(name: &str) -> Result<i64, OpenError> {
+fn parse_offset(name: &str) -> Result<i64, OpenError> {
     offset_in_name(name).ok_or_else(|| OpenError::SegmentName {
         name: name.to_owned(),
     })

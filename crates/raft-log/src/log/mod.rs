@@ -133,13 +133,20 @@ impl MetadataLog {
         self.deletions.next_ms()
     }
 
-    /// Removes the `.deleted` files whose time has come.
+    /// Removes the `.deleted` files that are due.
     pub fn run_deletions(&mut self, disk: &mut dyn Disk, now_ms: i64) -> Result<(), DiskError> {
         self.deletions.run(disk, now_ms)
     }
 
     fn path(&self, name: &str) -> String {
         path::join(&self.dir, name)
+    }
+
+    /// The index of the last segment that begins at or before `offset`, or 0 if there is none.
+    fn segment_index(&self, offset: i64) -> usize {
+        self.segments
+            .partition_point(|segment| segment.base_offset() <= offset)
+            .saturating_sub(1)
     }
 
     fn active(&mut self) -> &mut Segment {
@@ -158,20 +165,13 @@ impl MetadataLog {
 
     /// Writes `leader-epoch-checkpoint` if the entries changed.
     fn write_epochs(&self, disk: &mut dyn Disk, changed: Changed) -> Result<(), DiskError> {
-        match changed {
-            Changed::No => Ok(()),
-            Changed::Yes => {
-                let content = leader_epochs::to_bytes(self.epochs.entries());
-                let file = self.path(leader_epochs::FILE_NAME);
-                replace_syncing(
-                    disk,
-                    &file,
-                    &content,
-                    Leftover::Stays,
-                    self.config.steps.sync_epochs,
-                )
-            }
+        if changed == Changed::No {
+            return Ok(());
         }
+        let content = leader_epochs::to_bytes(self.epochs.entries());
+        let file = self.path(leader_epochs::FILE_NAME);
+        let sync = self.config.steps.sync_epochs;
+        replace_syncing(disk, &file, &content, Leftover::Stays, sync)
     }
 
     /// Renames the files of a segment now, and removes them later.

@@ -73,7 +73,7 @@ impl MetadataLog {
             .collect())
     }
 
-    /// Reads the file. If the file is missing, it is created, and has no entries.
+    /// Reads `leader-epoch-checkpoint`. If the file is missing, it is created, and has no entries.
     fn load_epochs(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let path = self.path(leader_epochs::FILE_NAME);
         let content = match disk.size(&path)? {
@@ -97,12 +97,12 @@ impl MetadataLog {
             bases.push(offset_in_name(&name).ok_or(OpenError::SegmentName { name })?);
         }
         bases.sort_unstable();
-        let mut cut = false;
+        let mut is_truncated = false;
         for base_offset in bases {
-            if cut {
+            if is_truncated {
                 self.drop_segment(disk, base_offset, now_ms)?;
             } else {
-                cut = self.load_segment(disk, base_offset, now_ms)?;
+                is_truncated = self.load_segment(disk, base_offset, now_ms)?;
             }
         }
         if self.segments.is_empty() {
@@ -160,8 +160,8 @@ impl MetadataLog {
                 }
             }
         }
-        self.note_epochs(&segment);
-        let cut = damage.is_some();
+        self.recover_epochs(&segment);
+        let is_truncated = damage.is_some();
         if let Some(cause) = damage {
             let valid_bytes = segment.size();
             let lost_bytes = reader.remaining().len() as u64;
@@ -176,11 +176,11 @@ impl MetadataLog {
             });
         }
         self.segments.push(Arc::new(segment));
-        Ok(cut)
+        Ok(is_truncated)
     }
 
-    /// While segments are scanned, a new highest epoch is added (4.4:storage/…/LogSegment.java, `recover`).
-    fn note_epochs(&mut self, segment: &Segment) {
+    /// Adds each epoch in the segment that is above the latest known epoch (4.4:storage/…/LogSegment.java, `recover`).
+    fn recover_epochs(&mut self, segment: &Segment) {
         for batch in segment.epoch_candidates() {
             let epoch = batch.leader_epoch();
             if epoch >= 0
@@ -194,13 +194,13 @@ impl MetadataLog {
         }
     }
 
-    /// Reads the epochs from the log if the file begins later. A crash leaves such a file while old segments are deleted.
+    /// Rebuilds the epochs if `leader-epoch-checkpoint` begins after the log start, as after a crash during segment deletion.
     fn complete_epochs(&mut self) {
         let earliest = self.epochs.earliest();
         if earliest.is_some_and(|first| first.start_offset > self.start_offset) {
             self.epochs = LeaderEpochs::default();
             for segment in self.segments.clone() {
-                self.note_epochs(&segment);
+                self.recover_epochs(&segment);
             }
         }
     }
@@ -250,14 +250,12 @@ impl MetadataLog {
 
     fn check_topic_id(&mut self, disk: &mut dyn Disk) -> Result<(), OpenError> {
         let file = self.path(partition_metadata::FILE_NAME);
-        let own = PartitionMetadata::METADATA_LOG;
+        let metadata = PartitionMetadata::METADATA_LOG;
         if disk.size(&file)?.is_none() {
-            return Ok(replace(disk, &file, &own.to_bytes(), Leftover::Stays)?);
+            return Ok(replace(disk, &file, &metadata.to_bytes(), Leftover::Stays)?);
         }
-        let (expected, found) = (
-            own.topic_id,
-            PartitionMetadata::parse(&file, &disk.read(&file)?)?.topic_id,
-        );
+        let expected = metadata.topic_id;
+        let found = PartitionMetadata::parse(&file, &disk.read(&file)?)?.topic_id;
         if expected == found {
             return Ok(());
         }

@@ -33,7 +33,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_checksum_is_that_of_the_rest() {
+    fn the_constant_has_a_valid_checksum() {
         let checksum = crc32c::crc32c(&NO_PRODUCERS[6..]);
         assert_eq!(NO_PRODUCERS[2..6], checksum.to_be_bytes());
     }

@@ -76,10 +76,7 @@ impl MetadataLog {
         if offset >= self.end_offset {
             return end();
         }
-        let first = self
-            .segments
-            .partition_point(|segment| segment.base_offset() <= offset)
-            .saturating_sub(1);
+        let first = self.segment_index(offset);
         let mut found = self.segments[first..].iter().flat_map(|segment| {
             let batches = segment.batches_from(offset);
             batches.map(|(byte, _)| LogPosition {
@@ -114,14 +111,11 @@ impl MetadataLog {
         let next = same_segment
             .zip(next_offset.filter(|_| remaining_bytes > 0))
             .and_then(|(segment, offset)| segment.batches_from(offset).next());
-        let cut = next.map_or_else(Bytes::new, |(_, batch)| {
+        let partial_batch = next.map_or_else(Bytes::new, |(_, batch)| {
             let bytes = batch.bytes();
-            let fits = usize::try_from(remaining_bytes).map_or(bytes.len(), |remaining_bytes| {
-                remaining_bytes.min(bytes.len())
-            });
-            bytes.slice(..fits)
+            bytes.slice(..remaining_bytes.min(bytes.len() as u64) as usize)
         });
-        Ok((batches, cut))
+        Ok((batches, partial_batch))
     }
 
     /// Like [`MetadataLog::read`], but returns only committed batches.
@@ -146,10 +140,7 @@ impl MetadataLog {
                 end_offset: self.end_offset,
             });
         }
-        let first = self
-            .segments
-            .partition_point(|segment| segment.base_offset() <= from_offset)
-            .saturating_sub(1);
+        let first = self.segment_index(from_offset);
         let mut batches: Vec<Batch> = Vec::new();
         for segment in &self.segments[first..] {
             let mut size = 0;
@@ -201,19 +192,13 @@ impl MetadataLog {
     /// The largest epoch that is not above `epoch`, with its end offset. If that epoch ended before the start of the
     /// log, the result is the id of the earliest checkpoint.
     pub fn end_offset_for_epoch(&self, epoch: i32) -> Result<OffsetAndEpoch, NoLastEpoch> {
-        Ok(
-            match (
-                self.epochs.end_offset_for(epoch, self.end_offset),
-                self.earliest_snapshot_id(),
-            ) {
-                (Some(end), Some(id)) if end.end_offset == id.offset && end.epoch == epoch => id,
-                (Some(end), _) => OffsetAndEpoch {
-                    offset: end.end_offset,
-                    epoch: end.epoch,
-                },
-                (None, _) => self.end()?,
-            },
-        )
+        let Some(end) = self.epochs.end_offset_for(epoch, self.end_offset) else {
+            return self.end();
+        };
+        Ok(match self.earliest_snapshot_id() {
+            Some(id) if end.end_offset == id.offset && end.epoch == epoch => id,
+            _ => OffsetAndEpoch::new(end.end_offset, end.epoch),
+        })
     }
 
     /// Compares the end of another replica's log with this log. `offset` is the other end offset, and `epoch` the
@@ -230,21 +215,15 @@ impl MetadataLog {
             })
         };
         if self.start_offset == 0 && offset == 0 {
-            return verdict(
-                Validity::Valid,
-                OffsetAndEpoch {
-                    offset: 0,
-                    epoch: 0,
-                },
-            );
+            return verdict(Validity::Valid, OffsetAndEpoch::new(0, 0));
         }
         if let (Some(earliest), Some(latest)) =
             (self.earliest_snapshot_id(), self.latest_snapshot_id())
         {
-            let gone = offset < self.start_offset
+            let is_before_start = offset < self.start_offset
                 || (offset == self.start_offset && epoch != earliest.epoch)
                 || epoch < earliest.epoch;
-            if gone {
+            if is_before_start {
                 return verdict(Validity::Snapshot, latest);
             }
         }

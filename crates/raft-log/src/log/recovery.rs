@@ -12,19 +12,13 @@ pub enum RecoveryStep {
     /// The segment ended in invalid or incomplete bytes, which were removed.
     TruncatedSegment {
         name: String,
-        /// Number of remaining bytes.
         valid_bytes: u64,
-        /// Number of removed bytes.
         lost_bytes: u64,
         /// The first error in the segment.
         cause: Corrupt,
     },
     /// The segment followed a truncated segment, so it was removed.
-    DroppedSegment {
-        name: String,
-        /// Its size in bytes.
-        size: u64,
-    },
+    DroppedSegment { name: String, size: u64 },
     /// The file was a leftover of an interrupted deletion or write, or an index without a segment. It was removed.
     RemovedFile { name: String },
     /// A swap was interrupted before its file replaced the old segments. It is now complete.

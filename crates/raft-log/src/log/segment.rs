@@ -64,7 +64,7 @@ pub struct Segment {
     file_name: String,
     /// The first batches, if they are in shared files, with their positions.
     shared: Vec<(u64, BatchRange)>,
-    /// The batches after them.
+    /// The batches that follow `shared`.
     entries: Vec<Entry>,
     size: u64,
     created_ms: i64,
@@ -77,7 +77,6 @@ struct Entry {
 }
 
 impl Segment {
-    /// An empty segment.
     pub(super) fn new(base_offset: i64, created_ms: i64) -> Segment {
         Segment {
             base_offset,
@@ -104,7 +103,6 @@ impl Segment {
         self.size
     }
 
-    /// The batches in order.
     pub fn batches(&self) -> impl DoubleEndedIterator<Item = &Batch> {
         let shared = self.shared.iter().flat_map(|(_, range)| range.batches());
         shared.chain(self.entries.iter().map(|entry| &entry.batch))
@@ -193,7 +191,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn names() {
+    fn segment_names_are_formatted_and_parsed() {
         assert_eq!(segment_file_name(42), "00000000000000000042.log");
         assert_eq!(offset_in_name("00000000000000000042.timeindex"), Some(42));
         assert_eq!(offset_in_name("x.log"), None);

@@ -24,12 +24,10 @@ impl MetadataLog {
         self.snapshots.iter().copied()
     }
 
-    /// Id of the latest checkpoint.
     pub fn latest_snapshot_id(&self) -> Option<OffsetAndEpoch> {
         self.snapshots.last().copied()
     }
 
-    /// Id of the earliest checkpoint.
     pub fn earliest_snapshot_id(&self) -> Option<OffsetAndEpoch> {
         self.snapshots.first().copied()
     }
@@ -93,12 +91,18 @@ impl MetadataLog {
                     Step::Omitted => checkpoint.unverified(),
                 }))
             }
-            Err(error @ DiskError::NotFound { .. }) => self.missing(id, error).map(|()| None),
+            Err(error @ DiskError::NotFound { .. }) => {
+                self.on_missing_snapshot(id, error).map(|()| None)
+            }
             Err(error) => Err(error),
         }
     }
 
-    fn missing(&mut self, id: OffsetAndEpoch, error: DiskError) -> Result<(), DiskError> {
+    fn on_missing_snapshot(
+        &mut self,
+        id: OffsetAndEpoch,
+        error: DiskError,
+    ) -> Result<(), DiskError> {
         match self.config.missing_snapshot {
             MissingSnapshot::Fails => Err(error),
             MissingSnapshot::Forgotten => {
@@ -130,13 +134,8 @@ impl MetadataLog {
         let path = self.path(&snapshot_file_name(id));
         let size = disk.size(&path)?;
         if size.is_none() {
-            self.missing(
-                id,
-                DiskError::NotFound {
-                    operation: Operation::Read,
-                    path,
-                },
-            )?;
+            let operation = Operation::Read;
+            self.on_missing_snapshot(id, DiskError::NotFound { operation, path })?;
         }
         Ok(size)
     }
@@ -177,7 +176,8 @@ impl MetadataLog {
         Ok(segments > 0 || self.snapshots.len() < before)
     }
 
-    /// The offset after the committed segments that a topic would delete because of their age. The last segment does not count.
+    /// The offset after the committed segments that the default topic retention would delete (KAFKA-14238). The last
+    /// segment does not count.
     fn end_of_old_segments(&self, now_ms: i64) -> i64 {
         let oldest_ms = now_ms.saturating_sub(TOPIC_RETENTION_MS);
         let old = self.segments.windows(2).take_while(|pair| {
@@ -201,14 +201,14 @@ impl MetadataLog {
         let changed = self.epochs.truncate_from_start(self.start_offset);
         self.write_epochs(disk, changed)?;
         let mut removed = 0;
-        let gone_before = match self.config.steps.keep_first_segment {
+        let delete_before = match self.config.steps.keep_first_segment {
             Step::Done => self.start_offset,
             Step::Omitted => self.end_offset,
         };
         while self
             .segments
             .get(1)
-            .is_some_and(|next| next.base_offset() <= gone_before)
+            .is_some_and(|next| next.base_offset() <= delete_before)
         {
             let base_offset = self.segments.remove(0).base_offset();
             self.delete_segment_files(disk, base_offset, now_ms)?;
@@ -278,13 +278,8 @@ impl MetadataLog {
                 break;
             };
             let header = snapshot.header()?.ok_or_else(|| {
-                let size = snapshot.size();
-                Corrupt::torn(
-                    snapshot.name(),
-                    size,
-                    "a SnapshotHeader",
-                    "the end of the file",
-                )
+                let (name, size) = (snapshot.name(), snapshot.size());
+                Corrupt::torn(name, size, "a SnapshotHeader", "the end of the file")
             })?;
             let age_ms = now_ms.saturating_sub(header.last_contained_log_timestamp);
             if age_ms <= self.config.retention_ms

@@ -78,7 +78,7 @@ impl Leader {
         let epoch = self.epoch();
         tracing::debug!(epoch, high_watermark, "commits as the leader");
         shared.log.update_high_watermark(high_watermark);
-        self.voter_changes_committed(shared, high_watermark);
+        self.complete_committed_voter_changes(shared, high_watermark);
         while let Some(completed) = shared.uncommitted.pop_reached(high_watermark) {
             let CompletedBatch {
                 batch,

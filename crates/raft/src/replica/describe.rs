@@ -14,7 +14,7 @@ impl Leader {
     ) -> DescribeQuorumResponse {
         let local = self.local_id();
         let info = |state: &ReplicaState| {
-            let is_leader = state.key.id == local;
+            let timestamp = |ms| if state.key.id == local { now_ms } else { ms };
             let mut replica = state.key;
             if context.api_version < 2 {
                 replica.directory_id = None;
@@ -22,16 +22,8 @@ impl Leader {
             ReplicaStateInfo {
                 replica,
                 log_end_offset: state.end_offset.unwrap_or(-1),
-                last_fetch_timestamp: if is_leader {
-                    now_ms
-                } else {
-                    state.last_fetch_ms
-                },
-                last_caught_up_timestamp: if is_leader {
-                    now_ms
-                } else {
-                    state.last_caught_up_ms
-                },
+                last_fetch_timestamp: timestamp(state.last_fetch_ms),
+                last_caught_up_timestamp: timestamp(state.last_caught_up_ms),
             }
         };
         let current_voters = self.voter_states().iter().map(info).collect();

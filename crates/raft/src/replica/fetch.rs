@@ -23,6 +23,7 @@ use crate::{RaftFault, VoterAbility};
 
 /// Maximum number of bytes that a leader reads, in releases where the request does not set this limit.
 const FIXED_READ_BYTES: u64 = 8 * 1024 * 1024;
+const FIRST_VERSION_WITH_ENDPOINTS: i16 = 17;
 
 impl Replica {
     /// Handles FETCH. The result is `None` if the response must wait.
@@ -41,7 +42,7 @@ impl Replica {
         let is_too_old = mutant!(self.shared.rules, OldFetchRefused)
             && super::mutants::fetch_lacks_directory_id(self, context.api_version);
         let leader = if is_valid && !is_too_old {
-            self.leader_of(request.current_leader_epoch)
+            self.leader_for_epoch(request.current_leader_epoch)
         } else {
             Err(Errors::INVALID_REQUEST)
         };
@@ -79,7 +80,7 @@ impl Replica {
         if error != Errors::NONE {
             return Ok(ResponseOutcome::Failed);
         }
-        follower.handle_fetched(shared, cx, &partition)
+        follower.handle_fetch_response(shared, cx, &partition)
     }
 }
 
@@ -139,7 +140,7 @@ impl Leader {
             .latest_snapshot_id()
             .filter(|id| shared.is_replicated(*id));
         let offers_snapshot = shared.rules.safeguards.snapshot_for_empty_log.is_present();
-        let (validity, place) = match newest {
+        let (validity, offset_and_epoch) = match newest {
             // If a replica has no records, a checkpoint is always faster.
             Some(id) if request.fetch_offset == 0 && offers_snapshot => (Validity::Snapshot, id),
             _ => {
@@ -154,13 +155,10 @@ impl Leader {
             match shared.log.check_readable(cx.disk, request.fetch_offset) {
                 Ok(()) => {}
                 Err(crash @ DiskError::Crash) => return Err(crash.into()),
-                // Kafka catches the exception. The leader stays until it wants to write (`tryCompleteFetchRequest`).
+                // Kafka catches the exception. The leader keeps running until its next append fails (`tryCompleteFetchRequest`).
                 Err(_) => {
-                    return Ok(shared.empty_fetch_response(
-                        self,
-                        context,
-                        Errors::UNKNOWN_SERVER_ERROR,
-                    ));
+                    let error = Errors::UNKNOWN_SERVER_ERROR;
+                    return Ok(shared.empty_fetch_response(self, context, error));
                 }
             }
             let max_bytes = shared.bytes_to_read(request)?;
@@ -183,10 +181,10 @@ impl Leader {
             match validity {
                 Validity::Valid => (partition.records, partition.cut) = (records, cut),
                 Validity::Diverging => {
-                    let (epoch, end_offset) = (place.epoch, place.offset);
+                    let (epoch, end_offset) = (offset_and_epoch.epoch, offset_and_epoch.offset);
                     partition.diverging_epoch = Some(DivergingEpoch { epoch, end_offset });
                 }
-                Validity::Snapshot => partition.snapshot_id = Some(place),
+                Validity::Snapshot => partition.snapshot_id = Some(offset_and_epoch),
             }
         }
         Ok(response)
@@ -240,7 +238,7 @@ impl Shared {
         let Some(partition) = &response.partition else {
             return true;
         };
-        let tells_high_watermark = match self.rules.raft.high_watermark_news {
+        let has_newer_high_watermark = match self.rules.raft.high_watermark_news {
             HighWatermarkNews::Pushed => request.high_watermark < partition.high_watermark,
             HighWatermarkNews::WithNextData => false,
         };
@@ -248,7 +246,7 @@ impl Shared {
             || !partition.records.is_empty()
             || partition.diverging_epoch.is_some()
             || partition.snapshot_id.is_some()
-            || tells_high_watermark
+            || has_newer_high_watermark
     }
 
     /// How many bytes of the log a response may contain.
@@ -290,7 +288,7 @@ impl Shared {
         FetchResponse {
             error_code: Errors::NONE,
             partition: Some(partition),
-            node_endpoint: leader_endpoint(state, context, 17),
+            node_endpoint: leader_endpoint(state, context, FIRST_VERSION_WITH_ENDPOINTS),
         }
     }
 
@@ -301,7 +299,7 @@ impl Shared {
         }
     }
 
-    /// Answers the fetches whose timeout has ended. Each response describes the state at the time when the request
+    /// Answers the fetches whose timeout has expired. Each response describes the state at the time when the request
     /// arrived.
     pub(super) fn expire_fetches(&mut self, now_ms: i64) {
         while let Some(waiting) = self.waiting_fetches.pop_expired(now_ms) {
@@ -311,7 +309,7 @@ impl Shared {
 }
 
 impl Follower {
-    fn handle_fetched(
+    fn handle_fetch_response(
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
@@ -332,7 +330,7 @@ impl Follower {
             self.append(shared, cx, &partition.records)?;
             self.on_high_watermark(shared, cx, partition.high_watermark)?;
         }
-        self.fetched_successfully(cx.now_ms);
+        self.on_leader_response(cx.now_ms);
         Ok(ResponseOutcome::Handled)
     }
 
@@ -390,9 +388,9 @@ impl Follower {
             snapshot_id: id,
             writer,
         });
-        let before = std::mem::replace(&mut self.fetching_snapshot, next);
-        if let Some(before) = before {
-            before.writer.abandon(cx.disk)?;
+        let previous = std::mem::replace(&mut self.fetching_snapshot, next);
+        if let Some(previous) = previous {
+            previous.writer.abandon(cx.disk)?;
         }
         Ok(())
     }
@@ -419,14 +417,11 @@ impl Follower {
             Err(LogAppendError::Empty) => {}
             Err(error) => return Err(error.into()),
         }
+        let safeguards = &shared.rules.safeguards;
         let observer_syncs = shared.config.voter_ability == VoterAbility::CanBecomeVoter
-            && shared
-                .rules
-                .safeguards
-                .observer_controller_syncs
-                .is_present();
-        let forgets = mutant!(shared.rules, FollowerDoesNotSync);
-        if (shared.is_voter() || observer_syncs) && !forgets {
+            && safeguards.observer_controller_syncs.is_present();
+        let skips_sync = mutant!(shared.rules, FollowerDoesNotSync);
+        if (shared.is_voter() || observer_syncs) && !skips_sync {
             // The next fetch tells the leader that this replica has the batches, so they must be synced before it.
             shared.log.flush(cx.disk)?;
         }

@@ -34,9 +34,9 @@ impl Replica {
                 Errors::INCONSISTENT_CLUSTER_ID,
             ));
         }
-        match self.leader_of(request.current_leader_epoch) {
+        match self.leader_for_epoch(request.current_leader_epoch) {
             Ok((leader, shared)) => leader.handle_fetch_snapshot(shared, cx, context, request),
-            Err(error) => Ok(fetch_snapshot_error(&*self.role, context, error)),
+            Err(error) => Ok(empty_response(&*self.role, context, error)),
         }
     }
 
@@ -60,11 +60,11 @@ impl Replica {
             return Ok(outcome);
         }
         let (follower, shared) = self.follower_mut()?;
-        follower.handle_fetched_snapshot(shared, cx, &partition)
+        follower.handle_fetch_snapshot_response(shared, cx, &partition)
     }
 }
 
-fn fetch_snapshot_error(
+fn empty_response(
     state: &dyn EpochState,
     context: &RequestContext,
     error_code: Errors,
@@ -96,19 +96,11 @@ impl Leader {
         let is_replicated = shared.is_replicated(request.snapshot_id);
         let checkpoint = shared.log.read_snapshot(cx.disk, request.snapshot_id)?;
         let Some(checkpoint) = checkpoint.filter(|_| is_replicated) else {
-            return Ok(fetch_snapshot_error(
-                self,
-                context,
-                Errors::SNAPSHOT_NOT_FOUND,
-            ));
+            return Ok(empty_response(self, context, Errors::SNAPSHOT_NOT_FOUND));
         };
         let size = checkpoint.size() as i64;
         if !(0..size).contains(&request.position) {
-            return Ok(fetch_snapshot_error(
-                self,
-                context,
-                Errors::POSITION_OUT_OF_RANGE,
-            ));
+            return Ok(empty_response(self, context, Errors::POSITION_OUT_OF_RANGE));
         }
         let max_bytes = u64::try_from(request.max_bytes).unwrap_or(0);
         let from = if mutant!(shared.rules, PieceFromTheStart) {
@@ -119,7 +111,7 @@ impl Leader {
         let chunk = checkpoint.slice(from, max_bytes);
         let key = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
         self.update_check_quorum(key, cx.now_ms)?;
-        let mut response = fetch_snapshot_error(self, context, Errors::NONE);
+        let mut response = empty_response(self, context, Errors::NONE);
         if let Some(partition) = &mut response.partition {
             partition.snapshot_id = request.snapshot_id;
             partition.size = size;
@@ -131,7 +123,7 @@ impl Leader {
 }
 
 impl Follower {
-    fn handle_fetched_snapshot(
+    fn handle_fetch_snapshot_response(
         &mut self,
         shared: &mut Shared,
         cx: &mut Cx<'_>,
@@ -143,7 +135,7 @@ impl Follower {
             // The leader has deleted this checkpoint in the meantime. The follower fetches again, and learns about a
             // newer checkpoint.
             let download = self.fetching_snapshot.take();
-            self.fetched_successfully(cx.now_ms);
+            self.on_leader_response(cx.now_ms);
             if let Some(download) = download {
                 download.writer.abandon(cx.disk)?;
             }
@@ -154,7 +146,7 @@ impl Follower {
             return Ok(ResponseOutcome::Failed);
         }
         self.append_snapshot_chunk(shared, cx, partition)?;
-        self.fetched_successfully(cx.now_ms);
+        self.on_leader_response(cx.now_ms);
         Ok(ResponseOutcome::Handled)
     }
 

@@ -26,11 +26,8 @@ impl Replica {
                 correlation_id,
                 response,
             } => {
-                if self
-                    .shared
-                    .requests
-                    .is_response_expected(source.id, correlation_id)
-                {
+                let requests = &self.shared.requests;
+                if requests.is_response_expected(source.id, correlation_id) {
                     let outcome = self.handle_response(cx, &source, response)?;
                     self.shared
                         .requests
@@ -43,9 +40,9 @@ impl Replica {
 
     /// Whether the release's network channel fails to build this error response, so that raft never receives it.
     fn is_lost_by_channel(&self, response: &Response) -> bool {
-        let of_channel = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
+        let channel_errors = [Errors::BROKER_NOT_AVAILABLE, Errors::NETWORK_EXCEPTION];
         self.shared.rules.raft.lost_fetch_snapshot == LostFetchSnapshot::TimesOut
-            && matches!(response, Response::FetchSnapshot(fetch) if of_channel.contains(&fetch.error_code))
+            && matches!(response, Response::FetchSnapshot(fetch) if channel_errors.contains(&fetch.error_code))
     }
 
     fn handle_request(
@@ -131,20 +128,15 @@ impl Replica {
                 .is_none_or(|directory| directory == self.shared.config.directory_id)
     }
 
-    /// Checks a request between voters about an epoch.
+    /// The error for a vote or quorum epoch request from node `remote`; `None` if it is valid.
     pub(super) fn validate_voter_only_request(&self, remote: i32, epoch: i32) -> Option<Errors> {
+        let voters = self.shared.partition.last_voter_set();
         if epoch < self.role.epoch() {
             Some(Errors::FENCED_LEADER_EPOCH)
         } else if remote < 0 {
             Some(Errors::INVALID_REQUEST)
         } else if self.shared.rules.raft.unknown_voter == UnknownVoter::Inconsistent
-            && (!self.shared.is_voter()
-                || self
-                    .shared
-                    .partition
-                    .last_voter_set()
-                    .voter(NodeId(remote))
-                    .is_none())
+            && (!self.shared.is_voter() || voters.voter(NodeId(remote)).is_none())
         {
             Some(Errors::INCONSISTENT_VOTER_SET)
         } else {
@@ -153,7 +145,10 @@ impl Replica {
     }
 
     /// The local leader role, if this replica leads `epoch`; else the error.
-    pub(super) fn leader_of(&mut self, epoch: i32) -> Result<(&mut Leader, &mut Shared), Errors> {
+    pub(super) fn leader_for_epoch(
+        &mut self,
+        epoch: i32,
+    ) -> Result<(&mut Leader, &mut Shared), Errors> {
         let shared = &mut self.shared;
         match &mut self.role {
             State::Leader(leader) => {

@@ -36,7 +36,7 @@ impl Replica {
             .find_map(listener::Dispatcher::take_violation)
     }
 
-    /// The contract checker of a listener. It must also learn about the calls of the controller.
+    /// The contract checker of a listener. The caller reports the controller's state to it.
     pub fn contract_mut(&mut self, listener: ListenerId) -> Option<&mut listener::Contract> {
         self.shared
             .listeners
@@ -49,7 +49,7 @@ impl Replica {
         shared.registered = shared.listeners.len();
         if let Some(high_watermark) = self.role.high_watermark() {
             if matches!(self.role, State::Leader(_)) && mutant!(shared.rules, CheckpointAgain) {
-                shared.load_again(cx)?;
+                shared.redeliver_snapshot(cx)?;
             }
             shared.update_listeners_progress(cx, high_watermark)?;
         }
@@ -92,13 +92,13 @@ impl Leader {
     /// Notifies the listeners of the local node that this replica leads.
     pub(super) fn announce(&self, shared: &mut Shared) {
         let start = self.epoch_start_offset();
-        let needed = match shared.rules.safeguards.leads_after_epoch_start {
+        let min_position = match shared.rules.safeguards.leads_after_epoch_start {
             _ if mutant!(shared.rules, LeaderToldEarly) => 0,
             Safeguard::Present => start + 1,
             Safeguard::Missing => start,
         };
         for dispatcher in shared.active_listeners() {
-            dispatcher.local_leader_changed(self.leader_and_epoch(), start, needed);
+            dispatcher.local_leader_changed(self.leader_and_epoch(), start, min_position);
         }
     }
 }
@@ -190,8 +190,8 @@ impl Shared {
         self.listeners[index].load(rule, reader);
     }
 
-    /// A mutant: a listener that is at the end of the latest checkpoint gets this checkpoint.
-    fn load_again(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
+    /// Only for an injected bug: sends the latest checkpoint to listeners that are already at its end offset.
+    fn redeliver_snapshot(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         for index in 0..self.registered {
             let next = self.listeners[index].next_expected_offset();
             let latest = self.log.latest_snapshot_id();

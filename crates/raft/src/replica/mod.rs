@@ -4,8 +4,8 @@
 //! time. Each entry point (a poll, a request, a response, or a call of a listener) matches on the role once.
 //! Functions that only a leader needs are methods of `Leader`, and receive `Shared`; the other roles do not need
 //! these functions at all. A role cannot replace itself. A method that ends the role returns the next `RoleChange`,
-//! and [`Replica`] alone carries it out, in `transition`. The trait `EpochState` has the questions that every role
-//! can answer. `leader_of` in `inbound` lists the requests that need the leader of their epoch.
+//! and [`Replica`] alone carries it out, in `transition`. The trait `EpochState` has the getters that all roles
+//! share. `leader_for_epoch` in `inbound` checks the requests that need the leader of their epoch.
 
 mod append;
 mod describe;
@@ -59,10 +59,10 @@ pub use snapshot::CreateSnapshotError;
 /// * **Drive the replica.** Call [`Replica::open`] once. Then call [`Replica::poll`] whenever a message arrives, and
 ///   at the latest at [`Replica::next_poll`]. One call does one iteration of Kafka's raft thread. It first does the
 ///   due work of the role (timeouts and requests), then handles at most one message, and then updates the listeners.
-///   An error ends the process, and the caller must drop the value.
+///   An error terminates the process, and the caller must drop the value.
 /// * **Take its output.** After every call that may change something, call [`Replica::poll_message`] until it returns
 ///   `None`, and [`Replica::poll_listener`] until it returns `None` for every listener. Messages can be sent
-///   immediately, because everything that they promise is already synced.
+///   immediately, because the state that they depend on is already synced.
 /// * **Give it tasks.** Listeners call [`listener::RaftClient`] during their own work. Other tasks are
 ///   [`Replica::create_snapshot`] and [`Replica::shutdown`]. These methods never send a message themselves, but they
 ///   make the next poll due.
@@ -173,20 +173,13 @@ impl Replica {
         &mut self.shared.draws
     }
 
-    /// The wall clock was set or adjusted. Timeouts of raft's thread are not corrected, as in Kafka: after a jump forward they end
-    /// at once, and after one back they take longer. Kafka's other threads use the monotonic clock, so their deadlines move with
-    /// the wall clock (`SystemTimer` in the purgatory, `KafkaScheduler` for deletions).
+    /// Sets the wall clock. As in Kafka, raft's timeouts follow it: a jump forward expires them, and a jump back extends them.
+    /// The fetch purgatory and file deletions use the monotonic clock in Kafka, so their deadlines are shifted by the jump.
     pub fn set_clock(&mut self, now: Time, clock: WallClock) {
         let config = Arc::make_mut(&mut self.shared.config);
         let jump_ms = clock.millis(now).saturating_sub(config.clock.millis(now));
-        if jump_ms < 0
-            && self
-                .shared
-                .rules
-                .safeguards
-                .raft_time_is_monotonic
-                .is_present()
-        {
+        let safeguards = &self.shared.rules.safeguards;
+        if jump_ms < 0 && safeguards.raft_time_is_monotonic.is_present() {
             // Raft adopts the new drift, but continues from its own current time.
             config.clock = clock.moved_by(jump_ms.saturating_neg());
             return;
@@ -241,7 +234,7 @@ impl Replica {
     /// Whether Kafka's thread polls without waiting. The model skips those iterations.
     pub fn is_spinning(&self) -> bool {
         let schedule = &self.shared.schedule;
-        // Only `PollOutcome::Spin` gives a poll without a timeout that is not due at once.
+        // Only `PollOutcome::Spin` combines a zero timeout with a later due time.
         schedule.waiting.timeout_ms == Some(0) && schedule.due > schedule.since && self.is_running()
     }
 

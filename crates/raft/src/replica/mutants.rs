@@ -1,4 +1,4 @@
-//! Mutants that need more than a condition. Without the feature `mutants`, nothing here has an effect.
+//! Injected bugs (mutants) that are too long to write inline. Without the feature `mutants`, nothing here has an effect.
 
 use raft_log::batch::BatchBuilder;
 use raft_log::log::MetadataLog;
@@ -38,7 +38,7 @@ pub(super) fn fetch_lacks_directory_id(replica: &Replica, api_version: i16) -> b
         && api_version < FIRST_WITH_DIRECTORY_ID
 }
 
-/// The last batch gets the current time.
+/// Rewrites the last batch with the current timestamp, unless it is a control batch.
 pub(super) fn write_last_batch_again(
     log: &mut MetadataLog,
     cx: &mut Cx<'_>,
@@ -47,11 +47,11 @@ pub(super) fn write_last_batch_again(
         return Ok(());
     };
     let (offset, epoch) = (last.base_offset(), last.leader_epoch());
-    let mut again = BatchBuilder::data(offset, epoch, cx.now_ms);
+    let mut builder = BatchBuilder::data(offset, epoch, cx.now_ms);
     for record in last.records() {
-        again.append(None, record?.value.as_deref());
+        builder.append(None, record?.value.as_deref());
     }
     log.truncate_to(cx.disk, offset, cx.now_ms)?;
-    log.append_as_leader(cx.disk, &[again.finish()], epoch, cx.now_ms)?;
+    log.append_as_leader(cx.disk, &[builder.finish()], epoch, cx.now_ms)?;
     Ok(log.flush(cx.disk)?)
 }

@@ -53,7 +53,7 @@ impl Replica {
         if rules.safeguards.log_is_synced_at_start.is_present() {
             log.flush(disk).map_err(raft_log::log::OpenError::from)?;
         }
-        let mut replica = Replica::before_start(config, rules, now, now_ms, draws, log)?;
+        let mut replica = Replica::uninitialized(config, rules, now, now_ms, draws, log)?;
         let mut cx = Cx { now_ms, disk };
         let shared = &mut replica.shared;
         shared.partition.update_state(&mut shared.log, cx.disk)?;
@@ -61,7 +61,7 @@ impl Replica {
         Ok(replica)
     }
 
-    fn before_start(
+    fn uninitialized(
         config: RaftConfig,
         rules: &Rules,
         now: Time,
@@ -82,7 +82,7 @@ impl Replica {
         }
         let requests =
             RequestManager::new(servers, config.retry_backoff_ms, config.request_timeout_ms);
-        let nothing_known = Unattached {
+        let unattached = Unattached {
             epoch: 0,
             leader: None,
             voted_key: None,
@@ -95,7 +95,7 @@ impl Replica {
             draws,
             log,
             partition: PartitionState::new(static_voters, rules.safeguards.any_voters_record)
-                .reading(rules.raft.voter_records, Schemas::of(rules.features)),
+                .with_record_support(rules.raft.voter_records, Schemas::of(rules.features)),
             requests,
             waiting_fetches: Purgatory::default(),
             uncommitted: Purgatory::default(),
@@ -118,7 +118,7 @@ impl Replica {
             },
         };
         Ok(Replica {
-            role: State::Unattached(nothing_known),
+            role: State::Unattached(unattached),
             shared,
         })
     }
@@ -177,10 +177,7 @@ fn safety_steps(rules: &Rules) -> SafetySteps {
             Step::Done
         }
     };
-    let step = |rule: Safeguard| match rule {
-        Safeguard::Present => Step::Done,
-        Safeguard::Missing => Step::Omitted,
-    };
+    let step = |rule: Safeguard| unless(!rule.is_present());
     SafetySteps {
         sync_new_names: step(safeguards.new_segment_names_synced),
         sync_epochs: step(safeguards.leader_epochs_synced),

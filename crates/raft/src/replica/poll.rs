@@ -12,7 +12,7 @@ use crate::{MessageQueue, RaftFault};
 impl Replica {
     /// Does one iteration of the raft thread: the due work of the role, then at most one message, then the listeners.
     ///
-    /// Drivers of Kafka's own classes call its `poll` like this. If an error or the end of a shutdown stops the iteration earlier, no
+    /// This matches `KafkaRaftClient.poll`. If an error or the end of a shutdown stops the iteration earlier, no
     /// message is taken from the queue.
     pub fn poll(
         &mut self,
@@ -21,7 +21,7 @@ impl Replica {
         queue: impl MessageQueue,
     ) -> Result<(), RaftFault> {
         let cx = &mut self.begin_event(now, disk)?;
-        let Some(outcome) = self.due_work(cx)? else {
+        let Some(outcome) = self.poll_role(cx)? else {
             return Ok(());
         };
         self.begin_wait(cx, now, outcome)?;
@@ -35,8 +35,8 @@ impl Replica {
     /// Does what the raft thread does from one wait for a message to the next: it takes at most one message, updates the listeners, and
     /// does the due work of the role.
     ///
-    /// If the message changes the role, or if another role is due after it, the rest is left to the next call. The caller can then see
-    /// every role, and interfere before it does anything.
+    /// If the message changes the role, or a role change is due after it, the rest is left to the next call. The caller can then see
+    /// every role, and inject a fault before the role acts.
     ///
     /// Call this function whenever a message waits in the queue, and without a message at [`Replica::next_poll`].
     pub fn run(
@@ -55,7 +55,7 @@ impl Replica {
                 return Ok(());
             }
         }
-        let Some(outcome) = self.due_work(cx)? else {
+        let Some(outcome) = self.poll_role(cx)? else {
             return Ok(());
         };
         if waited && matches!(outcome, PollOutcome::Change(_)) {
@@ -72,7 +72,7 @@ impl Replica {
     }
 
     /// Does the due work of the role; `None` if the shutdown is complete.
-    fn due_work(&mut self, cx: &mut Cx<'_>) -> Result<Option<PollOutcome>, RaftFault> {
+    fn poll_role(&mut self, cx: &mut Cx<'_>) -> Result<Option<PollOutcome>, RaftFault> {
         if self.maybe_complete_shutdown(cx.now_ms) {
             return Ok(None);
         }
@@ -86,19 +86,15 @@ impl Replica {
         now: Time,
         outcome: PollOutcome,
     ) -> Result<(), RaftFault> {
+        let safeguards = &self.shared.rules.safeguards;
         let (timeout_ms, due) = match outcome {
-            PollOutcome::Wait(timeout_ms) => (timeout_ms, later(now, timeout_ms)),
-            PollOutcome::Spin(quiet_ms)
-                if self
-                    .shared
-                    .rules
-                    .safeguards
-                    .observer_ignores_expired_timer
-                    .is_present() =>
+            PollOutcome::Wait(timeout_ms) => (timeout_ms, deadline(now, timeout_ms)),
+            PollOutcome::Spin(idle_ms)
+                if safeguards.observer_ignores_expired_timer.is_present() =>
             {
-                (quiet_ms, later(now, quiet_ms))
+                (idle_ms, deadline(now, idle_ms))
             }
-            PollOutcome::Spin(quiet_ms) => (0, later(now, quiet_ms)),
+            PollOutcome::Spin(idle_ms) => (0, deadline(now, idle_ms)),
             PollOutcome::Change(change) => {
                 self.change_role(cx, change)?;
                 (0, now)
@@ -107,7 +103,7 @@ impl Replica {
         let cleaning_ms = self.maybe_clean(cx)?;
         // 3.7 waits without a limit after a request. The network client reports its timeout, and that wakes the thread
         // (`3.7:raft/…/KafkaNetworkChannel.java`).
-        let wakes_ms = match self.shared.rules.raft.request_tracking {
+        let wakeup_ms = match self.shared.rules.raft.request_tracking {
             RequestTracking::PerVoter => {
                 cleaning_ms.min(self.shared.config.request_timeout_ms.into())
             }
@@ -115,7 +111,7 @@ impl Replica {
         };
         let schedule = &mut self.shared.schedule;
         schedule.since = now;
-        schedule.due = due.min(later(now, wakes_ms));
+        schedule.due = due.min(deadline(now, wakeup_ms));
         schedule.waiting.timeout_ms = Some(timeout_ms.min(cleaning_ms));
         Ok(())
     }
@@ -129,15 +125,15 @@ impl Replica {
         let waiting = &mut self.shared.schedule.waiting;
         waiting.woken = false;
         let inbound = queue.poll(waiting.timeout_ms.unwrap_or(0));
-        let handles = inbound.is_some();
+        let has_message = inbound.is_some();
         if let Some(inbound) = inbound {
             self.handle_inbound(cx, inbound)?;
         }
         self.poll_listeners(cx)?;
-        Ok(handles)
+        Ok(has_message)
     }
 
-    /// Does the work of Kafka's other threads: answers fetches whose timeout has ended, and removes `.deleted` files.
+    /// Does the work of Kafka's other threads: answers fetches whose timeout has expired, and removes `.deleted` files.
     ///
     /// [`Replica::poll`] calls this first, and [`Replica::next_poll`] includes its time.
     pub fn run_background(&mut self, now: Time, disk: &mut dyn Disk) -> Result<(), RaftFault> {
@@ -186,10 +182,11 @@ impl Replica {
     }
 }
 
-/// The time that is `ms` later on a clock that counts milliseconds, as that of Kafka's thread; never if `ms` is `i64::MAX`.
+/// The time `ms` after `now`, at the millisecond resolution of Kafka's clock; `Time::MAX` if `ms` is `i64::MAX`.
+/// A wait of 0 counts as 1 ms, because polling again within the same millisecond has no effect.
 ///
 /// If the thread does not wait at all, the result is the same until the clock shows the next millisecond.
-fn later(now: Time, ms: i64) -> Time {
+fn deadline(now: Time, ms: i64) -> Time {
     match u64::try_from(ms) {
         Ok(ms) if ms < i64::MAX.unsigned_abs() => {
             Time::from_millis(now.as_millis()) + Time::from_millis(ms.max(1))

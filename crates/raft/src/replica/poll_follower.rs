@@ -39,18 +39,14 @@ impl Follower {
         shared: &mut Shared,
         cx: &Cx<'_>,
     ) -> Result<PollOutcome, RaftFault> {
+        let safeguards = &shared.rules.safeguards;
         let backoff_ms = if shared.shutdown.is_some() {
             0
         } else if self.fetch_timer.is_expired(cx.now_ms) {
             return Ok(PollOutcome::Change(RoleChange::StandForElection));
         } else if self.update_voter_timer.is_expired(cx.now_ms) {
             self.end_update_voter_period(shared, cx)?
-        } else if shared
-            .rules
-            .safeguards
-            .unattached_voter_fetches
-            .is_present()
-        {
+        } else if safeguards.unattached_voter_fetches.is_present() {
             self.maybe_send_fetch_to_best_node(shared, cx)?
         } else {
             // Before KAFKA-17030, a voter never asks the bootstrap servers.
@@ -126,11 +122,8 @@ impl Follower {
         } else if shared.shutdown.is_some() {
             return Ok(PollOutcome::Wait(0));
         }
-        let looks_for_leader = shared
-            .rules
-            .safeguards
-            .joins_only_a_live_leader
-            .is_present()
+        let safeguards = &shared.rules.safeguards;
+        let looks_for_leader = safeguards.joins_only_a_live_leader.is_present()
             && self.fetch_timer.is_expired(cx.now_ms);
         let join_ms = if shared.should_auto_join() && !looks_for_leader {
             self.update_voter_timer.remaining_ms(cx.now_ms)
@@ -148,7 +141,7 @@ impl Follower {
     }
 
     /// Asks the leader to add this replica as a voter. If an older directory of this node is still a voter, it first
-    /// asks to remove that one.
+    /// asks to remove that voter.
     fn join_voters(&mut self, shared: &mut Shared, cx: &Cx<'_>) -> Result<i64, RaftFault> {
         let leader = self.leader_node(&shared.config.listener_name)?;
         let sent = shared.maybe_send_request(cx.now_ms, &leader, |shared| {
@@ -179,7 +172,7 @@ impl Follower {
         let is_per_voter = shared.rules.raft.request_tracking == RequestTracking::PerVoter;
         let has_timed_out = requests.has_request_timed_out(self.leader, cx.now_ms);
         if has_timed_out && is_per_voter {
-            // The reset comes last, so it also forgets a new fetch from the leader.
+            // The reset comes last, so it also drops a fetch that was just sent to the leader.
             let wait_ms = shared.maybe_send_fetch_to_any_bootstrap(cx.now_ms, self)?;
             shared.requests.reset(leader.id);
             Ok(wait_ms)

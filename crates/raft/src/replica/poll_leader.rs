@@ -49,7 +49,7 @@ impl Leader {
                 let order = shared.rules.raft.voter_keys_order;
                 let mut keys = shared.partition.last_voter_set().set_of_keys(order);
                 keys.retain(|key| key.id != self.local_id());
-                // The remaining keys go into a new set.
+                // Kafka collects the remaining keys into a new `HashSet`, which changes their order.
                 HashTable::new().sort(&mut keys, ReplicaKey::hash_code);
                 keys
             }

@@ -8,8 +8,7 @@ use crate::role::Elected;
 pub(super) enum PollOutcome {
     /// The role has no work for this time in ms; `i64::MAX` means forever.
     Wait(i64),
-    /// A timer of an observer has ended, and nothing follows from it. Kafka's thread then never waits, and repeats the same work. The
-    /// result is the same for this time in ms.
+    /// An observer's timer has expired without causing a transition, so Kafka's thread busy-loops. Nothing changes for this many ms.
     Spin(i64),
     /// The role changes immediately.
     Change(RoleChange),

@@ -1,4 +1,4 @@
-//! The work of the other roles during a poll, and the time until their next work.
+//! Polling in the roles Unattached, Prospective, Candidate and Resigned.
 
 use determinism::java::HashTable;
 use records::ReplicaKey;
@@ -54,7 +54,7 @@ impl Prospective {
         let remaining_ms = match shared.shutdown_remaining_ms(cx.now_ms) {
             Some(remaining_ms) => remaining_ms,
             None if self.election_timer.is_expired(cx.now_ms) => {
-                return Ok(PollOutcome::Change(self.loss(&shared.rules)));
+                return Ok(PollOutcome::Change(self.role_after_loss(&shared.rules)));
             }
             None => self.election_timer.remaining_ms(cx.now_ms),
         };
@@ -64,7 +64,7 @@ impl Prospective {
     }
 
     /// A prospective that would not win follows the known leader, or looks for one.
-    pub(super) fn loss(&self, rules: &Rules) -> RoleChange {
+    pub(super) fn role_after_loss(&self, rules: &Rules) -> RoleChange {
         if mutant!(rules, LostPreVoteIsIgnored) {
             return RoleChange::Candidate;
         }
@@ -109,7 +109,7 @@ impl Candidate {
     }
 
     /// A candidate that cannot win waits before its next election, in the releases that do so.
-    pub(super) fn after_rejection(&mut self, shared: &mut Shared, cx: &Cx<'_>) {
+    pub(super) fn maybe_back_off(&mut self, shared: &mut Shared, cx: &Cx<'_>) {
         if !self.election.is_vote_rejected() || self.is_backing_off {
             return;
         }

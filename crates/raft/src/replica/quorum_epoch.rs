@@ -29,7 +29,7 @@ impl Replica {
         if let Some(error) = self.validate_voter_only_request(leader, epoch) {
             return Ok(self.quorum_epoch_response(context, error));
         }
-        let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
+        let endpoints = self.resolve_leader_endpoints(leader, &request.leader_endpoints);
         self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
         let is_addressed_to_us =
             self.is_valid_voter_key(request.voter_id, request.voter_directory_id);
@@ -42,14 +42,12 @@ impl Replica {
     }
 
     /// The leader's endpoints from its request, or else from the voter set.
-    fn endpoints_or_known(&self, leader: i32, named: &Endpoints) -> Endpoints {
-        if named.is_empty() {
-            self.shared
-                .partition
-                .last_voter_set()
-                .listeners(NodeId(leader))
+    fn resolve_leader_endpoints(&self, leader: i32, from_request: &Endpoints) -> Endpoints {
+        if from_request.is_empty() {
+            let voters = self.shared.partition.last_voter_set();
+            voters.listeners(NodeId(leader))
         } else {
-            named.clone()
+            from_request.clone()
         }
     }
 
@@ -66,25 +64,21 @@ impl Replica {
         if let Some(error) = self.validate_voter_only_request(leader, epoch) {
             return Ok(self.quorum_epoch_response(context, error));
         }
-        let endpoints = self.endpoints_or_known(leader, &request.leader_endpoints);
+        let endpoints = self.resolve_leader_endpoints(leader, &request.leader_endpoints);
         self.maybe_transition(cx, self.shared.known_leader(leader), epoch, endpoints)?;
         let backoff_ms = self.end_epoch_backoff_ms(&request.preferred_candidates);
         if let State::Follower(follower) = &mut self.role
             && follower.leader == NodeId(leader)
         {
             follower.fetch_timer.restart(cx.now_ms, backoff_ms);
-            follower.has_leader_resigned = self
-                .shared
-                .rules
-                .safeguards
-                .resignation_frees_pre_vote
-                .is_present();
+            let safeguards = &self.shared.rules.safeguards;
+            follower.has_leader_resigned = safeguards.resignation_frees_pre_vote.is_present();
         }
         Ok(self.quorum_epoch_response(context, Errors::NONE))
     }
 
     /// The time to wait before an election after the leader resigned. The first preferred successor does not wait.
-    /// The wait of each further one is twice as long as the one before.
+    /// The wait doubles with each later position.
     fn end_epoch_backoff_ms(&self, preferred: &[ReplicaKey]) -> i64 {
         let local = self.shared.local_key();
         let position = preferred.iter().position(|candidate| {
@@ -128,7 +122,8 @@ impl Replica {
         }
     }
 
-    fn quorum_epoch_hint(
+    /// Handles errors and leader changes. Returns `None` for a successful response, which the caller must handle.
+    fn maybe_handle_quorum_epoch_error(
         &mut self,
         cx: &mut Cx<'_>,
         response: &QuorumEpochResponse,
@@ -156,7 +151,7 @@ impl Replica {
         source: &Node,
         response: &QuorumEpochResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        if let Some(outcome) = self.quorum_epoch_hint(cx, response)? {
+        if let Some(outcome) = self.maybe_handle_quorum_epoch_error(cx, response)? {
             return Ok(outcome);
         }
         if let State::Leader(leader) = &mut self.role
@@ -177,7 +172,7 @@ impl Replica {
         source: &Node,
         response: &QuorumEpochResponse,
     ) -> Result<ResponseOutcome, RaftFault> {
-        if let Some(outcome) = self.quorum_epoch_hint(cx, response)? {
+        if let Some(outcome) = self.maybe_handle_quorum_epoch_error(cx, response)? {
             return Ok(outcome);
         }
         let role = self.role.role();

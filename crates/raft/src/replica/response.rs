@@ -55,7 +55,7 @@ impl Replica {
         }
     }
 
-    /// The role as follower. Only a follower can have sent the request.
+    /// The follower state, for a response that only a follower expects. Any other role is a fatal fault.
     pub(super) fn follower_mut(&mut self) -> Result<(&mut Follower, &mut Shared), RaftFault> {
         let role = self.role.role();
         match &mut self.role {

@@ -16,11 +16,9 @@ use crate::{Endpoints, RaftFault, control_batch};
 /// Number of full batches that may wait for the append.
 const MAX_NUMBER_OF_BATCHES: usize = 10;
 
-/// Maximum size of a batch.
 pub(super) const MAX_BATCH_SIZE_BYTES: usize = raft_log::batch::MAX_BATCH_SIZE_BYTES;
 
 impl Replica {
-    /// Carries out a role change.
     pub(super) fn change_role(
         &mut self,
         cx: &mut Cx<'_>,
@@ -86,8 +84,8 @@ impl Replica {
             MAX_BATCH_SIZE_BYTES,
             MAX_NUMBER_OF_BATCHES,
         )
-        .sharing(self.shared.config.shared_batches)
-        .draining(self.shared.rules.raft.batch_drain);
+        .with_shared_batches(self.shared.config.shared_batches)
+        .with_drain_rule(self.shared.rules.raft.batch_drain);
         let mut leader = self.leader_of_new_epoch(cx, elected, accumulator)?;
         if !mutant!(self.shared.rules, LeadershipNotStored) {
             self.store_election(cx, &leader)?;
@@ -108,13 +106,8 @@ impl Replica {
         self.become_unattached(cx, epoch, leader)?;
         self.announce_leader();
         self.shared.requests.reset_all();
-        if self
-            .shared
-            .rules
-            .safeguards
-            .deposed_leader_ends_fetches
-            .is_present()
-        {
+        let safeguards = &self.shared.rules.safeguards;
+        if safeguards.deposed_leader_ends_fetches.is_present() {
             self.shared
                 .fail_waiting_fetches(&*self.role, Errors::NOT_LEADER_OR_FOLLOWER);
         }
@@ -154,7 +147,7 @@ impl Replica {
         while self.shared.uncommitted.pop_first().is_some() {}
     }
 
-    /// Ends the tasks of a role: a partly fetched checkpoint, and a voter change in progress.
+    /// Cancels the pending work of a role: a partly fetched checkpoint, and a voter change in progress.
     pub(crate) fn leave_role(&mut self, cx: &mut Cx<'_>) -> Result<(), RaftFault> {
         match &mut self.role {
             State::Follower(follower) => {

@@ -11,7 +11,7 @@ use crate::request_manager::SendResult;
 use crate::role::EpochState;
 
 impl Shared {
-    /// Sends a request, unless another request to this node is in flight, or one has just failed.
+    /// Sends a request, unless another request to this node is in flight, or the node is in its retry backoff.
     ///
     /// Source: `maybeSendRequest` in `4.4:raft/…/KafkaRaftClient.java`.
     pub(super) fn maybe_send_request<E>(
@@ -67,7 +67,7 @@ impl Shared {
         Ok(shortest_ms)
     }
 
-    /// The voters in the order in which they get a request. `voters` is in the order of a set of their keys.
+    /// The voters in the order in which they get a request. `voters` is in the order of a Java set.
     fn in_request_order<'v>(
         &self,
         voters: &'v [ReplicaKey],

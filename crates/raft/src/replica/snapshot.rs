@@ -25,7 +25,6 @@ pub enum CreateSnapshotError {
     #[error("cannot create a checkpoint {id}: the batch with that offset begins at {base_offset}")]
     InsideBatch {
         id: OffsetAndEpoch,
-        /// Base offset of this batch.
         base_offset: i64,
     },
     /// kraft.version is 0, but the log contains voters (`4.4:raft/…/snapshot/RecordsSnapshotWriter.java`).

@@ -23,7 +23,7 @@ impl Replica {
         request: UpdateRaftVoterRequest,
     ) -> Result<UpdateRaftVoterResponse, RaftFault> {
         let error = if self.has_valid_cluster_id(request.cluster_id.as_deref()) {
-            match self.leader_of(request.current_leader_epoch) {
+            match self.leader_for_epoch(request.current_leader_epoch) {
                 Ok((leader, shared)) => leader.update_voter(shared, cx, request)?,
                 Err(error) => error,
             }
@@ -51,7 +51,7 @@ impl Replica {
         let listener = self.shared.config.listener_name.clone();
         let address = match self.shared.rules.raft.update_voter_leader_address {
             UpdateVoterLeaderAddress::WhenPresent => response.leader_address,
-            // If an address exists, it is not used; if there is none, the result is empty.
+            // These releases invert the check for a leader address, so they never use it.
             UpdateVoterLeaderAddress::WhenAbsent => None,
         };
         let leader = (response.leader_id >= 0).then_some(NodeId(response.leader_id));
@@ -76,13 +76,13 @@ impl Replica {
         }
         let (follower, _) = self.follower_mut()?;
         follower.has_updated_leader = true;
-        follower.fetched_successfully(cx.now_ms);
+        follower.on_leader_response(cx.now_ms);
         Ok(ResponseOutcome::Handled)
     }
 }
 
 impl Leader {
-    /// Handles `UPDATE_RAFT_VOTER` and returns the response.
+    /// Handles `UPDATE_RAFT_VOTER` and returns the error code.
     fn update_voter(
         &mut self,
         shared: &mut Shared,

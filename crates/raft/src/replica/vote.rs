@@ -23,7 +23,7 @@ impl Replica {
         if !self.has_valid_cluster_id(request.cluster_id.as_deref()) {
             return Ok(VoteResponse::failed(Errors::INCONSISTENT_CLUSTER_ID));
         }
-        // A candidate has moved to a new epoch, in which no record exists yet. A prospective has not.
+        // A candidate has bumped its epoch, so its last record must have a lower epoch. A pre-vote has no bump.
         let is_illegal_epoch = if request.pre_vote {
             request.last_offset_epoch > request.replica_epoch
         } else {
@@ -42,11 +42,15 @@ impl Replica {
         if !self.is_valid_voter_key(request.voter_id, request.voter_directory_id) {
             return Ok(self.vote_response(context, Errors::INVALID_VOTER_KEY, false));
         }
-        let granted = self.vote(cx, request)?;
+        let granted = self.maybe_grant_vote(cx, request)?;
         Ok(self.vote_response(context, Errors::NONE, granted))
     }
 
-    fn vote(&mut self, cx: &mut Cx<'_>, request: &VoteRequest) -> Result<bool, RaftFault> {
+    fn maybe_grant_vote(
+        &mut self,
+        cx: &mut Cx<'_>,
+        request: &VoteRequest,
+    ) -> Result<bool, RaftFault> {
         let candidate = ReplicaKey::new(NodeId(request.replica_id), request.replica_directory_id);
         let end = OffsetAndEpoch::new(request.last_offset, request.last_offset_epoch);
         let log = if end >= self.shared.end_of_log()? {
@@ -162,16 +166,17 @@ impl Prospective {
         voter: NodeId,
         answer: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
-        let before = self.election.record(voter, answer);
-        before.ok_or_else(|| not_a_voter(voter))?;
+        let previous = self.election.record(voter, answer);
+        previous.ok_or_else(|| not_a_voter(voter))?;
         Ok(match answer {
             VoteState::Granted => {
                 let won = self.election.is_vote_granted() || mutant!(rules, OnePreVoteIsEnough);
                 won.then_some(RoleChange::Candidate)
             }
-            VoteState::Rejected | VoteState::Unrecorded => {
-                self.election.is_vote_rejected().then(|| self.loss(rules))
-            }
+            VoteState::Rejected | VoteState::Unrecorded => self
+                .election
+                .is_vote_rejected()
+                .then(|| self.role_after_loss(rules)),
         })
     }
 }
@@ -184,9 +189,9 @@ impl Candidate {
         voter: NodeId,
         answer: VoteState,
     ) -> Result<Option<RoleChange>, RaftFault> {
-        let before = self.election.answer(voter);
-        let before = before.ok_or_else(|| not_a_voter(voter))?;
-        if before != VoteState::Unrecorded && before != answer {
+        let previous = self.election.vote_of(voter);
+        let previous = previous.ok_or_else(|| not_a_voter(voter))?;
+        if previous != VoteState::Unrecorded && previous != answer {
             return Err(RaftFault::illegal(format!(
                 "voter {voter} changed its vote"
             )));
@@ -197,7 +202,7 @@ impl Candidate {
                 let elected = self.elected(shared.rules.raft.granting_voters_order);
                 return Ok(elected.map(RoleChange::Leader));
             }
-            VoteState::Rejected | VoteState::Unrecorded => self.after_rejection(shared, cx),
+            VoteState::Rejected | VoteState::Unrecorded => self.maybe_back_off(shared, cx),
         }
         Ok(None)
     }

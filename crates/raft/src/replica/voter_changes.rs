@@ -19,7 +19,12 @@ use crate::role::{AddVoter, EpochState, Leader, RemoveVoter};
 use crate::timer::Timer;
 use crate::{RaftFault, VoterNode, VoterSet, control_batch};
 
+/// An error response.
 type Refusal = VoterChangeResponse;
+
+fn success() -> VoterChangeResponse {
+    VoterChangeResponse::failed(Errors::NONE)
+}
 
 impl Replica {
     /// The local leader, if it may begin a change of the voters.
@@ -34,7 +39,7 @@ impl Replica {
             return Err(Refusal::because(Errors::INCONSISTENT_CLUSTER_ID, message));
         }
         let epoch = self.role.epoch();
-        self.leader_of(epoch).map_err(Refusal::failed)
+        self.leader_for_epoch(epoch).map_err(Refusal::failed)
     }
 
     /// Handles the leader's response to a controller that joins by itself (4.2+).
@@ -72,7 +77,7 @@ impl Leader {
         &mut self,
         shared: &mut Shared,
         now_ms: i64,
-        what: &str,
+        action: &str,
     ) -> Result<VoterSet, Refusal> {
         let timed_out =
             |message: &str| Refusal::because(Errors::REQUEST_TIMED_OUT, message.to_owned());
@@ -89,7 +94,7 @@ impl Leader {
         let kraft_version = shared.partition.last_kraft_version();
         if !is_reconfig_supported(kraft_version) {
             let message =
-                format!("{what} a voter needs kraft.version 1, and it is {kraft_version}");
+                format!("{action} a voter needs kraft.version 1, and it is {kraft_version}");
             return Err(Refusal::because(Errors::UNSUPPORTED_VERSION, message));
         }
         match shared.partition.last_voter_set_entry() {
@@ -190,19 +195,16 @@ impl Leader {
             RaftFault::illegal(format!("{key} cannot be added to the voters {last_voters}"))
         })?;
         let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &voters);
-        let mut answered = None;
+        let mut reply_to = None;
         if let Some(adding) = &mut self.add_voter {
             adding.last_offset = Some(last_offset);
             let early = mutant!(shared.rules, AddedVoterAnsweredEarly);
             if !adding.ack_when_committed || early {
-                answered = adding.token.take();
+                reply_to = adding.token.take();
             }
         }
-        if let Some(token) = answered {
-            shared.reply(
-                token,
-                Response::AddRaftVoter(VoterChangeResponse::failed(Errors::NONE)),
-            );
+        if let Some(token) = reply_to {
+            shared.reply(token, Response::AddRaftVoter(success()));
         }
         Ok(ResponseOutcome::Handled)
     }
@@ -222,19 +224,19 @@ impl Leader {
             return Err(Refusal::because(Errors::INVALID_REQUEST, message));
         }
         let voters = self.changeable_voters(shared, cx.now_ms, "removing")?;
-        let Some(fewer) = voters.remove_voter(key) else {
+        let Some(remaining) = voters.remove_voter(key) else {
             let message = format!("{key} cannot be removed from the voters {voters}");
             return Err(Refusal::because(Errors::VOTER_NOT_FOUND, message));
         };
         let timeout_ms = i64::from(shared.config.request_timeout_ms);
-        let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &fewer);
+        let last_offset = self.append_voters_record(&mut shared.buffers, cx.now_ms, &remaining);
         self.remove_voter = Some(RemoveVoter {
             timeout: Timer::new(cx.now_ms, timeout_ms),
             token: context.token,
             last_offset,
         });
         if mutant!(shared.rules, RemovedVoterAnsweredEarly) {
-            self.finish_remove_voter(shared, VoterChangeResponse::failed(Errors::NONE));
+            self.finish_remove_voter(shared, success());
         }
         Ok(())
     }
@@ -266,18 +268,12 @@ impl Leader {
         let removing = self
             .remove_voter
             .as_mut()
-            .map(|gone| gone.timeout.remaining_ms(now_ms));
+            .map(|removing| removing.timeout.remaining_ms(now_ms));
         if adding == Some(0) {
-            self.finish_add_voter(
-                shared,
-                VoterChangeResponse::failed(Errors::REQUEST_TIMED_OUT),
-            );
+            self.finish_add_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
         }
         if removing == Some(0) {
-            self.finish_remove_voter(
-                shared,
-                VoterChangeResponse::failed(Errors::REQUEST_TIMED_OUT),
-            );
+            self.finish_remove_voter(shared, Refusal::failed(Errors::REQUEST_TIMED_OUT));
         }
         [adding, removing]
             .into_iter()
@@ -289,7 +285,11 @@ impl Leader {
 
     /// Handles an advance of the high watermark. A committed change is complete. If a leader removed itself, it now
     /// resigns.
-    pub(super) fn voter_changes_committed(&mut self, shared: &mut Shared, high_watermark: i64) {
+    pub(super) fn complete_committed_voter_changes(
+        &mut self,
+        shared: &mut Shared,
+        high_watermark: i64,
+    ) {
         let added = self
             .add_voter
             .as_ref()
@@ -299,15 +299,15 @@ impl Leader {
             .as_ref()
             .map(|removing| removing.last_offset);
         if added.is_some_and(|offset| high_watermark > offset) {
-            self.finish_add_voter(shared, VoterChangeResponse::failed(Errors::NONE));
+            self.finish_add_voter(shared, success());
         }
         if removed.is_some_and(|offset| high_watermark > offset) {
-            let answer = if mutant!(shared.rules, RemovalCalledFailed) {
+            let error = if mutant!(shared.rules, RemovalCalledFailed) {
                 Errors::VOTER_NOT_FOUND
             } else {
                 Errors::NONE
             };
-            self.finish_remove_voter(shared, VoterChangeResponse::failed(answer));
+            self.finish_remove_voter(shared, VoterChangeResponse::failed(error));
             if !shared.is_voter() && !mutant!(shared.rules, RemovedLeaderStays) {
                 self.request_resign();
             }

@@ -17,10 +17,8 @@ pub(crate) struct Candidate {
     pub(crate) election_timer: Timer,
     /// Number of elections in a row so far.
     pub(crate) retries: u32,
-    /// End of the wait after a lost election, in the releases that wait. This timer is created together with the
-    /// candidate. If the clock was set back since then, this timer did not move with it.
+    /// The backoff after a lost election. It is created with the candidate, and ignores later backward clock jumps.
     pub(crate) backoff_timer: Timer,
-    /// Whether the candidate waits after a lost election.
     pub(crate) is_backing_off: bool,
 }
 

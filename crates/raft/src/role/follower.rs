@@ -21,7 +21,7 @@ pub(crate) struct Follower {
     pub(crate) fetch_timer: Timer,
     pub(crate) update_voter_period_ms: i64,
     pub(crate) update_voter_timer: Timer,
-    /// Whether the leader answered a fetch in this epoch. As long as the leader answers, no other leader is needed.
+    /// Whether the leader answered a fetch in this epoch. If so, the follower rejects pre-votes.
     pub(crate) has_fetched_from_leader: bool,
     /// Whether the leader has resigned, in a release that remembers this.
     pub(crate) has_leader_resigned: bool,
@@ -47,7 +47,7 @@ impl Follower {
     }
 
     /// Restarts the fetch timeout after a response of the leader.
-    pub(crate) fn fetched_successfully(&mut self, now_ms: i64) {
+    pub(crate) fn on_leader_response(&mut self, now_ms: i64) {
         self.fetch_timer.restart(now_ms, self.fetch_timeout_ms);
         self.has_fetched_from_leader = true;
     }

@@ -14,7 +14,6 @@ pub(crate) enum KRaftVersionUpgrade {
 }
 
 impl KRaftVersionUpgrade {
-    /// The requested version.
     pub(crate) fn requested(&self) -> Option<i16> {
         match self {
             KRaftVersionUpgrade::Requested(version) => Some(*version),

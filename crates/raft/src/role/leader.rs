@@ -22,11 +22,11 @@ use crate::{Endpoints, RaftFault, VoterNode, VoterSet};
 pub(crate) struct Leader {
     start: LeaderStart,
     high_watermark: Option<i64>,
-    /// The position of the high watermark in the log files of the deciding voter.
+    /// The position of the high watermark in the leader's log files.
     high_watermark_position: LogPosition,
-    /// In the order of Kafka's map.
+    /// In the order of Kafka's `HashMap`.
     voters: Vec<ReplicaState>,
-    /// In the order of Kafka's map.
+    /// In the order of Kafka's `HashMap`.
     observers: Vec<ReplicaState>,
     /// Maximum number of observers at the same time. It decides the size of Kafka's map of observers.
     peak_observers: usize,
@@ -142,7 +142,7 @@ impl Leader {
         self.resign_requested
     }
 
-    /// The voters with their progress, in the order of Kafka's map.
+    /// The voters with their progress, in the order of Kafka's `HashMap`.
     pub(crate) fn voter_states(&self) -> &[ReplicaState] {
         &self.voters
     }
@@ -187,7 +187,6 @@ impl Leader {
         self.start.fetch_timeout_ms / 2
     }
 
-    /// All voters except the local one.
     fn other_voters(&self) -> impl Iterator<Item = &ReplicaState> {
         let local = self.local_id();
         self.voters
@@ -234,12 +233,11 @@ impl Leader {
         // If the leader is a voter, it counts itself.
         let counts_itself = self.voter(self.local_id()).is_some()
             || !self.start.rules.needs_more_outside_voters.is_present();
-        let own = usize::from(counts_itself);
         let mut needed = majority(self.voters.len());
         if mutant!(mutants, CheckQuorumCountsOne) {
             needed = needed.min(2);
         }
-        if self.fetched_voters.len() + own >= needed {
+        if self.fetched_voters.len() + usize::from(counts_itself) >= needed {
             self.fetched_voters.clear();
             self.restart_check_quorum_timer(now_ms);
         }
@@ -257,17 +255,14 @@ impl Leader {
     // Progress of the replicas.
 
     fn replica_state_mut(&mut self, key: ReplicaKey) -> &mut ReplicaState {
-        let known = |states: &[ReplicaState], predicate: &dyn Fn(&ReplicaState) -> bool| {
-            states.iter().position(predicate)
-        };
-        if let Some(at) = known(&self.voters, &|state| state.matches(key)) {
-            return &mut self.voters[at];
+        if let Some(index) = self.voters.iter().position(|state| state.matches(key)) {
+            return &mut self.voters[index];
         }
         if self.observer(key).is_none() {
             self.add_observer(ReplicaState::new(key, Endpoints::empty()));
         }
-        let at = known(&self.observers, &|state| state.key == key);
-        &mut self.observers[at.expect("the observer was just made sure of")]
+        let index = self.observers.iter().position(|state| state.key == key);
+        &mut self.observers[index.expect("the observer was just made sure of")]
     }
 
     fn is_voter(&self, key: ReplicaKey) -> bool {
@@ -283,7 +278,10 @@ impl Leader {
     ) -> Result<Option<i64>, RaftFault> {
         let local = self.local_key();
         let state = self.replica_state_mut(local);
-        if state.end_offset.is_some_and(|known| known > end_offset) {
+        if state
+            .end_offset
+            .is_some_and(|previous| previous > end_offset)
+        {
             return Err(RaftFault::illegal(format!(
                 "the leader's end offset went from {} back to {end_offset}",
                 state.end_offset.to_text()
@@ -315,15 +313,16 @@ impl Leader {
         self.replica_state_mut(key);
         let local = self.local_key();
         let leader_end = self.replica_state_mut(local).end_offset;
-        let known = self.replica_state_mut(key).end_offset;
-        if !self.start.rules.fetch_offset_may_go_back.is_present() && known > Some(fetch_offset) {
+        let previous = self.replica_state_mut(key).end_offset;
+        if !self.start.rules.fetch_offset_may_go_back.is_present() && previous > Some(fetch_offset)
+        {
             return Err(RaftFault::illegal(format!(
                 "the fetch offset of {key} went from {} back to {fetch_offset}",
-                known.to_text()
+                previous.to_text()
             )));
         }
         self.replica_state_mut(key)
-            .fetched(now_ms, fetch_offset, position, leader_end);
+            .on_fetch(now_ms, fetch_offset, position, leader_end);
         self.update_check_quorum(key, now_ms)?;
         Ok(if self.is_voter(key) {
             self.maybe_update_high_watermark()
@@ -368,8 +367,8 @@ impl Leader {
         let mut voters = Vec::with_capacity(last_voter_set.len());
         for node in last_voter_set.set_of_nodes() {
             let key = node.voter_key;
-            let known = old.iter().find(|state| state.matches(key)).cloned();
-            let mut state = known
+            let previous = old.iter().find(|state| state.matches(key)).cloned();
+            let mut state = previous
                 .or_else(|| self.observer(key).cloned())
                 .unwrap_or_else(|| ReplicaState::new(key, node.listeners.clone()));
             old.retain(|state| state.key.id != key.id);
@@ -447,7 +446,6 @@ fn in_map_order(mut states: Vec<ReplicaState>) -> Vec<ReplicaState> {
     states
 }
 
-/// One and a half times the fetch timeout.
 fn check_quorum_timeout_ms(fetch_timeout_ms: i64) -> i64 {
     fetch_timeout_ms * 3 / 2
 }

@@ -27,12 +27,12 @@ fn node(id: i32) -> VoterNode {
     }
 }
 
-fn set(ids: &[i32]) -> VoterSet {
+fn voter_set(ids: &[i32]) -> VoterSet {
     VoterSet::from_record(ids.iter().map(|id| node(*id)))
 }
 
 /// A position in a single segment, where each offset takes one byte.
-fn at(offset: i64) -> LogPosition {
+fn position_at(offset: i64) -> LogPosition {
     LogPosition {
         segment: 0,
         byte: offset as u64,
@@ -48,7 +48,7 @@ struct Naive {
 }
 
 impl Naive {
-    fn count(&mut self) {
+    fn update_committed(&mut self) {
         let has = |id: &&i32, offset: i64| self.ends.get(*id).is_some_and(|end| *end >= offset);
         let on_majority = |offset: i64| {
             2 * self.voters.iter().filter(|id| has(id, offset)).count() > self.voters.len()
@@ -78,14 +78,14 @@ fn step() -> impl Strategy<Value = Step> {
 proptest! {
     #![proptest_config(ProptestConfig::with_cases(512))]
     #[test]
-    fn the_high_watermark_is_what_a_majority_of_the_voters_in_force_has(
+    fn the_high_watermark_matches_a_naive_count(
         steps in proptest::collection::vec(step(), 1..60),
     ) {
         let start = LeaderStart {
             local: node(LOCAL),
             epoch: 3,
             epoch_start_offset: EPOCH_START,
-            voter_set: set(&[0, 1, 2]),
+            voter_set: voter_set(&[0, 1, 2]),
             voter_set_offset: Some(2),
             kraft_version: 1,
             granting_voters: vec![NodeId(0), NodeId(1)],
@@ -101,10 +101,10 @@ proptest! {
                 Step::Append { count } => end += count,
                 Step::Fetch { id, offset } => {
                     let offset = offset.min(end);
-                    leader.update_replica_state(key(id), 0, offset, at(offset)).expect("not the leader");
+                    leader.update_replica_state(key(id), 0, offset, position_at(offset)).expect("not the leader");
                     naive.ends.insert(id, offset);
                     if naive.voters.contains(&id) {
-                        naive.count();
+                        naive.update_committed();
                     }
                     prop_assert_eq!(leader.high_watermark(), naive.committed);
                     continue;
@@ -115,9 +115,9 @@ proptest! {
                     naive.voters = (0..6).filter(|id| bits & (1 << id) != 0).collect();
                 }
             }
-            leader.update_local_state(end, at(end), &set(&naive.voters)).expect("the log grows");
+            leader.update_local_state(end, position_at(end), &voter_set(&naive.voters)).expect("the log grows");
             naive.ends.insert(LOCAL, end);
-            naive.count();
+            naive.update_committed();
             prop_assert_eq!(leader.high_watermark(), naive.committed);
         }
     }

@@ -43,7 +43,7 @@ impl ReplicaState {
     }
 
     /// Handles a fetch from `fetch_offset`: the replica has all records before this offset.
-    pub(crate) fn fetched(
+    pub(crate) fn on_fetch(
         &mut self,
         now_ms: i64,
         fetch_offset: i64,
@@ -98,7 +98,7 @@ mod tests {
             (550, 30, Some(30), 550),
             (540, 30, Some(30), 550),
         ] {
-            state.fetched(now_ms, fetch_offset, LogPosition::default(), leader_end);
+            state.on_fetch(now_ms, fetch_offset, LogPosition::default(), leader_end);
             assert_eq!(state.last_caught_up_ms, caught_up_ms, "at {now_ms} ms");
             assert_eq!(state.end_offset, Some(fetch_offset));
         }

@@ -5,7 +5,7 @@ use super::EpochState;
 use crate::timer::Timer;
 use crate::{Endpoints, VoterSet};
 
-/// The replica led this epoch and resigned. Until its election timeout ends, it announces this to the voters.
+/// The replica led this epoch and resigned. Until its election timeout expires, it announces this to the voters.
 ///
 /// Source: `4.4:raft/…/ResignedState.java`.
 #[derive(Clone, Debug)]

@@ -41,15 +41,14 @@ impl EpochState for Unattached {
 
 #[cfg(test)]
 mod tests {
+    use super::LogComparison::{Behind, UpToDate};
+    use super::VoteKind::{PreVote, Vote};
     use super::*;
 
     /// KIP-595, KIP-996: a replica votes only once in an epoch. A pre-vote does not count as a vote.
     #[test]
     fn votes_without_a_leader() {
-        let (one, two) = (
-            ReplicaKey::of_node(NodeId(1)),
-            ReplicaKey::of_node(NodeId(2)),
-        );
+        let [candidate, other] = [1, 2].map(|id| ReplicaKey::of_node(NodeId(id)));
         let grant = |leader, voted_key, log, kind| {
             let state = Unattached {
                 epoch: 1,
@@ -58,33 +57,13 @@ mod tests {
                 high_watermark: None,
                 election_timer: Timer::new(0, 1000),
             };
-            state.can_grant_vote(one, log, kind)
+            state.can_grant_vote(candidate, log, kind)
         };
-        assert!(grant(None, None, LogComparison::UpToDate, VoteKind::Vote));
-        assert!(!grant(None, None, LogComparison::Behind, VoteKind::Vote));
-        assert!(!grant(
-            None,
-            Some(two),
-            LogComparison::UpToDate,
-            VoteKind::Vote
-        ));
-        assert!(grant(
-            None,
-            Some(one),
-            LogComparison::Behind,
-            VoteKind::Vote
-        ));
-        assert!(!grant(
-            Some(NodeId(3)),
-            None,
-            LogComparison::UpToDate,
-            VoteKind::Vote
-        ));
-        assert!(grant(
-            Some(NodeId(3)),
-            Some(two),
-            LogComparison::UpToDate,
-            VoteKind::PreVote
-        ));
+        assert!(grant(None, None, UpToDate, Vote));
+        assert!(!grant(None, None, Behind, Vote));
+        assert!(!grant(None, Some(other), UpToDate, Vote));
+        assert!(grant(None, Some(candidate), Behind, Vote));
+        assert!(!grant(Some(NodeId(3)), None, UpToDate, Vote));
+        assert!(grant(Some(NodeId(3)), Some(other), UpToDate, PreVote));
     }
 }

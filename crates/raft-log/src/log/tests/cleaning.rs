@@ -1,6 +1,6 @@
 use super::*;
 
-/// Nine committed records in three segments, with a checkpoint after each segment.
+/// Ten committed records, with a checkpoint after each of the three full segments.
 fn three_checkpoints(config: LogConfig) -> Fixture {
     let mut fixture = Fixture::new(config);
     (0..10).for_each(|_| drop(fixture.append(1, 1)));
@@ -11,6 +11,7 @@ fn three_checkpoints(config: LogConfig) -> Fixture {
     fixture
 }
 
+/// Returns whether anything was deleted, and the log start offset.
 fn clean(fixture: &mut Fixture, now_ms: i64) -> (bool, i64) {
     let cleaned = fixture.log.maybe_clean(&mut fixture.disk, now_ms).unwrap();
     (cleaned, fixture.log.start_offset())
@@ -35,10 +36,7 @@ fn retention_by_age_keeps_the_latest_snapshot() {
     assert_eq!(clean(&mut fixture, 9_999), (true, 9));
     assert_eq!(clean(&mut fixture, 99_999), (false, 9));
     assert_eq!(fixture.log.snapshot_ids().collect::<Vec<_>>(), [id(9, 1)]);
-    fixture
-        .log
-        .run_deletions(&mut fixture.disk, 99_999)
-        .unwrap();
+    fixture.run_deletions(99_999);
     fixture.reopen();
     assert_eq!(fixture.log.start_offset(), 9);
     assert_eq!(
@@ -49,22 +47,16 @@ fn retention_by_age_keeps_the_latest_snapshot() {
 
 #[test]
 fn retention_by_size_deletes_the_oldest() {
-    let all = 10 * 72 + 3 * 158;
-    let mut fixture = three_checkpoints(LogConfig {
-        retention_bytes: all,
-        ..SMALL
-    });
-    assert_eq!(clean(&mut fixture, 0), (false, 0));
-    let mut fixture = three_checkpoints(LogConfig {
-        retention_bytes: all - 1,
-        ..SMALL
-    });
-    assert_eq!(clean(&mut fixture, 0), (true, 6));
-    let mut fixture = three_checkpoints(LogConfig {
-        retention_bytes: 0,
-        ..SMALL
-    });
-    assert_eq!(clean(&mut fixture, 0), (true, 9));
+    let (log_bytes, checkpoint_bytes) = (10 * 72, 3 * 158);
+    let total = log_bytes + checkpoint_bytes;
+    let cases = [(total, (false, 0)), (total - 1, (true, 6)), (0, (true, 9))];
+    for (retention_bytes, expected) in cases {
+        let mut fixture = three_checkpoints(LogConfig {
+            retention_bytes,
+            ..SMALL
+        });
+        assert_eq!(clean(&mut fixture, 0), expected);
+    }
 }
 
 #[test]
@@ -81,14 +73,10 @@ fn uncommitted_records_block_cleaning() {
 }
 
 #[test]
-fn flushing_makes_new_segments_and_their_names_durable() {
+fn closing_writes_a_producer_snapshot() {
     let mut fixture = Fixture::new(SMALL);
     (0..4).for_each(|_| drop(fixture.append(1, 1)));
     fixture.log.flush(&mut fixture.disk).unwrap();
     fixture.log.close(&mut fixture.disk).unwrap();
-    assert!(
-        fixture
-            .names()
-            .contains(&"00000000000000000004.snapshot".to_owned())
-    );
+    assert!(fixture.has_file("00000000000000000004.snapshot"));
 }

@@ -24,10 +24,7 @@ fn a_swap_file_takes_the_place_of_the_segments_that_it_covers() {
         [cleaned],
         "offset 3 is covered, so its segment goes whole"
     );
-    assert_eq!(
-        (fixture.log.start_offset(), fixture.log.end_offset()),
-        (0, 4)
-    );
+    assert_eq!(fixture.offsets(), (0, 4));
     assert!(fixture.names_with(".swap").is_empty());
     assert!(
         fixture
@@ -45,10 +42,7 @@ fn an_empty_swap_file_empties_its_segment() {
     fixture.append(1, 3);
     fixture.put(&format!("{FIRST}.swap"), b"");
     fixture.reopen();
-    assert_eq!(
-        (fixture.log.start_offset(), fixture.log.end_offset()),
-        (0, 0)
-    );
+    assert_eq!(fixture.offsets(), (0, 0));
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n0\n");
 }
 
@@ -87,7 +81,7 @@ fn names_without_an_offset_are_refused() {
 }
 
 #[test]
-fn a_swap_file_whose_length_no_batch_has_is_refused() {
+fn a_swap_file_with_an_invalid_batch_length_is_refused() {
     let mut fixture = two_segments();
     fixture.put(&format!("{FIRST}.swap"), &[0; 40]);
     let opened = MetadataLog::open(&mut fixture.disk, DIR, SMALL, 0);

@@ -15,7 +15,7 @@ use crate::checkpoint::{KRaftRecords, SnapshotWriter};
 
 const DIR: &str = "data/__cluster_metadata-0";
 
-/// Small segments, which are full after three batches of one record.
+/// Small segments, which are full after three batches of one record (72 bytes each).
 const SMALL: LogConfig = LogConfig {
     segment_bytes: 3 * 72,
     segment_ms: 1_000,
@@ -63,6 +63,19 @@ impl Fixture {
             .append_as_leader(&mut self.disk, batches, epoch, now_ms)
             .unwrap();
         batch
+    }
+
+    /// The log start offset and the log end offset.
+    fn offsets(&self) -> (i64, i64) {
+        (self.log.start_offset(), self.log.end_offset())
+    }
+
+    fn run_deletions(&mut self, now_ms: i64) {
+        self.log.run_deletions(&mut self.disk, now_ms).unwrap();
+    }
+
+    fn has_file(&mut self, name: &str) -> bool {
+        self.names().iter().any(|file| file == name)
     }
 
     fn reopen(&mut self) {

@@ -6,7 +6,7 @@ use super::*;
 
 #[derive(Clone, Debug)]
 enum Step {
-    Append { rise: i32, count: usize },
+    Append { epoch_bump: i32, count: usize },
     Truncate { keep: usize },
     Snapshot { back: usize },
     Clean,
@@ -15,7 +15,7 @@ enum Step {
 
 fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
-        6 => (0..3_i32, 1..4_usize).prop_map(|(rise, count)| Step::Append { rise, count }),
+        6 => (0..3_i32, 1..4_usize).prop_map(|(epoch_bump, count)| Step::Append { epoch_bump, count }),
         2 => (0..20_usize).prop_map(|keep| Step::Truncate { keep }),
         2 => (0..5_usize).prop_map(|back| Step::Snapshot { back }),
         1 => Just(Step::Clean),
@@ -72,8 +72,8 @@ proptest! {
         let mut epoch = 1;
         for step in steps {
             match step {
-                Step::Append { rise, count } => {
-                    epoch += rise;
+                Step::Append { epoch_bump, count } => {
+                    epoch += epoch_bump;
                     fixture.append(epoch, count);
                     model.epochs.resize(model.epochs.len() + count, epoch);
                     model.ends.push(model.epochs.len());
@@ -91,8 +91,8 @@ proptest! {
                     let at = model.ends[model.ends.len().saturating_sub(1 + back)];
                     let covered = at as i64 > fixture.log.start_offset();
                     if let Some(last) = at.checked_sub(1).filter(|_| covered) {
-                        let mark = fixture.log.high_watermark().max(at as i64);
-                        fixture.log.update_high_watermark(mark);
+                        let high_watermark = fixture.log.high_watermark().max(at as i64);
+                        fixture.log.update_high_watermark(high_watermark);
                         let id = id(at as i64, model.epochs[last]);
                         if !fixture.log.snapshot_ids().any(|known| known == id) {
                             fixture.snapshot(id, 0);
@@ -103,10 +103,10 @@ proptest! {
                     fixture.log.maybe_clean(&mut fixture.disk, 0).unwrap();
                 }
                 Step::Reopen => {
-                    let mark = fixture.log.high_watermark();
+                    let high_watermark = fixture.log.high_watermark();
                     fixture.log.flush(&mut fixture.disk).unwrap();
                     fixture.reopen();
-                    fixture.log.update_high_watermark(mark);
+                    fixture.log.update_high_watermark(high_watermark);
                     prop_assert_eq!(fixture.log.recovery().iter().filter(|step| {
                         matches!(step, crate::log::RecoveryStep::TruncatedSegment { .. })
                     }).count(), 0);

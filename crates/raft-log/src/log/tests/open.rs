@@ -3,7 +3,7 @@ use crate::log::{OpenError, RecoveryStep, Step};
 use crate::{Damage, partition_metadata};
 
 #[test]
-fn a_new_directory() {
+fn a_new_directory_gets_an_empty_log() {
     let mut fixture = Fixture::new(LogConfig::default());
     assert_eq!(
         fixture.names(),
@@ -14,10 +14,7 @@ fn a_new_directory() {
         ]
     );
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "");
-    assert_eq!(
-        (fixture.log.start_offset(), fixture.log.end_offset()),
-        (0, 0)
-    );
+    assert_eq!(fixture.offsets(), (0, 0));
     assert_eq!(fixture.log.recovery(), []);
     assert_eq!(fixture.log.last_epoch(), Ok(0));
 }
@@ -99,11 +96,7 @@ fn recovery_truncates_at_a_corrupt_batch() {
     fixture.reopen();
     assert_eq!(fixture.log.end_offset(), 4);
     assert_eq!(fixture.file("00000000000000000003.log").len(), 72);
-    assert!(
-        fixture
-            .names()
-            .contains(&"00000000000000000006.log.deleted".to_owned())
-    );
+    assert!(fixture.has_file("00000000000000000006.log.deleted"));
     assert!(matches!(
         fixture.log.recovery(),
         [
@@ -116,10 +109,7 @@ fn recovery_truncates_at_a_corrupt_batch() {
     ));
     fixture.append(2, 1);
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n2\n1 0\n2 4\n");
-    fixture
-        .log
-        .run_deletions(&mut fixture.disk, 60_000)
-        .unwrap();
+    fixture.run_deletions(60_000);
     assert!(fixture.names_with(".deleted").is_empty());
 }
 
@@ -164,14 +154,9 @@ fn recovery_removes_leftovers_and_orphaned_indexes() {
     }
     fixture.reopen();
     let names = fixture.names();
+    assert!(kept.iter().all(|name| fixture.has_file(name)), "{names:?}");
     assert!(
-        kept.iter().all(|name| names.contains(&(*name).to_owned())),
-        "{names:?}"
-    );
-    assert!(
-        !removed
-            .iter()
-            .any(|name| names.contains(&(*name).to_owned())),
+        !removed.iter().any(|name| fixture.has_file(name)),
         "{names:?}"
     );
     // The recovery does not report producer state files.
@@ -214,10 +199,7 @@ fn a_checkpoint_ahead_of_the_log_restarts_it() {
     fixture.snapshot(id(3, 2), 0);
     fixture.snapshot(id(9, 2), 0);
     fixture.reopen();
-    assert_eq!(
-        (fixture.log.start_offset(), fixture.log.end_offset()),
-        (9, 9)
-    );
+    assert_eq!(fixture.offsets(), (9, 9));
     assert_eq!(fixture.log.last_epoch(), Ok(2));
     assert_eq!(fixture.log.snapshot_ids().collect::<Vec<_>>(), [id(9, 2)]);
     assert_eq!(
@@ -227,14 +209,11 @@ fn a_checkpoint_ahead_of_the_log_restarts_it() {
     assert_eq!(fixture.names_with(".log"), ["00000000000000000009.log"]);
     assert_eq!(fixture.file("leader-epoch-checkpoint"), "0\n0\n");
     fixture.reopen();
-    assert_eq!(
-        (fixture.log.start_offset(), fixture.log.end_offset()),
-        (9, 9)
-    );
+    assert_eq!(fixture.offsets(), (9, 9));
 }
 
 #[test]
-fn a_log_that_starts_late_needs_a_checkpoint() {
+fn a_log_that_starts_above_zero_needs_a_checkpoint() {
     let mut fixture = Fixture::new(SMALL);
     (0..5).for_each(|_| drop(fixture.append(1, 1)));
     fixture
@@ -257,7 +236,7 @@ fn a_log_that_starts_late_needs_a_checkpoint() {
 }
 
 #[test]
-fn a_checkpoint_under_another_name_is_missed() {
+fn a_renamed_checkpoint_is_listed_but_unreadable() {
     for (missing_snapshot, fails) in [
         (MissingSnapshot::Fails, true),
         (MissingSnapshot::Forgotten, false),
@@ -306,7 +285,7 @@ fn decreasing_offsets_are_reported_with_their_position() {
 }
 
 #[test]
-fn an_unknown_magic_passes_recovery_and_not_raft() {
+fn a_magic_above_2_is_fatal_rather_than_truncated() {
     let mut fixture = Fixture::new(LogConfig::default());
     fixture.append(1, 1);
     let whole = fixture.file("00000000000000000000.log").to_vec();
@@ -339,12 +318,8 @@ fn a_log_cleaned_up_to_its_end_restarts_there() {
     fixture.append(1, 1);
     fixture.log.update_high_watermark(2);
     fixture.snapshot(id(2, 1), 0);
-    assert!(
-        fixture
-            .log
-            .delete_before_snapshot(&mut fixture.disk, id(2, 1), 0)
-            .is_ok()
-    );
+    let Fixture { disk, log } = &mut fixture;
+    assert!(log.delete_before_snapshot(disk, id(2, 1), 0).is_ok());
     // The epoch now begins at the end of the log, so opening the log removes its entry. Then the checkpoint is ahead
     // of the log.
     fixture.reopen();
@@ -358,7 +333,7 @@ fn a_log_cleaned_up_to_its_end_restarts_there() {
     );
 }
 
-/// A crash comes after the old epochs were removed, and before the old segment and the old checkpoint were.
+/// Simulates a crash after cleaning rewrote the epoch file, but before it deleted the old segment.
 #[test]
 fn epochs_that_the_file_lacks_are_read_from_the_log() {
     for (complete_epochs, known) in [

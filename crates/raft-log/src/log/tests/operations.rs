@@ -125,7 +125,7 @@ fn reads_begin_with_the_batch_that_holds_the_offset() {
 }
 
 #[test]
-fn truncation_takes_batches_segments_and_epochs() {
+fn truncation_removes_batches_segments_and_epochs() {
     let mut fixture = Fixture::new(SMALL);
     for epoch in [1, 1, 2, 2, 3, 3, 3] {
         fixture.append(epoch, 1);
@@ -213,13 +213,8 @@ fn fetch_positions_are_validated() {
     assert_eq!(verdict(log, 1, 1), (Validity::Diverging, id(0, 1)));
     fixture.snapshot(id(3, 4), 0);
     fixture.log.update_high_watermark(5);
-    assert!(
-        fixture
-            .log
-            .delete_before_snapshot(&mut fixture.disk, id(3, 4), 0)
-            .is_ok()
-    );
-    let log = &fixture.log;
+    let Fixture { disk, log } = &mut fixture;
+    assert!(log.delete_before_snapshot(disk, id(3, 4), 0).is_ok());
     assert_eq!(log.start_offset(), 3);
     assert_eq!(verdict(log, 1, 2), (Validity::Snapshot, id(3, 4)));
     assert_eq!(verdict(log, 3, 2), (Validity::Snapshot, id(3, 4)));
@@ -254,14 +249,8 @@ fn a_checkpoint_covers_only_committed_records() {
         .latest_snapshot(&mut fixture.disk)
         .unwrap()
         .unwrap();
-    assert_eq!(
-        snapshot
-            .header()
-            .unwrap()
-            .unwrap()
-            .last_contained_log_timestamp,
-        5
-    );
+    let header = snapshot.header().unwrap().unwrap();
+    assert_eq!(header.last_contained_log_timestamp, 5);
     assert_eq!(snapshot.size(), 158);
     fixture.disk.remove(snapshot.name()).unwrap();
     assert_eq!(
