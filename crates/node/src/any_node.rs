@@ -1,4 +1,4 @@
-//! [`AnyNode`]: a process of either kind.
+//! [`AnyNode`]: a modelled or external process.
 
 use determinism::Time;
 use disk::Disk;
@@ -11,7 +11,7 @@ use crate::{
     RequestId, Sender, Thread,
 };
 
-/// A modelled process, or Kafka's own classes.
+/// A modelled process, or one that runs real Kafka classes.
 #[derive(Clone, Debug)]
 #[non_exhaustive]
 pub enum AnyNode {

@@ -15,7 +15,6 @@ pub enum Listener {
 }
 
 impl Listener {
-    /// `loader`, `controller`, `recorder`.
     pub fn name(self) -> &'static str {
         match self {
             Listener::Loader => "loader",
@@ -56,33 +55,17 @@ impl Callback {
 impl fmt::Display for Callback {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Callback::LoadSnapshot(id) => {
-                write!(
-                    f,
-                    "handleLoadSnapshot of the snapshot {}-{}",
-                    id.offset, id.epoch
-                )
+            Callback::LoadSnapshot(OffsetAndEpoch { offset, epoch }) => {
+                write!(f, "handleLoadSnapshot of the snapshot {offset}-{epoch}")
             }
-            Callback::LoadBootstrap(id) => {
-                write!(
-                    f,
-                    "handleLoadBootstrap of the snapshot {}-{}",
-                    id.offset, id.epoch
-                )
+            Callback::LoadBootstrap(OffsetAndEpoch { offset, epoch }) => {
+                write!(f, "handleLoadBootstrap of the snapshot {offset}-{epoch}")
             }
             Callback::Commit(first, last) => write!(f, "handleCommit of offsets {first} to {last}"),
-            Callback::LeaderChange(LeaderAndEpoch {
-                leader: Some(leader),
-                epoch,
-            }) => {
-                write!(f, "handleLeaderChange: node {leader} leads epoch {epoch}")
-            }
-            Callback::LeaderChange(LeaderAndEpoch {
-                leader: None,
-                epoch,
-            }) => {
-                write!(f, "handleLeaderChange: nobody leads epoch {epoch}")
-            }
+            Callback::LeaderChange(LeaderAndEpoch { leader, epoch }) => match leader {
+                Some(leader) => write!(f, "handleLeaderChange: node {leader} leads epoch {epoch}"),
+                None => write!(f, "handleLeaderChange: nobody leads epoch {epoch}"),
+            },
             Callback::BeginShutdown => f.write_str("beginShutdown"),
         }
     }

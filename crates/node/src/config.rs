@@ -24,14 +24,14 @@ pub enum Advertised {
     AlsoMapped,
 }
 
-/// How an address leads to a node.
+/// How closely an address matches a node's controller listeners.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Reach {
     /// The address does not lead to the node.
     No,
     /// The node listens on this port, but with another host name. Both names may mean the same host.
     OtherHostAtPort,
-    /// The node listens on this port of all its addresses, and does not say which ones these are.
+    /// The node binds this port on all interfaces, so its host names are unknown.
     AnyHostAtPort,
     /// Host and port are the same.
     Exact,
@@ -133,8 +133,9 @@ impl NodeConfig {
             return Reach::No;
         };
         let voter = self.server.quorum_voter(self.server.node_id);
-        let named = voter.is_some_and(|own| own.host == *address.host && own.port == address.port);
-        if named || self.endpoints.iter().any(|(_, own)| own == address) {
+        let is_voter_address =
+            voter.is_some_and(|own| own.host == *address.host && own.port == address.port);
+        if is_voter_address || self.endpoints.iter().any(|(_, own)| own == address) {
             Reach::Exact
         } else if first.binds_everywhere() || listeners.any(Listener::binds_everywhere) {
             Reach::AnyHostAtPort
@@ -145,26 +146,26 @@ impl NodeConfig {
 }
 
 /// A listener without a host advertises the host name of its machine. All machines have this name here.
-pub(crate) const UNNAMED_HOST: &str = "localhost";
+pub(crate) const DEFAULT_HOST: &str = "localhost";
 
 fn address_of(listener: &Listener) -> Address {
     Address::new(
-        listener.host.as_deref().unwrap_or(UNNAMED_HOST),
+        listener.host.as_deref().unwrap_or(DEFAULT_HOST),
         port_of(listener),
     )
 }
 
-/// A process with an invalid port does not start.
+/// Returns 0 for an invalid port, which is rejected at startup anyway.
 pub(crate) fn port_of(listener: &Listener) -> u16 {
     u16::try_from(listener.port).unwrap_or(0)
 }
 
-/// A listener as a registration names it.
+/// Converts a listener to the endpoint in a registration request.
 pub(crate) fn endpoint_of(listener: Listener) -> quorum_controller::Endpoint {
     quorum_controller::Endpoint {
         port: port_of(&listener),
         security_protocol: security_protocol_id(listener.security_protocol),
-        host: listener.host.unwrap_or_else(|| UNNAMED_HOST.to_owned()),
+        host: listener.host.unwrap_or_else(|| DEFAULT_HOST.to_owned()),
         name: listener.name,
     }
 }

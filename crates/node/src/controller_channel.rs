@@ -12,11 +12,10 @@ pub(crate) const RETRY_TIMEOUT: Time = Time::from_millis(5_000);
 /// The result of a request, as the network reports it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum ChannelResponse {
-    /// The receiver is not the active controller.
     NotController,
     /// There is no connection, or it was lost.
     Disconnected,
-    /// Any other answer of the active controller.
+    /// Any other response from the active controller.
     Final,
 }
 
@@ -98,19 +97,19 @@ impl ControllerChannel {
                 Step::Wait
             }
             Request::InFlight { sent, .. } if sent + self.timeout <= now => {
-                self.answered(now, ChannelResponse::Disconnected);
+                self.on_response(now, ChannelResponse::Disconnected);
                 Step::Wait
             }
             _ => Step::Wait,
         }
     }
 
-    /// Handles an answer. Returns whether it completes the request.
-    fn answered(&mut self, now: Time, answer: ChannelResponse) -> bool {
+    /// Handles a response. Returns whether it completes the request.
+    fn on_response(&mut self, now: Time, response: ChannelResponse) -> bool {
         let Request::InFlight { created, .. } = self.request else {
             return false;
         };
-        match answer {
+        match response {
             ChannelResponse::NotController | ChannelResponse::Disconnected => {
                 self.controller = None;
                 self.request = Request::Waiting {
@@ -132,11 +131,10 @@ pub(crate) enum ChannelAction<T> {
     Nothing,
     /// Send the request to this node, under this number.
     Send(NodeId, u32, T),
-    /// The request timed out.
     TimedOut,
 }
 
-/// A channel to the active controller with its request, which it numbers and repeats.
+/// A channel to the active controller with its request, which it numbers and retries.
 #[derive(Clone, Debug)]
 pub(crate) struct RequestChannel<T> {
     channel: ControllerChannel,
@@ -183,18 +181,18 @@ impl<T: Clone> RequestChannel<T> {
     }
 
     /// Handles a response, or with `None` a lost connection. Returns whether it completes the request.
-    pub(crate) fn answered(
+    pub(crate) fn on_response(
         &mut self,
         now: Time,
         number: u32,
         outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) -> bool {
-        let answer = match outcome {
+        let response = match outcome {
             None => ChannelResponse::Disconnected,
             Some(Err(RequestError::NotController { .. })) => ChannelResponse::NotController,
             Some(_) => ChannelResponse::Final,
         };
-        let is_complete = number == self.sent && self.channel.answered(now, answer);
+        let is_complete = number == self.sent && self.channel.on_response(now, response);
         self.request.take_if(|_| is_complete);
         is_complete
     }
@@ -211,7 +209,7 @@ mod tests {
     }
 
     #[test]
-    fn looks_for_the_leader_and_asks_again_elsewhere() {
+    fn retries_at_the_new_leader_after_not_controller() {
         let mut channel = ControllerChannel::new(super::RETRY_TIMEOUT);
         assert_eq!(channel.next_at(), None);
         channel.enqueue(ms(0));
@@ -221,12 +219,12 @@ mod tests {
             channel.step(ms(100), Some(NodeId(2))),
             Step::Send(NodeId(2))
         );
-        assert!(!channel.answered(ms(101), ChannelResponse::NotController));
+        assert!(!channel.on_response(ms(101), ChannelResponse::NotController));
         assert_eq!(
             channel.step(ms(151), Some(NodeId(3))),
             Step::Send(NodeId(3))
         );
-        assert!(channel.answered(ms(152), ChannelResponse::Final));
+        assert!(channel.on_response(ms(152), ChannelResponse::Final));
         assert_eq!(channel.next_at(), None);
     }
 

@@ -12,71 +12,51 @@ use records::{NodeId, Uuid};
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Directories {
     pub(crate) cluster_id: String,
-    /// Id of the metadata log directory.
     pub(crate) metadata_directory_id: Uuid,
-    /// The readable ones of `log.dirs`, with their ids.
+    /// The readable directories in `log.dirs`, with their ids.
     pub(crate) log_dirs: Vec<(String, Uuid)>,
 }
 
 /// Why a node does not start with its directories.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DirectoryRefusal {
-    /// No `meta.properties` can be read.
     #[error("no readable {FILE_NAME} in any log directory{}: format them first", format_reasons(.unreadable))]
     NoneReadable {
         /// The reason for each directory.
         unreadable: Vec<String>,
     },
-    /// The `meta.properties` of the metadata directory cannot be read.
     #[error("the metadata log directory {dir} has an unreadable {FILE_NAME}: {reason}")]
     MetadataDirectoryUnreadable { dir: String, reason: String },
-    /// Two directories belong to different clusters.
     #[error("{dir}/{FILE_NAME} has cluster.id {found}, the directories before it have {expected}")]
     OtherCluster {
         dir: String,
-        /// Cluster id of the other directories.
         expected: String,
         found: String,
     },
-    /// The directory belongs to another node.
     #[error(
         "{dir}/{FILE_NAME} has node id {found}, but this is node {expected}: configure that node's directory, or remove all data of it"
     )]
     OtherNode {
         dir: String,
-        /// `node.id` of the configuration.
         expected: NodeId,
-        /// Node id in the file.
         found: NodeId,
     },
-    /// The directory id is reserved for a special meaning.
     #[error("{dir}/{FILE_NAME} has the reserved directory id {found}")]
     ReservedDirectoryId { dir: String, found: Uuid },
-    /// Two directories have the same id.
     #[error("directory id {found} is that of both {first} and {second}")]
     DuplicateDirectoryId {
         found: Uuid,
-        /// The first of them.
         first: String,
         second: String,
     },
-    /// A directory was not formatted.
     #[error("{dir} has no {FILE_NAME}: format it first")]
     NotFormatted { dir: String },
-    /// A file contains no node id.
     #[error("{dir}/{FILE_NAME} has no node id")]
     NoNodeId { dir: String },
-    /// A file contains no cluster id.
     #[error("{dir}/{FILE_NAME} has no cluster.id")]
     NoClusterId { dir: String },
-    /// There is a metadata log in a directory that should not contain one.
     #[error("{dir} holds a metadata log, but metadata.log.dir is {metadata_dir}")]
-    MetadataLogElsewhere {
-        /// The directory with this log.
-        dir: String,
-        /// The configured metadata directory.
-        metadata_dir: String,
-    },
+    MetadataLogElsewhere { dir: String, metadata_dir: String },
 }
 
 fn format_reasons(unreadable: &[String]) -> String {
@@ -88,22 +68,11 @@ fn format_reasons(unreadable: &[String]) -> String {
 }
 
 /// Why the directories could not be opened.
-#[derive(Debug)]
+#[derive(Debug, thiserror::Error)]
+#[error(transparent)]
 pub(crate) enum DirectoriesError {
-    Refused(DirectoryRefusal),
-    Disk(DiskError),
-}
-
-impl From<DirectoryRefusal> for DirectoriesError {
-    fn from(refusal: DirectoryRefusal) -> Self {
-        DirectoriesError::Refused(refusal)
-    }
-}
-
-impl From<DiskError> for DirectoriesError {
-    fn from(error: DiskError) -> Self {
-        DirectoriesError::Disk(error)
-    }
+    Refused(#[from] DirectoryRefusal),
+    Disk(#[from] DiskError),
 }
 
 /// The `meta.properties` files by directory.
@@ -120,7 +89,7 @@ struct Ensemble {
 pub(crate) fn open(
     config: &ServerConfig,
     date: &str,
-    mut ids: Rng,
+    mut rng: Rng,
     disk: &mut impl Disk,
 ) -> Result<Directories, DirectoriesError> {
     let mut ensemble = read_all(config, disk)?;
@@ -139,7 +108,7 @@ pub(crate) fn open(
         return Err(DirectoryRefusal::NotFormatted { dir: dir.clone() }.into());
     }
     let mut cluster_id = None;
-    let mut rewritten = Vec::new();
+    let mut without_id = Vec::new();
     for (dir, meta) in &ensemble.read {
         if meta.node_id.is_none() {
             return Err(DirectoryRefusal::NoNodeId { dir: dir.clone() }.into());
@@ -149,11 +118,11 @@ pub(crate) fn open(
         };
         cluster_id.get_or_insert_with(|| cluster.clone());
         if meta.directory_id.is_none() {
-            rewritten.push(dir.clone());
+            without_id.push(dir.clone());
         }
     }
-    for dir in rewritten {
-        let id = new_directory_id(&ensemble, &mut ids);
+    for dir in without_id {
+        let id = new_directory_id(&ensemble, &mut rng);
         let meta = ensemble
             .read
             .get_mut(&dir)
@@ -213,7 +182,7 @@ fn verify(config: &ServerConfig, ensemble: &Ensemble) -> Result<(), DirectoryRef
     let mut seen: BTreeMap<Uuid, &str> = BTreeMap::new();
     for (dir, meta) in &ensemble.read {
         match (&meta.cluster_id, cluster_id) {
-            // Only a file of version 0 can lack it. The start refuses this later, after it has checked the node id.
+            // Only version 0 of the file can lack a cluster id. `open` rejects that after checking the node id.
             (None, _) => {}
             (Some(found), Some(expected)) if found != expected => {
                 return Err(DirectoryRefusal::OtherCluster {
@@ -269,9 +238,9 @@ fn has_metadata_log(dir: &str, disk: &mut impl Disk) -> Result<bool, DiskError> 
     }
 }
 
-fn new_directory_id(ensemble: &Ensemble, ids: &mut Rng) -> Uuid {
+fn new_directory_id(ensemble: &Ensemble, rng: &mut Rng) -> Uuid {
     loop {
-        let id = Uuid::from_bytes(ids.bytes16());
+        let id = Uuid::from_bytes(rng.bytes16());
         let used = ensemble
             .read
             .values()

@@ -5,7 +5,7 @@ use disk::{Disk as _, MemDisk};
 
 use crate::directories::{DirectoriesError, DirectoryRefusal, open};
 
-const GOOD: &str = "version=1\nnode.id=1\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAABAA\n";
+const VALID: &str = "version=1\nnode.id=1\ncluster.id=c\ndirectory.id=AAAAAAAAAAAAAAAAAAABAA\n";
 
 fn config() -> ServerConfig {
     ServerConfig::parse(
@@ -46,21 +46,29 @@ fn refusal(files: &[(&str, &str)]) -> DirectoryRefusal {
 
 #[test]
 fn a_directory_without_an_id_gets_one_and_keeps_it() {
-    let bare = "version=1\nnode.id=1\ncluster.id=c\n";
-    let mut disk = disk(&[("/a/meta.properties", GOOD), ("/b/meta.properties", bare)]);
+    let without_id = "version=1\nnode.id=1\ncluster.id=c\n";
+    let mut disk = disk(&[
+        ("/a/meta.properties", VALID),
+        ("/b/meta.properties", without_id),
+    ]);
     let first = open(&config(), "date", Rng::from_seed(1), &mut disk).unwrap();
     let again = open(&config(), "date", Rng::from_seed(2), &mut disk).unwrap();
     assert_eq!(first, again);
     assert_eq!(first.cluster_id, "c");
-    assert_eq!(disk.read("/a/meta.properties").unwrap(), GOOD);
+    assert_eq!(disk.read("/a/meta.properties").unwrap(), VALID);
 }
 
 #[test]
 fn each_refusal_says_what_is_wrong() {
-    let refused =
-        |b: &str| refusal(&[("/a/meta.properties", GOOD), ("/b/meta.properties", b)]).to_string();
-    for (b, words) in [
-        (GOOD, "is that of both /a and /b"),
+    let refused = |content: &str| {
+        refusal(&[
+            ("/a/meta.properties", VALID),
+            ("/b/meta.properties", content),
+        ])
+        .to_string()
+    };
+    for (content, expected) in [
+        (VALID, "is that of both /a and /b"),
         (
             "version=1\nnode.id=2\ncluster.id=c\n",
             "has node id 2, but this is node 1",
@@ -80,11 +88,11 @@ fn each_refusal_says_what_is_wrong() {
         ("cluster.id=c\n", "/b/meta.properties has no node id"),
         ("broker.id=1\n", "/b/meta.properties has no cluster.id"),
     ] {
-        let text = refused(b);
-        assert!(text.contains(words), "{b:?}: {text}");
+        let text = refused(content);
+        assert!(text.contains(expected), "{content:?}: {text}");
     }
     assert_eq!(
-        refusal(&[("/a/meta.properties", GOOD)]),
+        refusal(&[("/a/meta.properties", VALID)]),
         DirectoryRefusal::NotFormatted {
             dir: "/b".to_owned()
         }
@@ -94,7 +102,7 @@ fn each_refusal_says_what_is_wrong() {
         DirectoryRefusal::NoneReadable { .. }
     ));
     let elsewhere = [
-        ("/a/meta.properties", GOOD),
+        ("/a/meta.properties", VALID),
         ("/a/__cluster_metadata-0/x", ""),
     ];
     assert!(matches!(

@@ -2,27 +2,17 @@ use std::fmt;
 
 use crate::Thread;
 
-/// Why a process has ended.
+/// Why a process has terminated.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
     /// The process halted itself after a fatal fault.
-    Fault {
-        /// The thread with the fault.
-        thread: Thread,
-        /// The fault as text.
-        reason: String,
-    },
+    Fault { thread: Thread, reason: String },
     /// A thread reached an endless loop. Kafka's process would continue without doing anything. Here the process
     /// ends, and other nodes lose their connections to it.
-    Hangs {
-        /// The thread with the loop.
-        thread: Thread,
-        /// The loop as text.
-        reason: String,
-    },
+    Hangs { thread: Thread, reason: String },
     /// The process died during a disk operation.
     CrashedAtDisk,
-    /// The process stopped after a request to do so.
+    /// The process stopped cleanly, on request.
     Stopped,
 }
 

@@ -1,7 +1,7 @@
 //! The Java exceptions that Kafka logs for fatal faults.
 //!
 //! Each function returns the simple class name of the root cause. It returns `None` if Kafka throws nothing, or if the
-//! fault stands for several exceptions.
+//! exception could be one of several.
 
 use disk::{DiskError, Operation, path};
 use image::{ApplyError, LoadingFault, RecordFault};
@@ -35,7 +35,7 @@ pub(crate) fn of_directories(refusal: &DirectoryRefusal) -> Exception {
 
 pub(crate) fn of_raft_at_start(fault: &RaftFault) -> Exception {
     match fault {
-        // The stored vote makes a candidate without a transition, so its constructor is the first to check the voters
+        // A stored vote for itself restores the candidate state directly, so that constructor checks the voters first
         // (`4.4:raft/…/CandidateState.java`).
         RaftFault::Assertion(Assertion::IsVoter, _) => ILLEGAL_ARGUMENT,
         _ => of_raft(fault),
@@ -74,7 +74,7 @@ pub(crate) fn of_raft(fault: &RaftFault) -> Exception {
     }
 }
 
-/// Java has subclasses for errors about a path, which depend on the reason and on the API. Errors of an open file have none.
+/// Java throws various subclasses of `IOException` for errors on a path, and the plain class for errors on an open file.
 pub(crate) fn of_disk(error: &DiskError) -> Exception {
     match error {
         DiskError::NotFound { path, .. } => {
@@ -99,7 +99,7 @@ fn of_corrupt(corrupt: &Corrupt) -> Exception {
     }
 }
 
-/// Kafka cuts out and parses the offset, and then the epoch (`4.4:raft/…/snapshot/Snapshots.java`).
+/// Kafka parses characters 0..20 as the offset, and then 21..31 as the epoch (`4.4:raft/…/snapshot/Snapshots.java`).
 fn of_checkpoint_name(name: &str) -> Exception {
     let offset: String = name.chars().take(20).collect();
     match name.chars().count() {
@@ -170,8 +170,8 @@ fn of_replay(error: &ReplayError, rules: &Rules) -> Exception {
             .is_none()
     };
     match error {
-        // The loader fails at the same record. Its exception is in every recording of this exit, and the controller's
-        // only if the process did not halt before.
+        // The loader fails at the same record. Real Kafka always logs the loader's exception, but may halt before
+        // it logs the controller's.
         ReplayError::UnsupportedFeatureLevel { name, level, .. }
             if name == METADATA_VERSION && is_unknown(*level) =>
         {

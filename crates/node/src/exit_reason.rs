@@ -42,7 +42,7 @@ pub enum ExitReason {
     PartitionFolders,
     /// A broker's release rejects a config of a topic.
     TopicConfig,
-    /// Kafka's own classes have thrown an exception in this method.
+    /// Real Kafka classes have thrown an exception in this method.
     Thrown(&'static str),
 }
 

@@ -1,4 +1,4 @@
-//! [`HandledRequest`]: what an observer needs to check the response to a request of raft.
+//! [`HandledRequest`]: what an observer needs to check the response to a raft request.
 
 use std::fmt;
 
@@ -19,7 +19,7 @@ pub struct HandledRequest {
     pub candidate_log: Option<OffsetAndEpoch>,
     /// The candidate, in a request for a vote that is not a pre-vote.
     pub candidate: Option<NodeId>,
-    /// The first error code of the response; `None` while that waits.
+    /// The first error code of the response; `None` while the response is pending.
     pub error: Option<Errors>,
     /// Whether the response grants a vote.
     pub is_granted: bool,
@@ -40,7 +40,7 @@ impl HandledRequest {
         }
     }
 
-    /// `None` for a request that any replica answers, and for one that only reads.
+    /// Returns `None` for `ApiVersions` and `DescribeQuorum`, which carry neither a cluster id nor an epoch.
     pub(crate) fn of(request: &Request, own_cluster: &str) -> Option<Self> {
         let mut handled = HandledRequest::new(request.api());
         let key =
@@ -72,8 +72,8 @@ impl HandledRequest {
         Some(handled)
     }
 
-    pub(crate) fn responded(&mut self, response: &Response) {
-        let of_partition = match response {
+    pub(crate) fn on_response(&mut self, response: &Response) {
+        let partition_error = match response {
             Response::Vote(body) => {
                 self.is_granted = body
                     .partition
@@ -93,7 +93,7 @@ impl HandledRequest {
                 .map(|partition| partition.error_code),
             _ => None,
         };
-        self.error = Some(of_partition.unwrap_or(response.top_level_error()));
+        self.error = Some(partition_error.unwrap_or(response.top_level_error()));
     }
 }
 

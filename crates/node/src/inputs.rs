@@ -1,7 +1,7 @@
 //! Messages that reach a process, and connections that it loses. They only add work to queues.
 
 use determinism::Time;
-use quorum_controller::RequestError;
+use quorum_controller::{ControllerRequest, RequestError};
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
 use releases::mutant;
 
@@ -17,6 +17,7 @@ impl Node {
             connection,
             versions,
         } = sender;
+        let requester = |request| ControllerRequester::new(node, connection, request);
         match payload {
             Payload::RaftRequest {
                 correlation_id,
@@ -37,22 +38,15 @@ impl Node {
                 number,
                 registration,
             } => {
-                let requester =
-                    ControllerRequester::new(node, connection, RequestId::Registration(number));
-                let request =
-                    quorum_controller::ControllerRequest::RegisterController(*registration);
-                self.submit_to_controller(now, requester, request);
+                let request = ControllerRequest::RegisterController(*registration);
+                self.submit_to_controller(now, requester(RequestId::Registration(number)), request);
             }
             Payload::UpdateFeatures { number, update } => {
-                let requester =
-                    ControllerRequester::new(node, connection, RequestId::Features(number));
-                let request = quorum_controller::ControllerRequest::UpdateFeatures(update);
-                self.submit_to_controller(now, requester, request);
+                let request = ControllerRequest::UpdateFeatures(update);
+                self.submit_to_controller(now, requester(RequestId::Features(number)), request);
             }
             Payload::Controller { number, request } => {
-                let requester =
-                    ControllerRequester::new(node, connection, RequestId::Controller(number));
-                self.submit_to_controller(now, requester, *request);
+                self.submit_to_controller(now, requester(RequestId::Controller(number)), *request);
             }
             Payload::AskForFeatures { number } => {
                 let features = self.finalized_features();
@@ -69,7 +63,7 @@ impl Node {
             }
             Payload::RegistrationReply { number, outcome } => {
                 if let Some(registrar) = self.registrar_mut() {
-                    registrar.answered(now, number, &outcome);
+                    registrar.on_response(now, number, &outcome);
                 }
             }
         }
@@ -79,7 +73,7 @@ impl Node {
         &mut self,
         now: Time,
         requester: ControllerRequester,
-        request: quorum_controller::ControllerRequest,
+        request: ControllerRequest,
     ) {
         let queued = match &mut self.listeners.controller {
             Some(controller) => controller.handle_request(now, request),
@@ -136,7 +130,7 @@ impl Node {
         self.inbound.push_back((now, Inbound::Request(inbound)));
     }
 
-    /// The connection of `request` was lost. For a request of raft, the network channel responds with `error`.
+    /// The connection of `request` was lost. For a raft request, the network channel responds with `error`.
     pub fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
         match request {
             RequestId::Raft(correlation_id) => {

@@ -86,7 +86,10 @@ pub(crate) fn has_log(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, D
     Ok(false)
 }
 
-pub(crate) fn has_zero_records(metadata_dir: &str, disk: &mut dyn Disk) -> Result<bool, DiskError> {
+pub(crate) fn zero_checkpoint_has_records(
+    metadata_dir: &str,
+    disk: &mut dyn Disk,
+) -> Result<bool, DiskError> {
     let file = path::join(
         &path::join(metadata_dir, METADATA_LOG_DIR_NAME),
         &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),

@@ -10,7 +10,7 @@
 //! raft and its listeners), [`Payload`] (the messages; `requester` stores the senders that wait for a response),
 //! `registrar` and `controller_channel` (the registration of a controller), `snapshots` (when metadata is written;
 //! `metadata` combines it with the loader), [`Ended`] (why a process has ended), [`NodeView`] (what
-//! observers see of a `Node`, or of Kafka's own classes: `external`).
+//! observers see of a `Node`, or of real Kafka classes: `external`).
 //!
 //! A single controller, from its formatted directory to its activation:
 //!

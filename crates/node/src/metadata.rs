@@ -68,7 +68,7 @@ impl PublishedFeatures {
         }
     }
 
-    /// A mutant: the features that the controller has written, but that may not be committed.
+    /// Only for an injected bug: reports features that the controller has written but may not have committed.
     pub(crate) fn uncommitted_features(&self, written: &FeaturesImage) -> FinalizedFeatures {
         reported(self.epoch, written)
     }
@@ -84,7 +84,7 @@ impl PublishedFeatures {
 
 impl Metadata {
     /// When the registration thread has work.
-    pub(crate) fn registration_at(&self) -> Option<Time> {
+    pub(crate) fn next_registration_at(&self) -> Option<Time> {
         let broker = self.broker.as_deref().and_then(Broker::next_at);
         self.registrar
             .as_ref()
@@ -117,7 +117,7 @@ impl Metadata {
         Ok(())
     }
 
-    /// Writes the waiting checkpoint.
+    /// Writes the pending snapshot.
     pub(crate) fn write_snapshot(
         &mut self,
         now: Time,

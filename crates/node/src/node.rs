@@ -60,7 +60,7 @@ pub struct Node {
     pub(crate) next_token: u64,
     /// Received requests that wait for a reply of the controller.
     pub(crate) controller_requesters: BTreeMap<quorum_controller::RequestId, ControllerRequester>,
-    /// The listener events of the last run, for an observer.
+    /// The listener events of the last call of `run`, for an observer.
     pub(crate) callbacks: Vec<(Listener, Callback)>,
     pub(crate) handled: LastHandled,
     /// See [`Self::request_versions`].
@@ -118,7 +118,7 @@ impl Node {
         self.replica.set_clock(now, clock);
     }
 
-    /// The process continues after a pause, which does not count as time that its controller had for an activation (CB-3).
+    /// Resumes after a pause, which does not count against the controller's activation deadline (CB-3).
     pub fn resume(&mut self, now: Time) {
         for (_, id) in self.listeners.registered() {
             if let Some(contract) = self.replica.contract_mut(id) {
@@ -140,7 +140,7 @@ impl Node {
                 let next_at = controller.and_then(Controller::next_event_at);
                 next_at.unwrap_or(Time::MAX)
             }
-            Thread::Registration => self.metadata_next_at(Metadata::registration_at),
+            Thread::Registration => self.metadata_next_at(Metadata::next_registration_at),
             Thread::Snapshots => self.metadata_next_at(|metadata| metadata.snapshots.next_at()),
         }
     }
@@ -150,7 +150,7 @@ impl Node {
         metadata.and_then(next_at).unwrap_or(Time::MAX)
     }
 
-    /// Runs one event of a thread; `event` says what this is for the raft thread. The watcher observes the calls between raft
+    /// Runs one event of a thread; `event` sets how far the raft thread runs. `observer` sees the calls between raft
     /// and its listeners; use `&mut ()` if it is not needed. After an error, the process has ended.
     pub fn run(
         &mut self,
@@ -177,10 +177,10 @@ impl Node {
                 let is_handled = matches!((event, &outcome), (RaftEvent::BetweenWaits, Ok(())));
                 self.handled.0 = next.filter(|_| is_handled && self.inbound.len() < queued);
                 self.notify_listeners(now, observer);
-                let outcome = outcome.and_then(|()| self.end_stop(disk));
+                let outcome = outcome.and_then(|()| self.finish_stop(disk));
                 outcome.map_err(|fault| {
                     let exit = Exit::new(&fault, exception::of_raft(&fault));
-                    self.fails(exit, ended(fault))
+                    self.record_exit(exit, termination(fault))
                 })
             }
             (Thread::Controller, _) => self.run_controller(now, observer),
@@ -192,7 +192,7 @@ impl Node {
                 Err(fault) => {
                     let reason = fault.to_string();
                     let exit = Exit::new(&fault, exception::of_loader(&fault));
-                    Err(self.fails(exit, Ended::Fault { thread, reason }))
+                    Err(self.record_exit(exit, Ended::Fault { thread, reason }))
                 }
             },
             (Thread::Registration, _) => self.run_registration(now, disk),
@@ -203,7 +203,7 @@ impl Node {
         };
         // Messages from before the fault are still sent.
         self.collect_messages();
-        self.watch(now);
+        self.check_contract(now);
         outcome
     }
 
@@ -216,7 +216,7 @@ impl Node {
     }
 
     /// Other threads can fail too before the process halts. The first fault is the reason.
-    fn fails(&mut self, exit: Exit, ended: Ended) -> Ended {
+    fn record_exit(&mut self, exit: Exit, ended: Ended) -> Ended {
         self.exit_reason.get_or_insert(exit);
         ended
     }
@@ -233,10 +233,10 @@ impl Node {
 
     /// Makes a call that normally comes from a listener of raft or from the surrounding server: an append, a
     /// resignation, a checkpoint, or a shutdown of raft.
-    pub fn as_listener<T>(&mut self, ask: impl FnOnce(&mut Replica) -> T) -> T {
-        let answer = ask(&mut self.replica);
+    pub fn as_listener<T>(&mut self, call: impl FnOnce(&mut Replica) -> T) -> T {
+        let result = call(&mut self.replica);
         self.collect_messages();
-        answer
+        result
     }
 
     /// The random numbers of the controller, so that the caller can set or read them.
@@ -246,15 +246,15 @@ impl Node {
     }
 
     /// Reports the state of raft and of the controller to the contract, and stores any violation.
-    fn watch(&mut self, now: Time) {
-        let leads = (self.replica.role() == Role::Leader).then(|| self.replica.epoch());
+    fn check_contract(&mut self, now: Time) {
+        let leader_epoch = (self.replica.role() == Role::Leader).then(|| self.replica.epoch());
         let mut registered = self.listeners.registered();
         if let Some(controller) = &self.listeners.controller
             && let Some((_, id)) =
                 registered.find(|(listener, _)| *listener == Listener::Controller)
             && let Some(contract) = self.replica.contract_mut(id)
         {
-            contract.observe_sides(now, leads, controller.claim_epoch());
+            contract.observe_sides(now, leader_epoch, controller.claim_epoch());
         }
         if self.violation.is_none() {
             self.violation = self.replica.take_violation();
@@ -304,17 +304,17 @@ impl Node {
         let event = event.map_err(|fault| {
             let (thread, reason) = (Thread::Controller, fault.to_string());
             let exit = Exit::new(&fault, exception::of_controller(&fault, &self.rules));
-            self.fails(exit, Ended::Fault { thread, reason })
+            self.record_exit(exit, Ended::Fault { thread, reason })
         })?;
         if let Some(event) = event {
             observer.ran(event);
         }
-        self.answer_requests();
+        self.collect_controller_replies();
         Ok(())
     }
 
     /// If the process was asked to stop and raft has shut down, this closes the log.
-    fn end_stop(&mut self, disk: &mut impl Disk) -> Result<(), raft::RaftFault> {
+    fn finish_stop(&mut self, disk: &mut impl Disk) -> Result<(), raft::RaftFault> {
         if self.lifecycle == Lifecycle::Stopping && !self.replica.is_running() {
             self.lifecycle = Lifecycle::Stopped;
             self.replica.close(disk)?;
@@ -346,7 +346,7 @@ impl Node {
         }
         let requests = requests.map_err(|fault| match fault {
             BrokerFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
-            fault => self.fails(
+            fault => self.record_exit(
                 Exit::new(&fault, exception::of_broker(&fault)),
                 Ended::Fault {
                     thread: Thread::Registration,
@@ -355,13 +355,9 @@ impl Node {
             ),
         })?;
         for (to, number, request) in requests {
-            self.outbox.push_back((
-                Destination::Node(to),
-                Payload::Controller {
-                    number,
-                    request: Box::new(request),
-                },
-            ));
+            let request = Box::new(request);
+            let payload = Payload::Controller { number, request };
+            self.outbox.push_back((Destination::Node(to), payload));
         }
         Ok(())
     }
@@ -374,7 +370,7 @@ impl Node {
         self.listeners.metadata.as_mut()?.broker.as_deref_mut()
     }
 
-    fn answer_requests(&mut self) {
+    fn collect_controller_replies(&mut self) {
         let Some(controller) = &mut self.listeners.controller else {
             return;
         };
@@ -416,7 +412,7 @@ impl Node {
                     if let Some((_, request)) =
                         self.handled.0.as_mut().filter(|handled| handled.0 == token)
                     {
-                        request.responded(&response);
+                        request.on_response(&response);
                     }
                     if let Some(requester) = self.raft_requesters.remove(&token) {
                         self.outbox.push_back(requester.answer(as_sent(response)));
@@ -457,7 +453,7 @@ impl MessageQueue for Arrived<'_> {
     }
 }
 
-fn ended(fault: raft::RaftFault) -> Ended {
+fn termination(fault: raft::RaftFault) -> Ended {
     match fault {
         raft::RaftFault::Disk(disk::DiskError::Crash) => Ended::CrashedAtDisk,
         endless @ raft::RaftFault::EndlessRead { .. } => Ended::Hangs {

@@ -1,4 +1,4 @@
-//! [`NodeView`]: what observers can see of a process of either kind.
+//! [`NodeView`]: what observers can see of a modelled or external process.
 
 use determinism::{Digest, Time};
 use image::MetadataImage;
@@ -16,7 +16,7 @@ use crate::{
     Process as _, RegistrationState, Thread,
 };
 
-/// A process, whether it is modelled or Kafka's own classes. What only the model can show needs [`Self::model`].
+/// A read-only view of a process, modelled or running real Kafka classes. [`Self::model`] gives the internals of the former.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub enum NodeView<'a> {
@@ -39,7 +39,7 @@ pub struct LoaderView<'a> {
 }
 
 /// A correct thread polls once or twice without waiting when a timer expires.
-const MIN_POLLS_OF_A_SPIN: i64 = 3;
+const SPIN_THRESHOLD_POLLS: i64 = 3;
 
 /// Each getter with its expression for a modelled and for an external node.
 macro_rules! getters {
@@ -62,7 +62,7 @@ macro_rules! getters {
 getters! {
     /// The configuration with which the process started.
     config -> &'a NodeConfig { node => node.config(), &node.config }
-    /// The rules of the process's release. For jars, they say what is expected.
+    /// The rules of the process's release. For real jars, they describe the expected behaviour.
     rules -> &'a Rules { node => node.rules(), &node.rules }
     lifecycle -> Lifecycle { node => node.lifecycle(), node.lifecycle }
     role -> Role { node => node.replica().role(), node.observed.state.role }
@@ -79,7 +79,7 @@ getters! {
     log_start_offset -> i64 { node => node.replica().log().start_offset(), node.observed.state.log_start }
     log_end_offset -> i64 { node => node.replica().log_end_offset(), node.observed.state.log_end }
     /// Whether the raft thread polls without waiting.
-    is_spinning -> bool { node => node.replica().is_spinning(), node.observed.state.idle_polls >= MIN_POLLS_OF_A_SPIN }
+    is_spinning -> bool { node => node.replica().is_spinning(), node.observed.state.idle_polls >= SPIN_THRESHOLD_POLLS }
     /// Whether a fetch waits for new records.
     has_waiting_fetch -> bool { node => node.replica().has_waiting_fetch(), node.observed.state.waiting_fetches > 0 }
     /// The newest voter set, committed or not.
@@ -108,11 +108,11 @@ getters! {
     controller_fault -> Option<&'a str> {
         node => Some(&node.controller()?.faults().last()?.text), node.observed.controller_fault.as_deref()
     }
-    /// The listener events of the last run, in order.
+    /// The listener events of the last call of `run`, in order.
     callbacks -> &'a [(Listener, Callback)] { node => node.callbacks(), &node.observed.callbacks }
-    /// The request that raft has handled in the last run.
+    /// The request that raft has handled in the last call of `run`.
     handled_request -> Option<&'a HandledRequest> { node => node.handled_request(), node.traffic.handled.as_ref() }
-    /// The versions in which requests of raft have reached this process, each once.
+    /// The versions in which raft requests have reached this process, each once.
     request_versions -> &'a [(ApiKey, i16)] { node => node.request_versions(), &node.traffic.request_versions }
     /// The kind of the first fatal fault.
     exit_reason -> Option<ExitReason> { node => node.exit_reason(), Some(node.observed.exit?.0) }
@@ -160,7 +160,7 @@ impl<'a> NodeView<'a> {
         self.leader_and_epoch().leader
     }
 
-    /// Whether the controller has claimed the leadership. Its activation may still be to come.
+    /// Whether the controller has claimed the leadership. Its activation may still be pending.
     #[inline]
     pub fn is_active(self) -> bool {
         self.claim_epoch().is_some()
@@ -210,22 +210,22 @@ impl<'a> NodeView<'a> {
         })
     }
 
-    /// The newest metadata that can be seen: those of a modelled controller, or else those of the loader.
+    /// The image of the controller if it is modelled, or else the image of the loader.
     pub fn newest_image(self) -> &'a MetadataImage {
         let controller = self.model().and_then(Node::controller);
         controller.map_or(self.image(), Controller::image)
     }
 
-    /// The metadata of an active controller, with its uncommitted records. Those of an external one are known only while its loader
-    /// has all of its changes.
+    /// The image of an active controller, including uncommitted records. `None` for a standby, and for an external controller
+    /// whose loader has not caught up with its changes.
     pub fn active_image(self) -> Option<&'a MetadataImage> {
         self.claim_epoch()?;
         match self {
             NodeView::Model(node) => node.controller().map(Controller::image),
             NodeView::External(node) => {
-                let seen = &node.observed;
-                (seen.is_image_complete && seen.state.loaded >= seen.state.last_change)
-                    .then_some(&seen.image)
+                let observed = &node.observed;
+                (observed.is_image_complete && observed.state.loaded >= observed.state.last_change)
+                    .then_some(&observed.image)
             }
         }
     }
@@ -256,7 +256,7 @@ impl<'a> NodeView<'a> {
         }
     }
 
-    /// Whether the registration of the controller is still to come.
+    /// Whether the registration of the controller is still pending.
     pub fn registration_state(self) -> RegistrationState {
         match self {
             NodeView::Model(node) => node.registration_state(),

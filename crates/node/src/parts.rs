@@ -15,9 +15,7 @@ pub enum Parts {
     /// Only the quorum controller, as in the drivers of Kafka's own tests. The caller acts as the network channel.
     /// Raft receives every response, even if its request has already been sent again.
     Controller {
-        /// The periodic work of the controller.
         background_work: BackgroundWork,
-        /// The effect of a fatal fault of the controller.
         fatal_faults: FaultPolicy,
     },
     /// A listener that reads its events inside the callback, and never writes. The caller acts as the network

@@ -18,7 +18,7 @@ use crate::{
 /// 1. It passes in what happened outside: [`deliver`](Self::deliver), [`request_failed`](Self::request_failed),
 ///    [`begin_stop`](Self::begin_stop), [`set_clock`](Self::set_clock). These only add work to queues.
 /// 2. It calls [`run`](Self::run) for a thread whose [`next_at`](Self::next_at) has come. The order of the threads is its choice.
-/// 3. After every call, it takes messages from [`poll_send`](Self::poll_send) until there are none. What a message promises is
+/// 3. After every call, it takes messages from [`poll_send`](Self::poll_send) until there are none. The state behind a message is
 ///    already on the disk.
 pub trait Process {
     /// A message has arrived.

@@ -17,10 +17,10 @@ pub trait RaftObserver {
     /// Called when a listener receives an event. Its own thread handles the event later.
     fn told(&mut self, _listener: Listener, _event: &Event) {}
 
-    /// The controller made a call to raft.
+    /// Called when the controller calls raft.
     fn asked(&mut self, _call: RaftCall<'_>) {}
 
-    /// The controller ran this event of its queue.
+    /// Called after the controller has run an event from its queue.
     fn ran(&mut self, _event: EventKind) {}
 }
 
@@ -30,7 +30,6 @@ impl RaftObserver for () {}
 #[derive(Clone, Copy, Debug)]
 pub enum RaftCall<'a> {
     PrepareAppend {
-        /// The epoch in which the records can be written.
         epoch: i32,
         records: &'a [VersionedRecord],
         /// The offset of the last record, or the error.
@@ -38,24 +37,22 @@ pub enum RaftCall<'a> {
     },
     SchedulePreparedAppend,
     Resign {
-        /// The epoch in which the controller resigns.
         epoch: i32,
     },
     UpgradeKRaftVersion {
-        /// The epoch in which the version can be written.
         epoch: i32,
         version: i16,
         mode: UpgradeMode,
     },
 }
 
-/// The replica for its controller, with a watcher that sees all calls.
-pub(crate) struct ObservedClient<'a, W> {
+/// A [`RaftClient`] that reports the controller's writes to an observer.
+pub(crate) struct ObservedClient<'a, O> {
     pub(crate) replica: &'a mut Replica,
-    pub(crate) observer: &'a mut W,
+    pub(crate) observer: &'a mut O,
 }
 
-impl<W: RaftObserver> RaftClient for ObservedClient<'_, W> {
+impl<O: RaftObserver> RaftClient for ObservedClient<'_, O> {
     fn node_id(&self) -> NodeId {
         self.replica.node_id()
     }

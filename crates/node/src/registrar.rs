@@ -31,7 +31,7 @@ impl Registrar {
             manager,
             channel: RequestChannel::new(RETRY_TIMEOUT),
         };
-        registrar.take_request(now);
+        registrar.enqueue_request(now);
         registrar
     }
 
@@ -46,7 +46,7 @@ impl Registrar {
     /// Handles a new image from the metadata loader.
     pub(crate) fn image_published(&mut self, now: Time, publication: &Publication) {
         self.manager.on_publication(publication);
-        self.take_request(now);
+        self.enqueue_request(now);
     }
 
     /// The time at which [`Self::poll`] has work.
@@ -66,7 +66,7 @@ impl Registrar {
         leader: Option<NodeId>,
     ) -> Option<(NodeId, u32, ControllerRegistration)> {
         self.manager.poll_event(now);
-        self.take_request(now);
+        self.enqueue_request(now);
         match self.channel.poll(now, leader) {
             ChannelAction::Nothing => None,
             ChannelAction::Send(to, number, registration) => Some((to, number, registration)),
@@ -78,23 +78,23 @@ impl Registrar {
     }
 
     /// Handles the reply to the registration with this number.
-    pub(crate) fn answered(
+    pub(crate) fn on_response(
         &mut self,
         now: Time,
         number: u32,
         outcome: &Result<ControllerResponse, RequestError>,
     ) {
-        if self.channel.answered(now, number, Some(outcome)) {
+        if self.channel.on_response(now, number, Some(outcome)) {
             self.manager.on_reply(now, outcome);
         }
     }
 
     /// The connection of the registration with this number was lost.
     pub(crate) fn disconnected(&mut self, now: Time, number: u32) {
-        self.channel.answered(now, number, None);
+        self.channel.on_response(now, number, None);
     }
 
-    fn take_request(&mut self, now: Time) {
+    fn enqueue_request(&mut self, now: Time) {
         if let Some(registration) = self.manager.poll_request() {
             self.channel.enqueue(now, registration);
         }

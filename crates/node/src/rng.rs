@@ -4,11 +4,11 @@ use quorum_controller::ControllerRng;
 /// The random numbers of a process.
 #[derive(Clone, Debug)]
 pub struct NodeRng {
-    /// For raft's timeouts, and for the server that it asks first.
+    /// For raft's timeouts, and for its choice of bootstrap server.
     pub raft: Draws,
     /// For the placement of replicas, and for the ids of topics.
     pub controller: ControllerRng,
-    /// For the id of the process, the ids of directories without one, and the delays of registrations.
+    /// For the incarnation id, missing directory ids, and the registration backoff.
     pub process: Rng,
 }
 

@@ -23,7 +23,7 @@ pub(crate) struct Snapshots {
     mutants: Mutants,
     /// The first published metadata.version. Only a mutant sets it.
     cached_version: Option<MetadataVersion>,
-    /// The publication that must be written, and the time since which it waits.
+    /// The publication that must be written, and the time at which it was scheduled.
     waiting: Option<(Time, Box<Publication>)>,
     written: u64,
     /// Reasons why checkpoints were not written. The process continues after such an error.
@@ -68,14 +68,8 @@ impl Snapshots {
         if mutant!(self.mutants, SnapshotAtFirstVersion) && self.cached_version.is_none() {
             self.cached_version = publication.image.features().metadata_version();
         }
-        match self.generator.on_publication(now, publication) {
-            SnapshotDecision::Schedule(_) => {
-                self.waiting = Some((now, Box::new(publication.clone())));
-            }
-            SnapshotDecision::NotDue
-            | SnapshotDecision::StillWriting(_)
-            | SnapshotDecision::Disabled(_)
-            | SnapshotDecision::NotBatchAligned(_) => {}
+        if let SnapshotDecision::Schedule(_) = self.generator.on_publication(now, publication) {
+            self.waiting = Some((now, Box::new(publication.clone())));
         }
     }
 

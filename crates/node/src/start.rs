@@ -19,9 +19,9 @@ use releases::Rules;
 use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 
 use crate::config::endpoint_of;
-use crate::directories::{self, DirectoryRefusal};
+use crate::directories::{self, DirectoriesError, DirectoryRefusal};
 use crate::exception;
-use crate::legacy_file::{Deletion, has_log, has_zero_records};
+use crate::legacy_file::{Deletion, has_log, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
@@ -54,7 +54,6 @@ pub enum StartError {
 /// Why Kafka would refuse to start.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StartRefusal {
-    /// The configuration does not allow a start.
     #[error("{0}")]
     Config(String),
     /// The directories belong to another node, or are not formatted.
@@ -69,7 +68,6 @@ pub enum StartRefusal {
     /// The metadata log, its checkpoints or the quorum state cannot be opened.
     #[error("cannot open the metadata log: {0}")]
     Raft(#[source] RaftFault),
-    /// The file system returned an error.
     #[error(transparent)]
     Disk(DiskError),
 }
@@ -89,13 +87,11 @@ impl From<DiskError> for StartError {
     }
 }
 
-impl From<directories::DirectoriesError> for StartError {
-    fn from(error: directories::DirectoriesError) -> Self {
+impl From<DirectoriesError> for StartError {
+    fn from(error: DirectoriesError) -> Self {
         match error {
-            directories::DirectoriesError::Refused(refusal) => {
-                StartRefusal::Directories(refusal).into()
-            }
-            directories::DirectoriesError::Disk(error) => error.into(),
+            DirectoriesError::Refused(refusal) => StartRefusal::Directories(refusal).into(),
+            DirectoriesError::Disk(error) => error.into(),
         }
     }
 }
@@ -123,14 +119,14 @@ impl Node {
             return Err(StartRefusal::Config(why.to_owned()).into());
         }
         let date = config::java_date(wall_clock.millis(now));
-        let found = directories::open(server, &date, rng.fork("directory ids"), disk)?;
+        let dirs = directories::open(server, &date, rng.fork("directory ids"), disk)?;
         let bootstrap = bootstrap_metadata(&config, &rules, disk)?;
         let partition_dir = path::join(&server.metadata_log_dir, METADATA_LOG_DIR_NAME);
         disk.create_dir_all(&partition_dir)?;
         let raft_config = RaftConfig {
             clock: wall_clock,
-            cluster_id: found.cluster_id.as_str().into(),
-            ..raft_config(&config, found.metadata_directory_id, &partition_dir)
+            cluster_id: dirs.cluster_id.as_str().into(),
+            ..raft_config(&config, dirs.metadata_directory_id, &partition_dir)
         };
         let replica = Replica::open(raft_config, &rules, now, streams.raft, disk);
         let mut replica = replica.map_err(|error| match error {
@@ -141,11 +137,11 @@ impl Node {
         let metadata = match parts {
             Parts::Server | Parts::AllRoles => {
                 let listener = replica.register(ReadMode::Later);
-                let mut metadata = metadata(&config, &rules, &rng, listener, now, disk);
+                let mut metadata = start_loader(&config, &rules, &rng, listener, now, disk);
                 if is_broker {
-                    // The log may come from a run with the same seed, whose processes this one must not impersonate.
+                    // The log may come from a run with the same seed. Mixing in its end offset avoids reusing an incarnation id.
                     let rng = rng.fork(&format!("broker at {}", replica.log_end_offset()));
-                    let ids = (new_incarnation(rng), found.log_dirs);
+                    let ids = (new_incarnation(rng), dirs.log_dirs);
                     let broker = Broker::start(config.clone(), rules.clone(), ids, now, disk)?;
                     metadata.broker = Some(Box::new(broker));
                 }
@@ -197,7 +193,7 @@ fn check_config(server: &config::ServerConfig, rules: &Rules) -> Result<(), Star
     Ok(())
 }
 
-fn metadata(
+fn start_loader(
     config: &NodeConfig,
     rules: &Rules,
     rng: &Rng,
@@ -264,11 +260,8 @@ pub fn bootstrap_metadata(
                 .control_records()
                 .find(|record| !is_accepted(record, rules))
             {
-                return Err(unreadable(format!(
-                    "it holds a control record {}",
-                    record.type_name()
-                ))
-                .into());
+                let reason = format!("it holds a control record {}", record.type_name());
+                return Err(unreadable(reason).into());
             }
             Some(LegacyBootstrap {
                 records: file.records().cloned().collect(),
@@ -278,14 +271,14 @@ pub fn bootstrap_metadata(
     };
     if legacy.is_some()
         && rules.bootstrap.both_files == BothFiles::Refused
-        && has_zero_records(&server.metadata_log_dir, disk)?
+        && zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
     {
         return Err(StartRefusal::Bootstrap(BootstrapRefusal::BothFiles(path)).into());
     }
     if legacy.is_none()
         && rules.bootstrap.missing_file == MissingFile::RefusedAtStart
         && server.has_role(ProcessRole::Controller)
-        && !has_zero_records(&server.metadata_log_dir, disk)?
+        && !zero_checkpoint_has_records(&server.metadata_log_dir, disk)?
         && !has_log(&server.metadata_log_dir, disk)?
     {
         return Err(StartRefusal::Bootstrap(BootstrapRefusal::MissingFile).into());
@@ -307,11 +300,14 @@ fn is_accepted(record: &ControlRecord, rules: &Rules) -> bool {
 /// The configuration of raft for this node. The caller sets the clock and the cluster id.
 pub fn raft_config(config: &NodeConfig, directory_id: Uuid, partition_dir: &str) -> RaftConfig {
     let server = config.server();
-    let address = |at: &config::HostAndPort| raft::Address::new(&at.host, at.port);
+    let address =
+        |endpoint: &config::HostAndPort| raft::Address::new(&endpoint.host, endpoint.port);
     let quorum = &server.quorum;
     let voters = server.quorum_voters.iter();
     RaftConfig {
-        static_voters: voters.map(|(id, at)| (*id, address(at))).collect(),
+        static_voters: voters
+            .map(|(id, endpoint)| (*id, address(endpoint)))
+            .collect(),
         bootstrap_servers: server
             .quorum_bootstrap_servers
             .iter()
@@ -354,6 +350,7 @@ fn log_config(settings: &MetadataLogSettings) -> LogConfig {
 pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> ControllerConfig {
     let server = config.server();
     let voters = server.quorum_voters.iter().map(|(id, _)| *id).collect();
+    let session_timeout_ms = server.quorum.broker_session_timeout_ms.max(0);
     let idle = server.metadata_log.max_idle_interval_ms;
     ControllerConfig {
         max_idle_interval: (idle > 0).then(|| Time::from_millis(idle.unsigned_abs().into())),
@@ -364,14 +361,7 @@ pub fn controller_config(config: &NodeConfig, listener: ListenerId) -> Controlle
             config::ZookeeperMigration::Disabled => quorum_controller::ZkMigrationConfig::Disabled,
             config::ZookeeperMigration::Enabled => quorum_controller::ZkMigrationConfig::Enabled,
         },
-        session_timeout: Time::from_millis(
-            server
-                .quorum
-                .broker_session_timeout_ms
-                .max(0)
-                .unsigned_abs()
-                .into(),
-        ),
+        session_timeout: Time::from_millis(session_timeout_ms.unsigned_abs().into()),
         leader_imbalance_check_interval: match server.topics.auto_leader_rebalance {
             config::LeaderRebalance::Disabled => None,
             config::LeaderRebalance::Enabled => {
@@ -446,7 +436,7 @@ mod tests {
     use releases::Release;
 
     use super::*;
-    use crate::config::UNNAMED_HOST;
+    use crate::config::DEFAULT_HOST;
 
     /// KAFKA-20380: a voter that listens on all addresses registers with its address from the static voters, or with
     /// the host name of its machine.
@@ -464,7 +454,7 @@ mod tests {
             ],
         );
         let config = NodeConfig::new(server.expect("a configuration"));
-        for (release, host) in [(Release::V4_2_0, UNNAMED_HOST), (Release::V4_2_1, "first")] {
+        for (release, host) in [(Release::V4_2_0, DEFAULT_HOST), (Release::V4_2_1, "first")] {
             let registered = registration_config(&config, &release.rules(), Uuid::ZERO);
             assert_eq!(registered.endpoints[0].host, host, "{release}");
         }

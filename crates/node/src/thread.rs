@@ -22,7 +22,6 @@ impl Thread {
         Thread::Snapshots,
     ];
 
-    /// `raft`, `loader`, `controller`, `registration`, `snapshots`.
     pub fn name(self) -> &'static str {
         match self {
             Thread::Raft => "raft",

@@ -13,7 +13,7 @@ use crate::registrar::Registrar;
 use crate::{Broker, FinalizedFeatures};
 use crate::{Callback, Lifecycle, Listener, Node, NodeConfig, RegistrationState};
 
-static NOTHING_KNOWN: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
+static EMPTY_IMAGE: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 
 /// Getters for observers of a process.
 impl Node {
@@ -60,7 +60,7 @@ impl Node {
 
     /// The metadata of the loader; the empty image if the process has no loader.
     pub fn image(&self) -> &MetadataImage {
-        self.loader().map_or(&NOTHING_KNOWN, Loader::image)
+        self.loader().map_or(&EMPTY_IMAGE, Loader::image)
     }
 
     /// The epoch of the finalized features, which Kafka sends to clients: the last offset that changed them.
@@ -89,17 +89,17 @@ impl Node {
         self.inbound.len()
     }
 
-    /// The versions in which requests of raft have reached this process, each once, in the order of their first arrival.
+    /// The versions in which raft requests have reached this process, each once, in the order of their first arrival.
     pub fn request_versions(&self) -> &[(ApiKey, i16)] {
         &self.request_versions
     }
 
-    /// The listener events of the last run, in order.
+    /// The listener events of the last call of `run`, in order.
     pub fn callbacks(&self) -> &[(Listener, Callback)] {
         &self.callbacks
     }
 
-    /// The request that raft has handled in the last run.
+    /// The request that raft has handled in the last call of `run`.
     pub fn handled_request(&self) -> Option<&crate::HandledRequest> {
         self.handled.0.as_ref().map(|(_, request)| request)
     }
@@ -168,8 +168,7 @@ impl Node {
         digest.write_i64(self.replica.high_watermark().unwrap_or(-1));
     }
 
-    /// Adds the part of the state that changes only after important events. No-op records, fetches and timers do not
-    /// change it.
+    /// Adds the part of the state that no-op records, fetches and timers do not change.
     pub fn digest_stable_state(&self, digest: &mut Digest) {
         let LeaderAndEpoch { leader, epoch } = self.leader_and_epoch();
         digest.write_i64(i64::from(epoch) << 32 | i64::from(leader.map_or(-1, |leader| leader.0)));

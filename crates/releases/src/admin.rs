@@ -28,9 +28,9 @@ pub struct AdminRules {
     pub refuses_large_deletion: bool,
     /// Whether `CreateTopics` counts its partitions before it places them.
     pub limits_new_topics: bool,
-    /// Whether `CreatePartitions` does the same. The jars of 4.3.2 and 4.4.0 do.
+    /// Whether `CreatePartitions` also counts them first, as in 4.3.2 and 4.4.0.
     pub limits_new_partitions: bool,
-    /// Whether a random id has no dash at all, instead of none at its beginning (`clients/…/common/Uuid.java`).
+    /// Whether a random id avoids all dashes, not only a leading dash (`clients/…/common/Uuid.java`).
     pub ids_have_no_dash: bool,
 }
 
@@ -51,7 +51,7 @@ impl AdminRules {
     }
 }
 
-/// The versions of a controller RPC that a line serves; `None` if it lacks the RPC.
+/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC.
 ///
 /// Source: `validVersions` in `clients/src/main/resources/common/message` of each branch.
 pub fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {

@@ -1,8 +1,8 @@
-//! [`RuleChange`]: another behaviour for one rule, chosen by name.
+//! [`RuleChange`]: an override of one rule, chosen by name.
 
 use std::fmt;
 
-/// A rule with one of its behaviours. Its text is `bootstrap.both_files=LegacyFile`.
+/// A rule and the behaviour to give it, displayed like `bootstrap.both_files=LegacyFile`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[non_exhaustive]
 pub struct RuleChange {

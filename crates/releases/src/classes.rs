@@ -61,7 +61,7 @@ pub fn replacement(class: &str) -> Option<&'static str> {
     pairs.find_map(|(removed, successor)| (*removed == class).then_some(*successor))
 }
 
-/// The first release that lacks `class` after an earlier one had it, if that is `release` or an older one.
+/// The first release that lacks `class` after an earlier release had it; `None` unless that is `release` or older.
 pub fn removed_in(class: &str, release: Release) -> Option<Release> {
     let last = releases_with(class)?.last()?;
     let next = Release::ALL.into_iter().find(|next| next > last);

@@ -1,10 +1,10 @@
-//! Differences between lines in the requests to a controller and its responses.
+//! Differences between release lines in the requests to a controller and its responses.
 
 use records::feature::Line;
 
 use crate::rule::in_force;
 
-/// The request and response formats of one line.
+/// The request and response formats of one release line.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ClientForms {
     /// The highest error code that the line knows (`clients/…/common/protocol/Errors.java`).
@@ -25,7 +25,6 @@ pub struct ClientForms {
 pub enum TopicNaming {
     /// By name, up to version 1 of the request.
     ByName,
-    /// By topic id.
     ById,
 }
 
@@ -47,11 +46,11 @@ pub enum ReplyText {
     Record,
 }
 
-/// What stands between the fields of a feature.
+/// The column separator of `kafka-features describe`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FeatureTableForm {
     Tabs,
-    /// Blanks, as many as a column needs.
+    /// Spaces that align the columns.
     Columns,
 }
 

@@ -6,7 +6,7 @@ use crate::bootstrap::LegacyFileDeletion;
 use crate::storage::BootstrapFile;
 use crate::{RuleChange, RuleError, Rules};
 
-/// Each of the first behaviours works only together with one of the second, for this reason.
+/// Each row has dependent behaviours, the alternatives of which they need one, and the reason.
 const NEEDS: &[(&str, &str, &str)] = &[
     (
         "config.quorum_addresses=StaticVoters",
@@ -54,14 +54,14 @@ struct Dependency {
 
 static DEPENDENCIES: LazyLock<Vec<Dependency>> = LazyLock::new(|| {
     let resolved = NEEDS.iter().map(|(dependents, needed, reason)| Dependency {
-        dependents: changes(dependents),
-        needed: changes(needed),
+        dependents: parse_changes(dependents),
+        needed: parse_changes(needed),
         reason,
     });
     resolved.collect()
 });
 
-fn changes(text: &str) -> Vec<RuleChange> {
+fn parse_changes(text: &str) -> Vec<RuleChange> {
     let (rule, behaviours) = text.split_once('=').expect("the table has RULE=BEHAVIOUR");
     behaviours
         .split('|')
@@ -84,7 +84,7 @@ impl RuleChange {
 impl Rules {
     /// Checks that the changes of a [custom release](crate::Release::Custom) fit its other rules.
     pub fn check(&self) -> Result<(), RuleError> {
-        let own = self.release.changes();
+        let overrides = self.release.changes();
         for Dependency {
             dependents,
             needed,
@@ -97,7 +97,7 @@ impl Rules {
                     .chain(needed)
                     .any(|other| other.is_of_same_rule(**change))
             };
-            if let Some(change) = own.iter().find(is_involved)
+            if let Some(change) = overrides.iter().find(is_involved)
                 && let Some(unmet) = dependents
                     .iter()
                     .find(|dependent| dependent.is_in_force(self))
@@ -119,7 +119,7 @@ impl Rules {
         Ok(())
     }
 
-    /// Two rules say whether the storage tool deletes the legacy file. If only one differs from `before`, the other follows it.
+    /// Two rules say whether the storage tool deletes the legacy file. If only one was changed since `before`, this updates the other.
     pub fn align_deletion(&mut self, before: &Rules) {
         use BootstrapFile::{LegacyFile, ZeroCheckpoint, ZeroCheckpointAndLegacyDeleted};
         use LegacyFileDeletion::{Formatter, Nobody};

@@ -1,7 +1,7 @@
 //! The definitions of the keys of `server.properties` in a release: types, defaults, valid values, and relations
 //! between two keys.
 //!
-//! The releases themselves printed `data/definitions.tsv` (`cargo xtask release`). `data/relations.tsv` comes
+//! `data/definitions.tsv` is generated from Kafka's jars (`cargo xtask release`). `data/relations.tsv` comes
 //! from `KafkaConfig`, `GroupCoordinatorConfig` and `ShareGroupConfig` of each branch.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -39,17 +39,13 @@ pub struct Definition {
 pub enum ValueKind {
     /// `true` or `false` in upper or lower case.
     Boolean,
-    /// A whole number of 16 bits.
     Short,
-    /// A whole number of 32 bits.
     Int,
-    /// A whole number of 64 bits.
     Long,
-    /// A decimal number.
     Double,
-    /// Text without surrounding blanks.
+    /// Text without surrounding whitespace.
     String,
-    /// Secret text without surrounding blanks.
+    /// Secret text without surrounding whitespace.
     Password,
     /// Items separated by commas.
     List,
@@ -60,7 +56,6 @@ pub enum ValueKind {
 /// The value of a key that is missing in the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Default {
-    /// The key must be given.
     Required,
     /// There is no value.
     Absent,
@@ -72,7 +67,7 @@ pub enum Default {
 pub enum Valid {
     /// All values of the type.
     Any,
-    /// Whole numbers in a range, and possibly one more number.
+    /// Integers in a range, and possibly one more number.
     Whole {
         min: i64,
         max: i64,
@@ -80,8 +75,10 @@ pub enum Valid {
         also: Option<i64>,
     },
     /// Decimal numbers in a range.
-    Decimal { min: f64, max: f64 },
-    /// Text that is not empty.
+    Decimal {
+        min: f64,
+        max: f64,
+    },
     NonEmpty,
     /// One of these words.
     OneOf(Vec<&'static str>),
@@ -116,11 +113,8 @@ pub struct Relation {
 /// The relation between two values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Comparison {
-    /// The left value is not less than the right one.
     AtLeast,
-    /// The left value is not greater than the right one.
     AtMost,
-    /// The left value is less than the right one.
     Below,
     /// The left list has this number of items.
     Counts,
@@ -142,7 +136,7 @@ impl Comparison {
 }
 
 impl Definitions {
-    /// The definitions of `release`. The drafts have the same definitions as 4.4.0.
+    /// The definitions of `release`. Draft releases have the same definitions as 4.4.0.
     pub fn of(release: Release) -> &'static Definitions {
         static TABLES: [OnceLock<Definitions>; Release::ALL.len()] =
             [const { OnceLock::new() }; Release::ALL.len()];
@@ -151,8 +145,8 @@ impl Definitions {
 
     /// The definition of a key, with its position in the order in which Kafka checks the keys.
     pub fn get(&self, key: &str) -> Option<(usize, &Definition)> {
-        let place = place_of(&self.by_key, key)?;
-        Some((place, &self.rows[place]))
+        let index = index_of(&self.by_key, key)?;
+        Some((index, &self.rows[index]))
     }
 
     /// All keys, in Kafka's order.
@@ -163,15 +157,15 @@ impl Definitions {
     /// The keys that cannot be missing, with their positions.
     pub fn required(&self) -> impl Iterator<Item = (usize, &Definition)> {
         let required = self.required.iter();
-        required.map(|place| (*place, &self.rows[*place]))
+        required.map(|index| (*index, &self.rows[*index]))
     }
 
     /// The relations that must hold if one of `keys` is in the file, in the order in which Kafka checks them.
     pub fn relations<'k>(&self, keys: impl Iterator<Item = &'k str>) -> Vec<&Relation> {
-        let places = keys.filter_map(|key| self.relations_of.get(key));
-        let places: BTreeSet<usize> = places.flatten().copied().collect();
-        let relations = places.into_iter();
-        relations.map(|place| &self.relations[place]).collect()
+        let indexes = keys.filter_map(|key| self.relations_of.get(key));
+        let indexes: BTreeSet<usize> = indexes.flatten().copied().collect();
+        let relations = indexes.into_iter();
+        relations.map(|index| &self.relations[index]).collect()
     }
 
     fn parse(release: Release) -> Definitions {
@@ -179,27 +173,27 @@ impl Definitions {
             .map(|columns| definition(&columns))
             .collect();
         let by_key = rows.iter().enumerate();
-        let by_key = by_key.map(|(place, row)| (row.key.len(), row.key, place));
+        let by_key = by_key.map(|(index, row)| (row.key.len(), row.key, index));
         let mut by_key: Vec<_> = by_key.collect();
         by_key.sort_unstable();
         let is_known =
-            |side: &str| side.parse::<i64>().is_ok() || place_of(&by_key, side).is_some();
-        let relations: Vec<Relation> = rows_of_relations(release)
+            |side: &str| side.parse::<i64>().is_ok() || index_of(&by_key, side).is_some();
+        let relations: Vec<Relation> = parse_relations(release)
             .filter(|relation| {
                 let names = relation.is == Comparison::Names;
                 is_known(relation.left) && (names || is_known(relation.right))
             })
             .collect();
         let mut relations_of: BTreeMap<_, Vec<usize>> = BTreeMap::new();
-        for (place, relation) in relations.iter().enumerate() {
+        for (index, relation) in relations.iter().enumerate() {
             for key in [relation.left, relation.right] {
-                relations_of.entry(key).or_default().push(place);
+                relations_of.entry(key).or_default().push(index);
             }
         }
         let is_required = |row: &Definition| row.default == Default::Required;
         let required = rows.iter().enumerate().filter(|(_, row)| is_required(row));
         Definitions {
-            required: required.map(|(place, _)| place).collect(),
+            required: required.map(|(index, _)| index).collect(),
             rows,
             by_key,
             relations,
@@ -208,7 +202,7 @@ impl Definitions {
     }
 }
 
-fn place_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
+fn index_of(by_key: &[(usize, &str, usize)], key: &str) -> Option<usize> {
     let found = by_key.binary_search_by_key(&(key.len(), key), |(length, key, _)| (*length, key));
     found.ok().map(|at| by_key[at].2)
 }
@@ -232,7 +226,7 @@ pub(crate) fn rows(
     })
 }
 
-fn rows_of_relations(release: Release) -> impl Iterator<Item = Relation> {
+fn parse_relations(release: Release) -> impl Iterator<Item = Relation> {
     rows(include_str!("../data/relations.tsv"), release).map(|columns| Relation {
         left: columns[0],
         is: match columns[1] {
@@ -338,7 +332,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_that_changed() {
+    fn the_definition_of_process_roles_depends_on_the_release() {
         let roles = |release| {
             Definitions::of(release)
                 .get("process.roles")

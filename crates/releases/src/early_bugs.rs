@@ -1,4 +1,4 @@
-//! Bugs of releases before 3.9.1. A few simulated releases have some of them, and every release can get them.
+//! Bugs of releases before 3.9.1. A few simulated releases have some of them, and they can be injected into any release.
 
 use crate::{KnownBug, Release, Rules, Safeguard};
 
@@ -10,12 +10,12 @@ impl KnownBug {
     }
 }
 
-/// A bug that consists in leaving out one step of [`crate::safeguards`].
+/// A bug that disables one of the [`crate::safeguards`].
 macro_rules! missing {
     ($id:literal, $step:ident, $summary:literal, $source:literal) => {
         missing!($id, $step, $summary, $source, "")
     };
-    // The scenario without the suffix shows the correct behaviour.
+    // `$suffix` selects the scenario that shows the bug, if the unsuffixed one shows the correct behaviour.
     ($id:literal, $step:ident, $summary:literal, $source:literal, $suffix:literal) => {
         KnownBug {
             id: $id,

@@ -10,11 +10,11 @@ use crate::{Definitions, Release};
 
 /// Configurations of Kafka's own authorizer. No release defines them as server configurations
 /// (`4.4:metadata/…/metadata/authorizer/StandardAuthorizer.java`).
-const OF_AUTHORIZER: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
+const AUTHORIZER_KEYS: [&str; 2] = ["allow.everyone.if.no.acl.found", "super.users"];
 
 /// All keys of `server.properties` that at least one release defines, in ascending order. The value says whether a
 /// release defines the key as a password.
-fn defined() -> &'static BTreeMap<&'static str, bool> {
+fn defined_keys() -> &'static BTreeMap<&'static str, bool> {
     static KEYS: OnceLock<BTreeMap<&'static str, bool>> = OnceLock::new();
     KEYS.get_or_init(|| {
         let mut keys = BTreeMap::new();
@@ -30,7 +30,7 @@ fn defined() -> &'static BTreeMap<&'static str, bool> {
 
 /// The keys that `server.properties` can have in any release, without duplicates.
 pub fn known_keys() -> impl Iterator<Item = &'static str> {
-    defined().keys().copied().chain(OF_AUTHORIZER)
+    defined_keys().keys().copied().chain(AUTHORIZER_KEYS)
 }
 
 /// Splits a key that applies only to one listener, or to one SASL mechanism of a listener, into its prefix and the
@@ -42,46 +42,48 @@ pub fn of_listener(key: &str) -> (&str, &str) {
         return ("", key);
     };
     let rest = match rest.split_once('.') {
-        Some((_, behind)) if behind.starts_with("sasl.") && !defined().contains_key(rest) => behind,
+        Some((_, suffix)) if suffix.starts_with("sasl.") && !defined_keys().contains_key(rest) => {
+            suffix
+        }
         _ => rest,
     };
     key.split_at(key.len() - rest.len())
 }
 
 /// The part after `config.providers.NAME.`: `class`, or `param.` with a name that the provider defines.
-fn of_provider(key: &str) -> Option<&str> {
+fn provider_suffix(key: &str) -> Option<&str> {
     let rest = key.strip_prefix("config.providers.")?;
-    rest.split_once('.').map(|(_, what)| what)
+    rest.split_once('.').map(|(_, suffix)| suffix)
 }
 
 /// Whether any release accepts `key` in `server.properties`, for the server or for one listener.
 pub fn is_known_key(key: &str) -> bool {
-    let is_of_provider = |what: &str| what == "class" || what.starts_with("param.");
-    of_provider(key).is_some_and(is_of_provider)
-        || defined().contains_key(of_listener(key).1)
-        || OF_AUTHORIZER.contains(&key)
+    let is_provider_key = |suffix: &str| suffix == "class" || suffix.starts_with("param.");
+    provider_suffix(key).is_some_and(is_provider_key)
+        || defined_keys().contains_key(of_listener(key).1)
+        || AUTHORIZER_KEYS.contains(&key)
 }
 
 /// Whether a configuration value of a node or a resource may be a credential. Like Kafka, this function returns true
 /// for keys that no release knows (`4.4:core/…/server/KafkaConfig.scala`, `maybeSensitive`).
 pub fn may_be_secret(key: &str) -> bool {
-    if let Some(is_password) = defined().get(of_listener(key).1) {
+    if let Some(is_password) = defined_keys().get(of_listener(key).1) {
         return *is_password;
     }
-    let is_public = of_provider(key) == Some("class")
+    let is_public = provider_suffix(key) == Some("class")
         || is_group_or_metrics_config(key)
-        || OF_AUTHORIZER.contains(&key)
+        || AUTHORIZER_KEYS.contains(&key)
         || TopicConfig::all().any(|config| config.name == key);
     !is_public
 }
 
-/// Whether a key of a properties file may be printed. If a line of a password lacks its backslash, the next line is read as a key, so
-/// an unknown key is shown only if it looks like one, and if the file has no secret.
+/// Whether a key of a properties file may be printed. If a multi-line password lacks a backslash, its next line is read as a key, so
+/// an unknown key is shown only if it looks like a key, and if the file has no secret.
 #[doc(hidden)]
-pub fn may_name(key: &str, is_beside_secret: bool) -> bool {
-    let is_in_name =
+pub fn may_name(key: &str, file_has_secret: bool) -> bool {
+    let is_key_char =
         |character: char| character.is_ascii_alphanumeric() || "._-".contains(character);
-    is_known_key(key) || (!is_beside_secret && key.contains('.') && key.chars().all(is_in_name))
+    is_known_key(key) || (!file_has_secret && key.contains('.') && key.chars().all(is_key_char))
 }
 
 /// The first release that no longer defines `key`, if an earlier one did and `release` does not.

@@ -34,7 +34,7 @@ pub struct UnknownBug {
 }
 
 impl UnknownBug {
-    /// The reason, if the name may be right and only this build lacks it.
+    /// A hint if the name looks like a mutant, but this build has none.
     pub fn hint(&self) -> Option<&'static str> {
         (!mutant::ENABLED && self.given.to_uppercase().starts_with("MUTANT-"))
             .then_some("this build has no mutants; build kraftsim with the feature `mutants`")
@@ -70,14 +70,14 @@ impl UnknownBug {
 /// Bugs that only delay something.
 const DELAYS: [&str; 3] = ["KAFKA-14145", "KAFKA-19354", "SILENT-LEADER"];
 
-/// Bugs that need faults outside of the fault contract of random runs.
+/// Bugs that need faults that random runs do not inject (they are outside the fault contract).
 const OUTSIDE_THE_CONTRACT: [&str; 3] = ["CLOCK-GOES-BACK", "SILENT-LEADER", "UNSYNCED-TAIL"];
 
 /// Bugs that only the pedantic checks report.
 const PEDANTIC: [&str; 4] = ["KAFKA-20895", "KAFKA-20914", "KAFKA-21252", "KAFKA-21657"];
 
 impl KnownBug {
-    /// Whether the bug fails only a run that declares `pedantic`. Other searches do not remove it, which would change their seeds.
+    /// Whether the bug fails only a run that declares `pedantic`. Other searches keep it, so that seeds reproduce their runs.
     pub fn is_pedantic(&self) -> bool {
         PEDANTIC.contains(&self.id)
     }
@@ -116,6 +116,11 @@ impl KnownBug {
 }
 
 impl Release {
+    /// The rules of this release with its own known bugs.
+    pub fn rules(self) -> Rules {
+        Rules::of(self)
+    }
+
     /// Whether the published jars have the fix of KAFKA-20247. The models all have it, so that stored scenarios keep their results.
     #[doc(hidden)]
     pub fn retries_registration(self) -> bool {
@@ -126,12 +131,12 @@ impl Release {
 impl Rules {
     /// The rules of a release with its own known bugs.
     pub fn of(release: Release) -> Self {
-        let own = KNOWN_BUGS
+        let bugs = KNOWN_BUGS
             .iter()
             .filter(|bug| bug.is_in(release))
             .map(|bug| (bug.id, bug))
             .collect();
-        Self::plain(release, release.rule_set()).with_bugs(own)
+        Self::plain(release, release.rule_set()).with_bugs(bugs)
     }
 
     /// The rules of the same release with its patches and these known bugs. A known bug overrules a patch.
@@ -149,8 +154,8 @@ impl Rules {
         rules
     }
 
-    /// Switches the change of a rule on, or off. The release keeps its name in the second case, so that runs can be compared.
-    fn switched(&self, change: RuleChange, is_on: bool) -> Self {
+    /// Enables or suspends a rule change. Suspending keeps the name of the release, so that runs can be compared.
+    fn with_change(&self, change: RuleChange, is_on: bool) -> Self {
         let mut rules = self.clone();
         rules.suspended.retain(|suspended| *suspended != change);
         if is_on {
@@ -160,19 +165,15 @@ impl Rules {
         } else {
             return rules;
         }
-        let (mut active_bugs, holder) = (
-            self.active_bugs.clone(),
-            if is_on {
-                rules.release
-            } else {
-                rules.release.base()
-            },
-        );
-        active_bugs.retain(|_, bug| !is_on || !change.is_of(bug.field) || bug.is_in(holder));
-        let own = KNOWN_BUGS
-            .iter()
-            .filter(|bug| !is_on && change.is_of(bug.field) && bug.is_in(holder));
-        active_bugs.extend(own.map(|bug| (bug.id, bug)));
+        let (release, mut active_bugs) = (rules.release, self.active_bugs.clone());
+        if is_on {
+            active_bugs.retain(|_, bug| !change.is_of(bug.field) || bug.is_in(release));
+        } else {
+            let restored = KNOWN_BUGS
+                .iter()
+                .filter(|bug| change.is_of(bug.field) && bug.is_in(release.base()));
+            active_bugs.extend(restored.map(|bug| (bug.id, bug)));
+        }
         rules.with_bugs(active_bugs)
     }
 
@@ -180,14 +181,16 @@ impl Rules {
     /// The name of a custom release adds its changes, but only to the rules of its base.
     pub fn with(&self, bug: &str) -> Result<Self, UnknownBug> {
         if let Ok(change) = bug.parse() {
-            return Ok(self.switched(change, true));
+            return Ok(self.with_change(change, true));
         }
-        if let Some(custom) = custom(bug) {
+        if let Some(custom) = parse_custom(bug) {
             let changes = custom
                 .changes()
                 .iter()
                 .filter(|_| custom.base() == self.release.base());
-            return Ok(changes.fold(self.clone(), |rules, change| rules.switched(*change, true)));
+            return Ok(changes.fold(self.clone(), |rules, change| {
+                rules.with_change(*change, true)
+            }));
         }
         if let Some(mutant) = Mutant::named(bug) {
             let mut rules = self.clone();
@@ -203,13 +206,12 @@ impl Rules {
     /// The same rules without this known bug, mutant or [`RuleChange`]. If it is not active, nothing changes.
     pub fn without(&self, bug: &str) -> Result<Self, UnknownBug> {
         if let Ok(change) = bug.parse() {
-            return Ok(self.switched(change, false));
+            return Ok(self.with_change(change, false));
         }
-        if let Some(custom) = custom(bug) {
-            return Ok(custom
-                .changes()
-                .iter()
-                .fold(self.clone(), |rules, change| rules.switched(*change, false)));
+        if let Some(custom) = parse_custom(bug) {
+            return Ok(custom.changes().iter().fold(self.clone(), |rules, change| {
+                rules.with_change(*change, false)
+            }));
         }
         if let Some(mutant) = Mutant::named(bug) {
             let mut rules = self.clone();
@@ -226,7 +228,7 @@ impl Rules {
         if let Ok(change) = given.parse::<RuleChange>() {
             return Ok(change.id());
         }
-        if let Some(custom) = custom(given) {
+        if let Some(custom) = parse_custom(given) {
             return Ok(custom.name());
         }
         match Mutant::named(given) {
@@ -236,13 +238,6 @@ impl Rules {
     }
 }
 
-fn custom(name: &str) -> Option<Release> {
+fn parse_custom(name: &str) -> Option<Release> {
     name.contains('+').then(|| name.parse().ok())?
-}
-
-impl Release {
-    /// The rules of this release with its own known bugs.
-    pub fn rules(self) -> Rules {
-        Rules::of(self)
-    }
 }

@@ -1,7 +1,7 @@
 //! The differences between releases as data: [`Release`] -> [`Rules`], and known bugs.
 //!
-//! Every field of [`Rules`] is a small enum with the existing behaviours. The code that follows a rule matches on it
-//! at one place. A [`KnownBug`] sets one field to its deviant behaviour, in the releases that have
+//! Every field of [`Rules`] is a small enum of the behaviours that Kafka has had. The code that follows a rule matches on it
+//! at one place. A [`KnownBug`] sets one field to its buggy behaviour, in the releases that have
 //! the bug and in those to which it is added. No other crate compares releases.
 //!
 //! This crate does not know logs, disks, messages or time, and does not carry out any rule.

@@ -1,7 +1,7 @@
 //! Injected bugs, which Kafka never had. They test the invariants: a random run with one of them must fail.
 //!
-//! No release has a mutant. `--with MUTANT-…` adds one to every release, in a scenario `with MUTANT-…`. The model asks
-//! [`mutant!`](crate::mutant!) at one place: where the bug is.
+//! No release has a mutant. `--with MUTANT-…`, or `with MUTANT-…` in a scenario, injects one into every release.
+//! [`mutant!`](crate::mutant!) guards the buggy code.
 
 /// Whether this build has the feature `mutants`.
 pub const ENABLED: bool = cfg!(feature = "mutants");
@@ -15,7 +15,7 @@ macro_rules! mutant {
     };
 }
 
-/// What a mutant damages. `docs/generated/mutants.md` has one table for each.
+/// The category of a mutant. `docs/generated/mutants.md` has one table for each.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Damage {
     /// The state in memory differs from the state on disk.
@@ -26,7 +26,7 @@ pub enum Damage {
     PowerLoss,
     /// Checkpoints, their download, and the start of the log.
     Checkpoints,
-    /// The answers to an administrator.
+    /// Responses to admin requests.
     Answers,
     /// A leader that must resign.
     Resignation,
@@ -43,7 +43,7 @@ pub enum Damage {
 }
 
 impl Damage {
-    /// All kinds, in the order of the page.
+    /// All kinds, in the order of `mutants.md`.
     pub const ALL: [Damage; 11] = [
         Damage::Memory,
         Damage::Transactions,
@@ -58,7 +58,7 @@ impl Damage {
         Damage::Upgrades,
     ];
 
-    /// The heading on the page.
+    /// The heading in `mutants.md`.
     pub fn title(self) -> &'static str {
         match self {
             Damage::Memory => "Memory and files differ",
@@ -349,7 +349,7 @@ impl Mutant {
         1 << self as u32
     }
 
-    /// Finds a mutant by its name. Without the feature `mutants` there is none, so no run can pass for lack of its bug.
+    /// Finds a mutant by its name. Without the feature `mutants` it finds none, so that a run cannot silently omit the bug.
     pub fn named(given: &str) -> Option<Mutant> {
         let mut all = Mutant::ALL.iter().copied();
         all.find(|mutant| ENABLED && mutant.name().eq_ignore_ascii_case(given))
@@ -385,7 +385,7 @@ mod tests {
     }
 
     #[test]
-    fn every_damage_has_its_mutants() {
+    fn every_category_has_a_mutant() {
         for damage in Damage::ALL {
             let found = Mutant::ALL.iter().any(|mutant| mutant.damage() == damage);
             assert!(found, "{damage:?}");

@@ -51,7 +51,7 @@ fn normalized(name: &str) -> String {
     name.trim().replace(['-', '_'], "").to_ascii_lowercase()
 }
 
-/// The rules by their normalized names, with and without the component. Every line that names a rule set looks its rules up.
+/// The rules by their normalized names, with and without the component. Cached, because scenarios repeat release names.
 static RULES_BY_NAME: LazyLock<BTreeMap<String, Vec<RuleRow>>> = LazyLock::new(|| {
     let mut rules = BTreeMap::<_, Vec<_>>::new();
     for row in Release::V4_4_0.rules().rows() {
@@ -79,23 +79,26 @@ impl RuleRow {
 }
 
 impl RuleChange {
-    /// The component may be left out of `rule` if only one has such a rule.
+    /// Looks up a rule and a behaviour. The `component.` prefix of `rule` is optional if the name is unique.
     pub fn named(rule: &str, behaviour: &str) -> Result<Self, RuleError> {
         let given = rule.to_owned();
         let row = match RULES_BY_NAME.get(&normalized(rule)).map(Vec::as_slice) {
             Some([row]) => row,
             None => {
                 let rows = Release::V4_4_0.rules().rows();
-                let near = nearest(
+                let closest = nearest(
                     rule.rsplit('.').next().unwrap_or(rule),
                     rows.iter().map(|row| row.name),
                 );
-                let component = rows.iter().find(|row| row.name == near).map(|row| row.room);
+                let component = rows
+                    .iter()
+                    .find(|row| row.name == closest)
+                    .map(|row| row.room);
                 let mut choices: Vec<&RuleRow> = rows
                     .iter()
                     .filter(|row| Some(row.room) == component)
                     .collect();
-                choices.sort_by_key(|row| row.name != near);
+                choices.sort_by_key(|row| row.name != closest);
                 let choices = choices
                     .into_iter()
                     .take(8)
@@ -109,8 +112,8 @@ impl RuleChange {
             }
         };
         let names = || row.behaviours.iter().map(|behaviour| behaviour.name);
-        let typed = normalized(behaviour);
-        let found = names().find(|name| name.eq_ignore_ascii_case(&typed));
+        let wanted = normalized(behaviour);
+        let found = names().find(|name| name.eq_ignore_ascii_case(&wanted));
         let behaviour = found.ok_or_else(|| RuleError::UnknownBehaviour {
             rule: row.full_name(),
             given: behaviour.to_owned(),
@@ -169,9 +172,7 @@ impl Release {
 /// Reads `BASE+RULE=BEHAVIOUR+…`. `None` if the text does not begin with a release and a `+`.
 fn parse(text: &str) -> Option<Result<Release, RuleError>> {
     let (base, changes) = text.split_once('+')?;
-    let base = Release::ALL
-        .into_iter()
-        .find(|release| release.name() == base)?;
+    let base = Release::built_in(base)?;
     let changes: Result<Vec<RuleChange>, _> = changes.split('+').map(str::parse).collect();
     Some(changes.and_then(|changes| base.with_rules(&changes)))
 }
@@ -180,17 +181,14 @@ impl FromStr for Release {
     type Err = UnknownRelease;
 
     fn from_str(text: &str) -> Result<Self, Self::Err> {
-        let found = Release::ALL
-            .into_iter()
-            .find(|release| release.name() == text);
-        found
+        Release::built_in(text)
             .or_else(|| parse(text)?.ok())
             .ok_or_else(|| UnknownRelease::new(text))
     }
 }
 
 impl UnknownRelease {
-    /// What is wrong with the rules, if the name is that of a known release with other rules.
+    /// The error in the rule changes, if the name has the form `RELEASE+…` with a known release.
     pub fn of_rules(&self) -> Option<RuleError> {
         parse(&self.given)?.err()
     }
@@ -227,7 +225,7 @@ mod tests {
     }
 
     #[test]
-    fn every_behaviour_can_be_chosen_or_is_refused_and_changes_only_its_rule() {
+    fn an_accepted_change_affects_only_its_rule() {
         for base in [
             Release::V3_7_2,
             Release::V4_0_0,
@@ -238,13 +236,13 @@ mod tests {
             for row in &before {
                 for behaviour in row.behaviours {
                     let change = RuleChange::named(&row.full_name(), behaviour.name).unwrap();
-                    let Ok(own) = base.with_rules(&[change]) else {
+                    let Ok(custom) = base.with_rules(&[change]) else {
                         assert_ne!(behaviour, row.behaviour, "{base} {change}");
                         continue;
                     };
-                    assert_eq!(own.name().parse(), Ok(own));
-                    let rules = own.rules();
-                    assert!(change.is_in_force(&rules), "{own}");
+                    assert_eq!(custom.name().parse(), Ok(custom));
+                    let rules = custom.rules();
+                    assert!(change.is_in_force(&rules), "{custom}");
                     let others = rules
                         .rows()
                         .into_iter()
@@ -254,13 +252,17 @@ mod tests {
                         others
                             .into_iter()
                             .all(|new| coupled.contains(&new.name) && coupled.contains(&row.name)),
-                        "{own}"
+                        "{custom}"
                     );
-                    assert_eq!(rules.without(change.id()).unwrap().rows(), before, "{own}");
+                    assert_eq!(
+                        rules.without(change.id()).unwrap().rows(),
+                        before,
+                        "{custom}"
+                    );
                     assert_eq!(
                         base.rules().with(change.id()).unwrap().rows(),
                         rules.rows(),
-                        "{own}"
+                        "{custom}"
                     );
                 }
             }
@@ -269,25 +271,27 @@ mod tests {
 
     #[test]
     fn a_rule_replaces_the_known_bug_of_its_base_and_yields_to_an_injected_one() {
-        let own: Release = "3.9.2+empty-log-test=metadata-version-unknown"
+        let custom: Release = "3.9.2+empty-log-test=metadata-version-unknown"
             .parse()
             .unwrap();
-        assert!(own.rules().active_bugs().all(|bug| bug.id != "KAFKA-20839"));
+        assert!(
+            custom
+                .rules()
+                .active_bugs()
+                .all(|bug| bug.id != "KAFKA-20839")
+        );
         assert_eq!(
-            own.rules().with("KAFKA-20839").unwrap().rows(),
+            custom.rules().with("KAFKA-20839").unwrap().rows(),
             Release::V3_9_2.rules().rows()
         );
-        assert!(Release::V3_9_2 < own && own < Release::V4_0_0);
+        assert!(Release::V3_9_2 < custom && custom < Release::V4_0_0);
     }
 
     #[test]
     fn the_formatter_deletes_the_legacy_file_if_the_rule_names_it() {
         let file = |name: &str| {
-            name.parse::<Release>()
-                .unwrap()
-                .rules()
-                .storage
-                .bootstrap_file
+            let release: Release = name.parse().unwrap();
+            release.rules().storage.bootstrap_file
         };
         assert_eq!(
             file("4.4.0+legacy_file_deletion=Formatter"),
@@ -304,7 +308,7 @@ mod tests {
     }
 
     #[test]
-    fn mistakes_come_with_the_valid_choices() {
+    fn errors_list_the_valid_choices() {
         assert!(matches!(error("4.4.0+both"), RuleError::Syntax(_)));
         assert!(
             matches!(error("4.4.0+both_file=x"), RuleError::UnknownRule { choices, .. } if choices[0] == "bootstrap.both_files")

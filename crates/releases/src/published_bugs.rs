@@ -1,4 +1,4 @@
-//! Bugs with a ticket that the simulated releases have, and some older ones.
+//! Bugs with a JIRA ticket. Most affect a simulated release; a few were fixed earlier.
 
 use crate::bootstrap::LegacyFileLevel;
 use crate::config::{UnadvertisedController, WildcardControllerListener};
@@ -172,7 +172,7 @@ pub(crate) const PUBLISHED_BUGS: &[KnownBug] = &[
         scenario: Some("simulations/museum/KAFKA-19964.scenario"),
         apply: |rules| rules.loader.unknown_features = UnknownFeatures::CalledOldest,
     },
-    // The releases up to 4.2.0 have this bug. Their models get it only on request, because stored scenarios wait for such a registration.
+    // The releases up to 4.2.0 have this bug. It is off by default, because stored scenarios rely on the retry.
     KnownBug {
         id: "KAFKA-20247",
         affects: &[],

@@ -30,7 +30,7 @@ pub enum RuleSet {
 }
 
 impl RuleSet {
-    /// All rule sets, oldest first. The drafts are the last.
+    /// All rule sets, oldest first. KIP-1170 comes last.
     pub const ALL: [RuleSet; 9] = [
         RuleSet::V3_7,
         RuleSet::V3_8,
@@ -102,12 +102,12 @@ pub enum Release {
     V4_4_0,
     /// KIP-1170 as first drafted; never released.
     Kip1170,
-    /// A rule set of the user: see [`Release::with_rules`].
+    /// A release with overridden rules or real jars: see [`Release::with_rules`].
     Custom(&'static CustomRelease),
 }
 
 impl Release {
-    /// All releases, oldest first. The drafts are the last.
+    /// All releases, oldest first. KIP-1170 comes last.
     pub const ALL: [Release; 19] = [
         Release::V3_7_2,
         Release::V3_8_1,
@@ -131,7 +131,7 @@ impl Release {
     ];
 
     /// The releases from which random upgrade paths are drawn by default. The list does not grow, because a seed must
-    /// keep its path.
+    /// keep generating the same path.
     pub const DRAWN: [Release; 12] = [
         Release::V3_9_1,
         Release::V3_9_2,
@@ -171,6 +171,11 @@ impl Release {
             Release::Kip1170 => "kip-1170",
             Release::Custom(custom) => &custom.name,
         }
+    }
+
+    /// The release in [`Self::ALL`] with exactly this name.
+    pub(crate) fn built_in(name: &str) -> Option<Release> {
+        Self::ALL.into_iter().find(|release| release.name() == name)
     }
 
     /// The position of its base in [`Self::ALL`].
@@ -258,7 +263,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_name_reads_back() {
+    fn every_name_round_trips() {
         for release in Release::ALL {
             assert_eq!(release.name().parse(), Ok(release));
             assert_eq!(Release::ALL[release.index()], release);
@@ -266,7 +271,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wrong_name_gets_the_nearest_one() {
+    fn an_unknown_name_suggests_the_nearest_release() {
         let nearest = |text: &str| text.parse::<Release>().unwrap_err().nearest;
         assert_eq!(nearest("4.1.7"), Release::V4_1_2);
         assert_eq!(nearest("4.4"), Release::V4_4_0);

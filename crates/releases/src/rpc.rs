@@ -74,7 +74,7 @@ impl RaftApiVersions {
     }
 }
 
-/// The versions of a controller RPC that a line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
+/// The versions of a controller RPC that a release line serves; `None` if it lacks the RPC. The source is the same as for raft's RPCs.
 #[expect(clippy::match_same_arms, reason = "a row for each RPC")]
 pub(crate) fn controller_api_versions(line: Line, api_key: i16) -> Option<RangeInclusive<i16>> {
     let range = match api_key {

@@ -15,7 +15,7 @@ pub trait Behaviours: Copy + 'static {
     const ALL: &'static [Behaviour];
     /// The entry of [`Self::ALL`] for this value.
     fn behaviour(self) -> &'static Behaviour;
-    /// Another behaviour, if there is one. Consecutive numbers choose all others in turn.
+    /// Another behaviour, if there is one. Consecutive values of `choice` cycle through the others.
     #[must_use]
     fn other(self, choice: u64) -> Self;
 }

@@ -17,21 +17,17 @@ pub use crate::compat::quirk::Quirk;
 /// during its life.
 #[derive(Clone, Debug)]
 pub struct Rules {
-    /// The release to which these rules belong.
     pub release: Release,
     /// The levels of metadata.version and of other features that the release knows.
     pub features: &'static FeatureTable,
     /// Reading of configurations.
     pub config: ConfigRules,
-    /// The storage tool.
     pub storage: StorageRules,
     /// The source of bootstrap records.
     pub bootstrap: BootstrapRules,
     /// Elections, replication and files of raft.
     pub raft: RaftRules,
-    /// Callbacks of listeners.
     pub listener: ListenerRules,
-    /// The quorum controller.
     pub controller: ControllerRules,
     /// Brokers, topics and partitions.
     pub replication: ReplicationRules,
@@ -44,13 +40,13 @@ pub struct Rules {
     pub(crate) suspended: Vec<RuleChange>,
     /// Injected bugs, which no release has.
     pub mutants: Mutants,
-    /// How long a leader may delay the response to a fetch, in ms. Every server has 500; only Kafka's tests choose another time
+    /// How long a leader may delay the response to a fetch, in ms. It is 500 except in Kafka's tests
     /// (`4.4:raft/src/main/java/org/apache/kafka/raft/KafkaRaftClient.java`).
     pub max_fetch_wait_ms: i32,
 }
 
 impl Rules {
-    /// The rules of a rule set without any known bug. `release` is the name for them.
+    /// The rules of a rule set without any known bug. They are labelled with `release`.
     pub(crate) fn plain(release: Release, rule_set: RuleSet) -> Self {
         Rules {
             release,
@@ -118,7 +114,7 @@ impl Rules {
         self.mutants.has(mutant)
     }
 
-    /// The active known bugs, ordered by number.
+    /// The active known bugs, ordered by id.
     pub fn active_bugs(&self) -> impl Iterator<Item = &'static KnownBug> + '_ {
         self.active_bugs.values().copied()
     }
@@ -140,12 +136,11 @@ impl Rules {
     }
 }
 
-/// A known bug of some releases. It sets one field of the rules to its deviant behaviour.
+/// A known bug of some releases. It sets one field of the rules to its buggy behaviour.
 #[derive(Clone, Copy)]
 pub struct KnownBug {
-    /// Kafka's number of the bug, such as `KAFKA-20839`, or a name if there is no number.
+    /// The JIRA key, such as `KAFKA-20839`, or a name if there is no ticket.
     pub id: &'static str,
-    /// The releases with this bug.
     pub affects: &'static [Release],
     /// The affected rule, as `component.field`.
     pub field: &'static str,

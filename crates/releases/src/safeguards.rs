@@ -187,7 +187,7 @@ rules! {
 }
 
 impl Safeguard {
-    /// Whether the release does this.
+    /// Whether the release has the safeguard.
     pub fn is_present(self) -> bool {
         self == Safeguard::Present
     }

@@ -15,7 +15,7 @@ const GROUP: i8 = 32;
 /// `4.4:server/…/server/metrics/ClientMetricsConfigs.java`.
 const CLIENT_METRICS_CONFIGS: [&str; 3] = ["interval.ms", "match", "metrics"];
 
-/// Each config of a group, with the first line that knows it among those that filter
+/// Each group config, with the first release line that defines it, counting from 4.2, where filtering began
 /// (`group-coordinator/…/coordinator/group/GroupConfig.java` of 4.2, 4.3 and 4.4).
 const GROUP_CONFIGS: &[(&str, Line)] = &[
     ("consumer.assignment.interval.ms", V4_3),
@@ -55,9 +55,9 @@ const GROUP_CONFIGS: &[(&str, Line)] = &[
 pub enum SupportedConfigs {
     /// All records.
     All,
-    /// Those of brokers, and those whose name this line defines for the type of their resource.
+    /// All broker configs, and the other configs that this release line defines for their resource type.
     DefinedBy(Line),
-    /// The same for a patch release that defines more than its line.
+    /// Like `DefinedBy`, for a patch release with backported topic configs.
     DefinedByRelease(Release),
 }
 

@@ -37,11 +37,10 @@ pub struct Synonym {
 /// The type of a value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ConfigKind {
-    /// `true` or `false`.
     Boolean,
-    /// A whole number in a range.
+    /// An integer in `min..=max`.
     Number(i64, i64),
-    /// A whole number in a range, or one additional number.
+    /// An integer in `min..=max`, or the third value.
     NumberOr(i64, i64, i64),
     /// A decimal number from 0 to 1.
     Ratio,
@@ -51,14 +50,12 @@ pub enum ConfigKind {
     ListOf(&'static [&'static str]),
     /// Pairs of partition and broker, separated by commas, or `*`.
     ThrottledReplicas,
-    /// Any text.
     Text,
 }
 
 /// Whether clients can see a configuration.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Visibility {
-    /// Clients can see it.
     Public,
     /// Clients can see it only if they have set it.
     Internal,
@@ -127,6 +124,7 @@ const fn long(min: i64) -> ConfigKind {
     Number(min, i64::MAX)
 }
 
+/// A synonym that needs no unit conversion.
 const fn same(name: &'static str) -> Synonym {
     Synonym { name, factor: None }
 }
@@ -219,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_is_known_once_in_a_line() {
+    fn names_are_sorted_and_unique_in_each_release_line() {
         for line in Line::ALL {
             let names: Vec<_> = TopicConfig::of(line).map(|config| config.name).collect();
             assert!(

@@ -1,4 +1,4 @@
-//! Changes rules on purpose. If a run then differs, these rules decided something in it.
+//! Varies rules to find out which of them affect a run.
 
 use std::fmt;
 
@@ -28,21 +28,21 @@ impl fmt::Display for RuleInForce {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Variation {
     pub varied: Vec<RuleInForce>,
-    /// Chooses the new behaviour of a rule that has more than two.
+    /// Selects the new behaviour of a rule with more than two behaviours.
     pub choice: u64,
 }
 
 impl Rules {
     /// The active known bugs, and all rules that none of them sets and that have another possible behaviour.
     pub fn in_force(&self) -> Vec<RuleInForce> {
-        let is_free = |row: &RuleRow| {
+        let can_vary = |row: &RuleRow| {
             let field = Some((row.room, row.name));
             row.behaviours.len() > 1
                 && self
                     .active_bugs()
                     .all(|bug| bug.field.split_once('.') != field)
         };
-        let rules = self.rows().into_iter().filter(is_free);
+        let rules = self.rows().into_iter().filter(can_vary);
         let rules = rules.map(|row| RuleInForce::Rule([row.room, row.name, row.behaviour.name]));
         rules
             .chain(self.active_bugs().map(|bug| RuleInForce::Quirk(bug.id)))
@@ -54,14 +54,14 @@ impl Rules {
         if variation.varied.is_empty() {
             return;
         }
-        let mut own = self.in_force();
-        own.retain(|rule| variation.varied.contains(rule));
-        for rule in &own {
+        let mut active = self.in_force();
+        active.retain(|rule| variation.varied.contains(rule));
+        for rule in &active {
             if let RuleInForce::Quirk(id) = rule {
                 *self = self.without(id).expect("an active bug is known");
             }
         }
-        let is_varied = &|rule| own.contains(&RuleInForce::Rule(rule));
+        let is_varied = &|rule| active.contains(&RuleInForce::Rule(rule));
         self.config.vary(is_varied, variation.choice);
         self.storage.vary(is_varied, variation.choice);
         self.bootstrap.vary(is_varied, variation.choice);
@@ -112,9 +112,9 @@ mod tests {
 
     #[test]
     fn the_rules_of_another_release_change_nothing() {
-        let own = Release::V3_9_2.rules().in_force();
+        let active = Release::V3_9_2.rules().in_force();
         let mut foreign = Release::V4_4_0.rules().in_force();
-        foreign.retain(|rule| !own.contains(rule));
+        foreign.retain(|rule| !active.contains(rule));
         assert_eq!(changed(Release::V3_9_2, &foreign, 0), []);
         // Without its bug, 3.9 has the behaviour of 4.4. This must not be varied a second time.
         foreign.push(RuleInForce::Quirk("KAFKA-14145"));

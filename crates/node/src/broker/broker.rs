@@ -41,7 +41,7 @@ pub struct Broker {
     /// When it next compares its replicas with the image.
     replicas_due: Option<Time>,
     replica_channel: RequestChannel<ControllerRequest>,
-    /// A change of the state that needs [`Self::poll`].
+    /// The time of a state change that [`Self::poll`] has not handled yet.
     woken: Option<Time>,
     is_stopped: bool,
     has_wrong_metadata: bool,
@@ -60,7 +60,7 @@ pub fn broker_features(
 }
 
 impl Broker {
-    /// `directories` are the readable ones of `log.dirs`, with their ids.
+    /// `directories` has the path and id of each readable directory in `log.dirs`.
     pub(crate) fn start(
         config: Arc<NodeConfig>,
         rules: Arc<Rules>,
@@ -106,35 +106,30 @@ impl Broker {
 
     /// A broker of which only the registration is known. It has the timeouts of `host`, which also provides its images.
     ///
-    /// Without `rules`, it has the registered features, and an unfenced one is the process that has registered. Otherwise it is a
-    /// new process after a clean shutdown. `ids` are for that process, and for a log directory if none is registered.
+    /// Without `rules`, the broker keeps its registered features and, if it is in service, its incarnation. Otherwise it restarts
+    /// after a clean shutdown. `ids` are the new incarnation id, and the log directory id to use if none is registered.
     pub fn of_registration(
-        known: &RegisterBrokerRecord,
+        record: &RegisterBrokerRecord,
         rules: Option<Arc<Rules>>,
         (host, features): (Arc<NodeConfig>, &'static FeatureTable),
         ids: [Uuid; 2],
         now: Time,
     ) -> Self {
-        let continues = rules.is_none() && !known.fenced && !known.in_controlled_shutdown;
-        let registered = known.features.iter().map(|feature| {
-            (
-                feature.name.clone(),
-                VersionRange {
-                    min: feature.min_supported_version,
-                    max: feature.max_supported_version,
-                },
-            )
+        let is_same_process = rules.is_none() && !record.fenced && !record.in_controlled_shutdown;
+        let registered = record.features.iter().map(|feature| {
+            let (min, max) = (feature.min_supported_version, feature.max_supported_version);
+            (feature.name.clone(), VersionRange { min, max })
         });
-        let endpoints = known.end_points.iter().map(|endpoint| Endpoint {
+        let endpoints = record.end_points.iter().map(|endpoint| Endpoint {
             name: endpoint.name.clone(),
             host: endpoint.host.clone(),
             port: endpoint.port,
             security_protocol: endpoint.security_protocol,
         });
         let registration = BrokerRegistration {
-            broker_id: NodeId(known.broker_id),
-            incarnation_id: if continues {
-                known.incarnation_id
+            broker_id: NodeId(record.broker_id),
+            incarnation_id: if is_same_process {
+                record.incarnation_id
             } else {
                 ids[0]
             },
@@ -143,18 +138,18 @@ impl Broker {
                 Some(rules) => broker_features(rules, UnstableFeatureVersions::Disabled),
                 None => registered.collect(),
             },
-            log_dirs: if known.log_dirs.is_empty() {
+            log_dirs: if record.log_dirs.is_empty() {
                 vec![ids[1]]
             } else {
-                known.log_dirs.clone()
+                record.log_dirs.clone()
             },
-            previous_epoch: Some(known.broker_epoch),
+            previous_epoch: Some(record.broker_epoch),
         };
         let features = rules.as_ref().map_or(features, |rules| rules.features);
         let mut broker = Broker::new(host, rules, features, registration, now);
-        broker.cordoned = known.cordoned_log_dirs.clone().unwrap_or_default();
-        if continues {
-            broker.lifecycle.resume(known.broker_epoch);
+        broker.cordoned = record.cordoned_log_dirs.clone().unwrap_or_default();
+        if is_same_process {
+            broker.lifecycle.resume(record.broker_epoch);
         }
         broker
     }
@@ -188,16 +183,16 @@ impl Broker {
     /// The loader has published the metadata up to this offset.
     pub fn image_published(&mut self, now: Time, image: &MetadataImage, offset: i64) {
         let is_first = self.offset.replace(offset).is_none();
-        let skips = self
+        let drops_update = self
             .rules
             .as_ref()
             .is_some_and(|rules| mutant!(rules, BrokerMissesConfigs))
             && image.configs() != self.image.configs()
             && image.topics() == self.image.topics();
-        if !is_first && (image.hash() == self.image.hash() || skips) {
+        if !is_first && (image.hash() == self.image.hash() || drops_update) {
             return;
         }
-        let had_directories = self.can(Capability::DirectoryAssignment);
+        let had_directories = self.supports(Capability::DirectoryAssignment);
         self.image = image.clone();
         self.replicas_due.get_or_insert(now + REPLICA_DELAY);
         if is_first {
@@ -206,13 +201,13 @@ impl Broker {
         // `4.4:metadata/…/publisher/BrokerRegistrationTracker.java`
         let lacks_directories = self
             .registration()
-            .is_some_and(|own| own.log_dirs.is_empty());
-        if lacks_directories && !had_directories && self.can(Capability::DirectoryAssignment) {
+            .is_some_and(|record| record.log_dirs.is_empty());
+        if lacks_directories && !had_directories && self.supports(Capability::DirectoryAssignment) {
             self.lifecycle.register_again(now);
         }
     }
 
-    /// The loader of a node that is only a broker logs a fault and continues. The first one is enough as a warning.
+    /// The loader of a node that is only a broker logs a fault and continues. Only the first fault becomes a warning.
     pub(crate) fn loader_failed(&mut self, fault: &LoadingFault) {
         if !std::mem::replace(&mut self.has_wrong_metadata, true) {
             self.warnings
@@ -220,7 +215,7 @@ impl Broker {
         }
     }
 
-    /// The response to the request with this number; `None` if its connection was lost.
+    /// Handles a response; `None` means a lost connection. Lifecycle requests have even numbers, and replica requests odd numbers.
     pub fn answered(
         &mut self,
         now: Time,
@@ -228,13 +223,13 @@ impl Broker {
         outcome: Option<&Result<ControllerResponse, RequestError>>,
     ) {
         if number % 2 == 1 {
-            if self.replica_channel.answered(now, number / 2, outcome) {
+            if self.replica_channel.on_response(now, number / 2, outcome) {
                 self.replicas_due.get_or_insert(now + REPLICA_DELAY);
             }
-        } else if self.lifecycle.channel.answered(now, number / 2, outcome)
+        } else if self.lifecycle.channel.on_response(now, number / 2, outcome)
             && let Some(outcome) = outcome
         {
-            self.lifecycle.answered(now, outcome);
+            self.lifecycle.on_response(now, outcome);
             self.woken = Some(now);
         }
     }
@@ -255,13 +250,17 @@ impl Broker {
         let replicas = self
             .replicas_due
             .filter(|_| self.has_loaded_logs && !self.replica_channel.is_busy());
-        let all = [
+        let deadlines = [
             self.woken,
             self.lifecycle.next_at(),
             replicas,
             self.replica_channel.next_at(),
         ];
-        all.into_iter().flatten().min().filter(|_| !self.is_stopped)
+        deadlines
+            .into_iter()
+            .flatten()
+            .min()
+            .filter(|_| !self.is_stopped)
     }
 
     /// Does the work that is due, and returns the requests to send, with their receivers and numbers. `leader` is the leader that
@@ -286,34 +285,34 @@ impl Broker {
             return Ok(Vec::new());
         }
         // Kafka sends the registration before it installs its publishers.
-        let has_asked = self.lifecycle.epoch.is_some() || self.lifecycle.refusal.is_some();
-        if !self.has_loaded_logs && self.offset.is_some() && has_asked {
+        let has_response = self.lifecycle.epoch.is_some() || self.lifecycle.refusal.is_some();
+        if !self.has_loaded_logs && self.offset.is_some() && has_response {
             self.load_logs(disk.as_mut().map(|disk| &mut **disk as &mut dyn Disk))?;
         }
         if self.has_loaded_logs {
-            self.lifecycle.logs_are_loaded(now);
+            self.lifecycle.on_logs_loaded(now);
             if !self.replica_channel.is_busy()
                 && self.replicas_due.take_if(|at| *at <= now).is_some()
             {
-                self.follow_replicas(now, disk, expansions)?;
+                self.reconcile_replicas(now, disk, expansions)?;
             }
         }
-        let cordons = self.rules.is_some()
+        let reports_cordoned = self.rules.is_some()
             && self.state() != BrokerState::Starting
-            && self.can(Capability::CordonedLogDirs);
+            && self.supports(Capability::CordonedLogDirs);
         self.lifecycle.poll(now, || Status {
             metadata_offset: self.offset.unwrap_or(-1),
             offline_log_dirs: self
                 .log_dirs
                 .as_ref()
                 .map_or(Vec::new(), |dirs| dirs.ids(|_, is_online| !is_online)),
-            cordoned_log_dirs: cordons.then(|| self.cordoned.clone()),
+            cordoned_log_dirs: reports_cordoned.then(|| self.cordoned.clone()),
         })?;
         let mut requests = Vec::new();
         match self.lifecycle.channel.poll(now, leader) {
             ChannelAction::Nothing => {}
             ChannelAction::Send(to, number, request) => requests.push((to, number * 2, request)),
-            ChannelAction::TimedOut => self.lifecycle.failed(now),
+            ChannelAction::TimedOut => self.lifecycle.on_failure(now),
         }
         match self.replica_channel.poll(now, leader) {
             ChannelAction::Nothing => {}
@@ -336,13 +335,13 @@ impl Broker {
                 rules,
             ));
         }
-        let has_directories = self.can(Capability::DirectoryAssignment);
+        let has_directories = self.supports(Capability::DirectoryAssignment);
         if let (Some(dirs), Some(disk)) = (&mut self.log_dirs, disk) {
             // `4.4:metadata/…/MetadataVersionConfigValidator.java` has a fault handler that is not fatal.
             if server.log_dirs.len() > 1 && !has_directories {
-                let what = "several log.dirs (JBOD) need metadata.version 3.7-IV2: \
+                let warning = "several log.dirs (JBOD) need metadata.version 3.7-IV2: \
                             until then, the controller does not learn of a failed directory";
-                self.warnings.push(what.to_owned());
+                self.warnings.push(warning.to_owned());
             }
             dirs.load(
                 disk,
@@ -354,23 +353,23 @@ impl Broker {
         Ok(())
     }
 
-    fn follow_replicas(
+    fn reconcile_replicas(
         &mut self,
         now: Time,
         disk: Option<&mut dyn Disk>,
         expansions: &mut IsrExpansions,
     ) -> Result<(), BrokerFault> {
         let directories = match (&mut self.log_dirs, disk) {
-            (Some(dirs), Some(disk)) => dirs.follow(disk, &self.image)?,
+            (Some(dirs), Some(disk)) => dirs.reconcile(disk, &self.image)?,
             _ => Vec::new(),
         };
-        // Directories are assigned with the epoch in the image, even if that is the one of an earlier process.
-        let Some(own) = self.image.cluster().broker(self.id()) else {
+        // Directories are assigned with the epoch in the image, even if it belongs to an earlier incarnation.
+        let Some(record) = self.image.cluster().broker(self.id()) else {
             return Ok(());
         };
-        let (broker, broker_epoch) = (own.broker_id, own.broker_epoch);
-        let topics = expansions.of(&self.image, self.id());
-        let request = if !directories.is_empty() && !own.log_dirs.is_empty() {
+        let (broker, broker_epoch) = (record.broker_id, record.broker_epoch);
+        let topics = expansions.for_leader(&self.image, self.id());
+        let request = if !directories.is_empty() && !record.log_dirs.is_empty() {
             ControllerRequest::AssignReplicas(AssignReplicas {
                 broker,
                 broker_epoch,
@@ -390,7 +389,7 @@ impl Broker {
         Ok(())
     }
 
-    fn can(&self, capability: Capability) -> bool {
+    fn supports(&self, capability: Capability) -> bool {
         let version = self.image.features().metadata_version();
         version.is_some_and(|version| self.features.supports(version, capability))
     }
@@ -400,7 +399,7 @@ impl Broker {
         self.image
             .cluster()
             .broker(self.id())
-            .filter(|own| own.incarnation_id == self.incarnation())
+            .filter(|record| record.incarnation_id == self.incarnation())
     }
 
     pub fn id(&self) -> NodeId {
@@ -438,7 +437,7 @@ impl Broker {
         self.lifecycle.last_rejection()
     }
 
-    /// The metadata on which it acts, and the offset of their last record.
+    /// The metadata on which it acts, and the offset of its last record.
     pub fn metadata(&self) -> Option<(&MetadataImage, i64)> {
         self.offset.map(|offset| (&self.image, offset))
     }

@@ -126,7 +126,7 @@ impl Lifecycle {
     }
 
     /// The logs are loaded, so the broker stops asking to stay fenced once it has caught up.
-    pub(super) fn logs_are_loaded(&mut self, now: Time) {
+    pub(super) fn on_logs_loaded(&mut self, now: Time) {
         if self.state == BrokerState::Recovery && !std::mem::replace(&mut self.is_ready, true) {
             self.schedule(now, Time::ZERO);
         }
@@ -199,14 +199,14 @@ impl Lifecycle {
     }
 
     /// After a failure, the next request always waits for a whole interval.
-    pub(super) fn failed(&mut self, now: Time) {
+    pub(super) fn on_failure(&mut self, now: Time) {
         self.is_overdue = false;
         if !mutant!(self.mutants, HeartbeatNotRepeated) {
             self.schedule(now, self.interval);
         }
     }
 
-    pub(super) fn answered(
+    pub(super) fn on_response(
         &mut self,
         now: Time,
         outcome: &Result<ControllerResponse, RequestError>,
@@ -218,7 +218,7 @@ impl Lifecycle {
                 self.schedule(now, Time::ZERO);
             }
             Ok(ControllerResponse::Heartbeat(reply)) => {
-                let delay = self.heartbeat_answered(*reply);
+                let delay = self.on_heartbeat_response(*reply);
                 self.schedule(now, delay);
             }
             Err(RequestError::Refused(refusal))
@@ -227,14 +227,14 @@ impl Lifecycle {
                     && self.registers_again.is_present() =>
             {
                 self.is_registered = false;
-                self.failed(now);
+                self.on_failure(now);
             }
-            Ok(_) | Err(_) => self.failed(now),
+            Ok(_) | Err(_) => self.on_failure(now),
         }
     }
 
     /// Returns the delay of the next heartbeat.
-    fn heartbeat_answered(&mut self, reply: HeartbeatReply) -> Time {
+    fn on_heartbeat_response(&mut self, reply: HeartbeatReply) -> Time {
         match self.state {
             BrokerState::Starting => {
                 if reply.is_caught_up {

@@ -41,7 +41,7 @@ pub(super) struct LogDirs {
 }
 
 impl LogDirs {
-    /// `ids` has the readable ones of `configured` directories.
+    /// `ids` has the path and id of each readable directory; `configured` is the length of `log.dirs`.
     pub(super) fn new(broker: NodeId, ids: Vec<(String, Uuid)>, configured: usize) -> Self {
         let dir = |(path, id)| LogDir {
             path,
@@ -87,26 +87,22 @@ impl LogDirs {
     }
 
     pub(super) fn close(&mut self, disk: &mut dyn Disk, epoch: i64) -> Result<(), BrokerFault> {
-        self.in_each(|dirs, at| {
+        self.for_each_online(|dirs, index| {
             let content = format!("{{\"version\":0,\"brokerEpoch\":{epoch}}}");
-            write(
-                disk,
-                &path::join(&dirs.dirs[at].path, CLEAN_SHUTDOWN_FILE),
-                &content.into(),
-            )
-            .map_err(BrokerFault::Disk)
+            let file = path::join(&dirs.dirs[index].path, CLEAN_SHUTDOWN_FILE);
+            write(disk, &file, &content.into()).map_err(BrokerFault::Disk)
         })
     }
 
-    /// Finds the partitions, and renames those that the image does not give this broker. `unique` is a part of the new names.
+    /// Loads the partitions. Those not assigned to this broker are renamed to `<name>.<stray_id>-stray`.
     pub(super) fn load(
         &mut self,
         disk: &mut dyn Disk,
         image: &MetadataImage,
-        unique: Uuid,
+        stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
-        self.in_each(|dirs, at| {
-            let dir = dirs.dirs[at].path.clone();
+        self.for_each_online(|dirs, index| {
+            let dir = dirs.dirs[index].path.clone();
             remove_if_exists(disk, &path::join(&dir, CLEAN_SHUTDOWN_FILE))
                 .map_err(BrokerFault::Disk)?;
             for entry in disk.list(&dir).map_err(BrokerFault::Disk)? {
@@ -114,11 +110,11 @@ impl LogDirs {
                     continue;
                 }
                 let path = path::join(&dir, &entry.name);
-                match partition_of(&entry.name) {
+                match parse_partition_dir(&entry.name) {
                     None => return Err(BrokerFault::UnknownFolder { path }),
                     Some((METADATA_TOPIC, ..) | (.., Some(_))) => {}
                     Some((_, number, None)) => {
-                        dirs.load_folder(disk, image, (at, path), number, unique)?;
+                        dirs.load_folder(disk, image, (index, path), number, stray_id)?;
                     }
                 }
             }
@@ -130,14 +126,14 @@ impl LogDirs {
         &mut self,
         disk: &mut dyn Disk,
         image: &MetadataImage,
-        (at, folder): (usize, String),
+        (index, folder): (usize, String),
         number: i32,
-        unique: Uuid,
+        stray_id: Uuid,
     ) -> Result<(), BrokerFault> {
         let file = path::join(&folder, partition_metadata::FILE_NAME);
         let bytes = read_if_exists(disk, &file).map_err(BrokerFault::Disk)?;
         let id = match bytes.map(|bytes| PartitionMetadata::parse(&file, &bytes)) {
-            // Kafka writes the file atomically. Only here can a crash damage it, and such a folder has no other file.
+            // Kafka writes the file atomically. The model does not, so damage is ignored if the folder has no other file.
             Some(Err(damage)) if disk.list(&folder).map_err(BrokerFault::Disk)?.len() > 1 => {
                 return Err(unreadable_topic_id(file, &damage));
             }
@@ -149,12 +145,12 @@ impl LogDirs {
         else {
             let stray = format!(
                 "{folder}.{:032x}-stray",
-                u128::from_be_bytes(*unique.as_bytes())
+                u128::from_be_bytes(*stray_id.as_bytes())
             );
             return rename_folder(disk, &folder, &stray).map_err(BrokerFault::Disk);
         };
-        self.dirs[at].partitions += 1;
-        match self.folders.insert(partition, (at, folder.clone())) {
+        self.dirs[index].partitions += 1;
+        match self.folders.insert(partition, (index, folder.clone())) {
             Some((_, first)) => Err(BrokerFault::DuplicatePartition {
                 first,
                 second: folder,
@@ -171,32 +167,32 @@ impl LogDirs {
         partition.is_some_and(|partition| partition.replicas.contains(&self.broker.0))
     }
 
-    /// Creates and deletes folders as the image says.
-    pub(super) fn follow(
+    /// Creates and deletes folders to match the image.
+    pub(super) fn reconcile(
         &mut self,
         disk: &mut dyn Disk,
         image: &MetadataImage,
     ) -> Result<Assignments, BrokerFault> {
-        let gone: Vec<Partition> = self
+        let removed: Vec<Partition> = self
             .folders
             .keys()
             .copied()
             .filter(|partition| !self.has_replica(image, *partition))
             .collect();
-        for partition in gone {
-            if let Some((at, folder)) = self
+        for partition in removed {
+            if let Some((index, folder)) = self
                 .folders
                 .remove(&partition)
-                .filter(|(at, _)| self.dirs[*at].is_online)
+                .filter(|(index, _)| self.dirs[*index].is_online)
             {
-                self.dirs[at].partitions -= 1;
-                self.check(at, disk.remove_dir(&folder).map_err(BrokerFault::Disk))?;
+                self.dirs[index].partitions -= 1;
+                self.handle_io_error(index, disk.remove_dir(&folder).map_err(BrokerFault::Disk))?;
             }
         }
-        let mut wrong: BTreeMap<Uuid, BTreeMap<Uuid, Vec<i32>>> = BTreeMap::new();
+        let mut misassigned: BTreeMap<Uuid, BTreeMap<Uuid, Vec<i32>>> = BTreeMap::new();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let Some(place) = partition
+                let Some(replica) = partition
                     .replicas
                     .iter()
                     .position(|id| *id == self.broker.0)
@@ -205,23 +201,22 @@ impl LogDirs {
                 };
                 let (key, assigned) = (
                     (topic.id(), partition.partition_id),
-                    partition.directories[place],
+                    partition.directories[replica],
                 );
                 if !self.folders.contains_key(&key) {
                     self.create(disk, topic.name(), key, assigned)?;
                 }
-                let actual = self.folders.get(&key).map(|(at, _)| self.dirs[*at].id);
+                let actual = self
+                    .folders
+                    .get(&key)
+                    .map(|(index, _)| self.dirs[*index].id);
                 if let Some(actual) = actual.filter(|actual| *actual != assigned) {
-                    wrong
-                        .entry(actual)
-                        .or_default()
-                        .entry(key.0)
-                        .or_default()
-                        .push(key.1);
+                    let topics = misassigned.entry(actual).or_default();
+                    topics.entry(key.0).or_default().push(key.1);
                 }
             }
         }
-        Ok(wrong
+        Ok(misassigned
             .into_iter()
             .map(|(dir, topics)| (dir, topics.into_iter().collect()))
             .collect())
@@ -235,53 +230,54 @@ impl LogDirs {
         partition: Partition,
         assigned: Uuid,
     ) -> Result<(), BrokerFault> {
-        let online = || (0..self.dirs.len()).filter(|at| self.dirs[*at].is_online);
+        let online = || (0..self.dirs.len()).filter(|index| self.dirs[*index].is_online);
         let may_move =
             assigned.is_reserved() || !self.lacks_directory && online().count() == self.dirs.len();
         let emptiest = online()
-            .min_by_key(|at| self.dirs[*at].partitions)
+            .min_by_key(|index| self.dirs[*index].partitions)
             .filter(|_| may_move);
-        let Some(at) = online()
-            .find(|at| self.dirs[*at].id == assigned)
+        let Some(index) = online()
+            .find(|index| self.dirs[*index].id == assigned)
             .or(emptiest)
         else {
             return Ok(());
         };
-        let folder = path::join(&self.dirs[at].path, &format!("{topic}-{}", partition.1));
+        let folder = path::join(&self.dirs[index].path, &format!("{topic}-{}", partition.1));
         let content = PartitionMetadata {
             version: 0,
             topic_id: partition.0,
         }
         .to_bytes();
-        let created = disk.create_dir_all(&folder).and_then(|()| {
-            write(
-                disk,
-                &path::join(&folder, partition_metadata::FILE_NAME),
-                &content,
-            )
-        });
-        self.dirs[at].partitions += 1;
-        self.folders.insert(partition, (at, folder));
-        self.check(at, created.map_err(BrokerFault::Disk))
+        let file = path::join(&folder, partition_metadata::FILE_NAME);
+        let created = disk
+            .create_dir_all(&folder)
+            .and_then(|()| write(disk, &file, &content));
+        self.dirs[index].partitions += 1;
+        self.folders.insert(partition, (index, folder));
+        self.handle_io_error(index, created.map_err(BrokerFault::Disk))
     }
 
-    fn in_each(
+    fn for_each_online(
         &mut self,
         mut work: impl FnMut(&mut Self, usize) -> Result<(), BrokerFault>,
     ) -> Result<(), BrokerFault> {
-        for at in 0..self.dirs.len() {
-            if self.dirs[at].is_online {
-                let result = work(self, at);
-                self.check(at, result)?;
+        for index in 0..self.dirs.len() {
+            if self.dirs[index].is_online {
+                let result = work(self, index);
+                self.handle_io_error(index, result)?;
             }
         }
         Ok(())
     }
 
     /// An I/O error takes a directory offline. It is fatal only for the last one.
-    fn check(&mut self, at: usize, result: Result<(), BrokerFault>) -> Result<(), BrokerFault> {
+    fn handle_io_error(
+        &mut self,
+        index: usize,
+        result: Result<(), BrokerFault>,
+    ) -> Result<(), BrokerFault> {
         if matches!(&result, Err(BrokerFault::Disk(error)) if *error != DiskError::Crash) {
-            self.dirs[at].is_online = false;
+            self.dirs[index].is_online = false;
             if self.dirs.iter().any(|dir| dir.is_online) {
                 return Ok(());
             }
@@ -319,7 +315,7 @@ fn rename_folder(disk: &mut dyn Disk, from: &str, to: &str) -> Result<(), DiskEr
 }
 
 /// The topic, the partition and the suffix in the name of a folder (`parseTopicPartitionName` in `4.4:storage/…/log/LocalLog.java`).
-fn partition_of(folder: &str) -> Option<(&str, i32, Option<&str>)> {
+fn parse_partition_dir(folder: &str) -> Option<(&str, i32, Option<&str>)> {
     let suffix = ["-delete", "-future", "-stray"]
         .into_iter()
         .find(|suffix| folder.ends_with(suffix));
@@ -336,12 +332,15 @@ fn partition_of(folder: &str) -> Option<(&str, i32, Option<&str>)> {
 
 #[cfg(test)]
 mod tests {
-    use super::partition_of;
+    use super::parse_partition_dir;
 
     #[test]
-    fn names_of_folders() {
-        assert_eq!(partition_of("a-b.c-12"), Some(("a-b.c", 12, None)));
-        assert_eq!(partition_of("a-3.0f-stray"), Some(("a", 3, Some("-stray"))));
+    fn partition_directory_names_are_parsed() {
+        assert_eq!(parse_partition_dir("a-b.c-12"), Some(("a-b.c", 12, None)));
+        assert_eq!(
+            parse_partition_dir("a-3.0f-stray"),
+            Some(("a", 3, Some("-stray")))
+        );
         for name in [
             "lost+found",
             "-1",
@@ -350,7 +349,7 @@ mod tests {
             "a-1-delete",
             "a-99999999999",
         ] {
-            assert_eq!(partition_of(name), None, "{name}");
+            assert_eq!(parse_partition_dir(name), None, "{name}");
         }
     }
 }

@@ -10,7 +10,7 @@ use releases::topic_configs::{ConfigKind, TopicConfig};
 
 use super::fault::BrokerFault;
 
-/// The log manager parses the configs of all topics at its start, also of those without a replica on this broker
+/// The log manager parses the configs of all topics at its start, even topics without a replica on this broker
 /// (`fetchTopicConfigOverrides` in `4.4:storage/…/log/LogManager.java`). It ignores unknown keys.
 pub(super) fn check_topic_configs(image: &MetadataImage, rules: &Rules) -> Result<(), BrokerFault> {
     for (resource, topic, key, value) in image.configs().iter() {
@@ -46,11 +46,11 @@ pub(super) fn ignored_broker_configs(
     config: &ServerConfig,
     rules: &Rules,
 ) -> Vec<String> {
-    let own = id.to_string();
+    let broker_id = id.to_string();
     let dynamic = image
         .configs()
         .of(BROKER, "")
-        .chain(image.configs().of(BROKER, &own));
+        .chain(image.configs().of(BROKER, &broker_id));
     let ignored = dynamic.filter_map(|(name, value)| {
         let mut lines = config.lines.clone();
         lines.insert(name.to_owned(), value.to_owned());

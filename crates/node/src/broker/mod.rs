@@ -1,6 +1,6 @@
 //! The part of a broker that concerns the quorum: its lifecycle, its log directories, and the ISRs of its partitions.
 //!
-//! There are no messages and no replication. Source: `4.4:core/…/server/BrokerServer.scala`.
+//! Produced records and their replication are not modelled. Source: `4.4:core/…/server/BrokerServer.scala`.
 
 #[expect(
     clippy::module_inception,

@@ -11,7 +11,7 @@ use records::metadata::{PartitionRecord, RegisterBrokerRecord};
 
 const RECOVERED: i8 = 0;
 
-/// The `AlterPartition` changes that an image calls for, by leader. Brokers that read the same image share one search.
+/// The `AlterPartition` changes that an image calls for, by leader. Brokers that read the same image share the result.
 #[derive(Clone, Debug, Default)]
 pub struct IsrExpansions {
     image_hash: Option<u64>,
@@ -19,14 +19,18 @@ pub struct IsrExpansions {
 }
 
 impl IsrExpansions {
-    pub(super) fn of(&mut self, image: &MetadataImage, leader: NodeId) -> Vec<AlteredTopic> {
+    pub(super) fn for_leader(
+        &mut self,
+        image: &MetadataImage,
+        leader: NodeId,
+    ) -> Vec<AlteredTopic> {
         if self.image_hash.replace(image.hash()) != Some(image.hash()) {
-            self.search(image);
+            self.recompute(image);
         }
         self.by_leader.get(&leader.0).cloned().unwrap_or_default()
     }
 
-    fn search(&mut self, image: &MetadataImage) {
+    fn recompute(&mut self, image: &MetadataImage) {
         let brokers = image
             .cluster()
             .brokers()
@@ -35,7 +39,7 @@ impl IsrExpansions {
         self.by_leader.clear();
         for topic in image.topics().iter() {
             for partition in topic.partitions() {
-                let Some(change) = change(partition, &brokers) else {
+                let Some(change) = isr_change(partition, &brokers) else {
                     continue;
                 };
                 let topics = self.by_leader.entry(partition.leader).or_default();
@@ -52,8 +56,8 @@ impl IsrExpansions {
     }
 }
 
-/// After an unclean election, a leader first reports that it has recovered.
-fn change(
+/// The ISR change to request, or `None` if there is none. After an unclean election, a leader first reports that it has recovered.
+fn isr_change(
     partition: &PartitionRecord,
     in_service: &BTreeMap<i32, &RegisterBrokerRecord>,
 ) -> Option<IsrChange> {

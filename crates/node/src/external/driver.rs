@@ -1,4 +1,4 @@
-//! The interface between the world and whatever executes an external process.
+//! The interface between the world and the driver of an external process.
 
 use std::collections::BTreeMap;
 use std::panic::RefUnwindSafe;
@@ -17,13 +17,13 @@ use crate::{Callback, Listener, Thread};
 
 /// Executes the tool and the processes of one build of Kafka. Every change of their files is also made on `disk`.
 pub trait Driver: std::any::Any + Send + Sync + RefUnwindSafe {
-    /// Runs `kafka-storage format`. A refusal is a fault among the outputs.
+    /// Runs `kafka-storage format`. If the tool fails, the outputs contain an [`Output::Fault`].
     fn format(
         &'static self,
         format: &Format<'_>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError>;
-    /// Starts a process. If it refuses, the outputs have a fault and no state.
+    /// Starts a process. If startup fails, the outputs have a fault and no state.
     fn start(
         &'static self,
         start: &Start<'_>,
@@ -45,7 +45,7 @@ pub trait Handle: Send {
 pub struct Runner(pub &'static dyn Driver);
 
 impl Runner {
-    /// The driver of a release of jars, if it has one.
+    /// The driver that runs this release's jars; `None` if none is bound.
     pub fn of(release: Release) -> Option<&'static dyn Driver> {
         Some(release.runner()?.downcast_ref::<Runner>()?.0)
     }
@@ -74,7 +74,7 @@ pub struct Format<'a> {
     pub directories: Vec<String>,
     /// The options other than the configuration file.
     pub arguments: Vec<String>,
-    /// The first id that the tool draws.
+    /// The first id that the tool generates.
     pub first_directory: Uuid,
 }
 
@@ -108,7 +108,7 @@ pub enum Input {
         token: u64,
         frame: Bytes,
     },
-    /// The response to a request of raft, or the error of its network client.
+    /// The response to a raft request, or the error of its network client.
     Response {
         correlation_id: i32,
         frame: Result<Bytes, Errors>,
@@ -121,7 +121,7 @@ pub enum Input {
 /// An output of a process. Frames exclude the size prefix.
 #[derive(Clone, Debug)]
 pub enum Output {
-    /// A request of raft. The id is negative for a bootstrap server.
+    /// A raft request. The id is negative for a bootstrap server.
     Request {
         id: i32,
         address: Address,
@@ -146,7 +146,7 @@ pub enum Output {
     Activated(Activated),
     Fault(Fault),
     State(State),
-    /// The simulated disk has let the process crash.
+    /// The simulated disk has injected a crash.
     Crashed,
     /// A clean shutdown is complete.
     Stopped,
@@ -173,7 +173,7 @@ pub struct Activated {
     pub records: Vec<Bytes>,
 }
 
-/// A call of a fault handler, an uncaught exception, or a step without an end.
+/// A call of a fault handler, an uncaught exception, or an endless loop.
 #[derive(Clone, Debug)]
 pub struct Fault {
     pub severity: Severity,

@@ -1,4 +1,4 @@
-//! A process that runs outside the model: Kafka's own classes. It is not a stable API.
+//! A process that runs outside the model: real Kafka classes. It is not a stable API.
 //!
 //! Reading order: [`Driver`] (what executes the steps), [`Step`] and [`Output`] (what passes between the two), [`ExternalNode`] (the
 //! process as the world sees it), `traffic` (from payloads to Kafka's bytes and back), `observed` (from outputs to the view).

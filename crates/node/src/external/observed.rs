@@ -67,13 +67,13 @@ impl Observed {
         }
     }
 
-    pub(super) fn activated(
+    pub(super) fn record_activation(
         &mut self,
         at: Time,
         activated: &Activated,
         rules: &Rules,
     ) -> Result<(), DriverError> {
-        let records = decoded(&activated.records)?;
+        let records = decode_records(&activated.records)?;
         let is_bootstrap = records
             .iter()
             .any(|entry| matches!(entry.record, MetadataRecord::FeatureLevel(_)));
@@ -123,7 +123,8 @@ impl Observed {
         Ok(())
     }
 
-    pub(super) fn fault(&mut self, thread: Thread, fault: &Fault) -> Result<(), Ended> {
+    /// Returns an error if the fault terminates the process.
+    pub(super) fn record_fault(&mut self, thread: Thread, fault: &Fault) -> Result<(), Ended> {
         let exit = exit_of(thread, fault);
         if exit.is_none() && thread == Thread::Controller {
             self.controller_fault = Some(fault.summary());
@@ -140,19 +141,19 @@ impl Observed {
 }
 
 impl Fault {
-    /// The exception and its place. The message is left out, because it has ids that differ between runs of the same failure.
+    /// The exception and the method that threw it. The message is omitted, because its ids differ between runs.
     pub(super) fn summary(&self) -> String {
-        let what = self.exception.unwrap_or("a fault");
+        let exception = self.exception.unwrap_or("a fault");
         match self.place {
-            "" => what.to_owned(),
-            place => format!("{what} in {place}"),
+            "" => exception.to_owned(),
+            place => format!("{exception} in {place}"),
         }
     }
 }
 
 pub(super) fn image_of(metadata: &Metadata, rules: &Rules) -> Result<MetadataImage, DriverError> {
     let (mut image, dialect) = (MetadataImage::empty(), Dialect::of(rules));
-    for record in decoded(&metadata.records)? {
+    for record in decode_records(&metadata.records)? {
         if metadata.has_version || record.record.metadata_version().is_none() {
             let applied = image.apply(&record, &dialect, &mut Delta::default());
             applied.map_err(|error| {
@@ -194,7 +195,7 @@ pub(super) fn exit_of(thread: Thread, fault: &Fault) -> Option<(Ended, ExitReaso
     Some((ended, reason))
 }
 
-fn decoded(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {
+fn decode_records(records: &[Bytes]) -> Result<Vec<VersionedRecord>, DriverError> {
     let decoded = records.iter().map(|bytes| Schemas::Declared.decode(bytes));
     decoded.collect::<Result<_, _>>().map_err(|error| {
         DriverError(format!(

@@ -33,7 +33,7 @@ pub struct ExternalNode {
     pub(crate) lifecycle: Lifecycle,
     pub(crate) stable: Stable,
     driver: &'static dyn Driver,
-    /// The shared handle, and the number of steps that the process has executed.
+    /// The number of steps that the process has executed, and its handle. Clones share both.
     handle: Arc<Mutex<(u64, Box<dyn Handle>)>>,
     steps: u64,
     /// The queued inputs of each thread.
@@ -67,11 +67,11 @@ impl ExternalNode {
         rules.release.is_jars() && config.server().has_role(ProcessRole::Controller)
     }
 
-    /// Starts a process of a release of jars.
+    /// Starts a process that runs real Kafka jars.
     pub fn start(start: NodeStart, now: Time, disk: &mut dyn Disk) -> Result<Self, Box<Refusal>> {
         let Some(driver) = Runner::of(start.rules.release) else {
-            let what = format!("no jars are given for {}", start.rules.release);
-            return Err(Refusal::driver_failed(&DriverError(what)));
+            let message = format!("no jars are given for {}", start.rules.release);
+            return Err(Refusal::driver_failed(&DriverError(message)));
         };
         Self::start_with(driver, start, now, disk).unwrap_or_else(|error| {
             let refusal = Refusal::driver_failed(&error);
@@ -125,12 +125,15 @@ impl ExternalNode {
             clock: start.wall_clock,
             seeds,
         };
-        Ok(match node.take(now, Thread::Raft, outputs.clone())? {
-            Ok(()) => Ok(node),
-            Err(_) => Err(refusal(&outputs)?),
-        })
+        Ok(
+            match node.apply_outputs(now, Thread::Raft, outputs.clone())? {
+                Ok(()) => Ok(node),
+                Err(_) => Err(refusal(&outputs)?),
+            },
+        )
     }
 
+    /// The outer error is a failure of the driver; the inner error is the termination of the process.
     fn step(
         &mut self,
         thread: Thread,
@@ -147,41 +150,39 @@ impl ExternalNode {
         if input.is_none() && self.observed.state.next_at[thread as usize] > now {
             return Ok(Ok(()));
         }
-        let brings_snapshot = input
+        let is_snapshot_response = input
             .as_ref()
-            .is_some_and(|input| self.traffic.brings_snapshot(input));
+            .is_some_and(|input| self.traffic.is_snapshot_response(input));
         let moment = Moment {
             now,
             wall_ms: self.clock.millis(now),
             seed: self.seeds.next_u64(),
         };
         let outputs = {
-            let mut shared = self.handle.lock().unwrap_or_else(PoisonError::into_inner);
-            if shared.0 != self.steps {
+            let mut guard = self.handle.lock().unwrap_or_else(PoisonError::into_inner);
+            if guard.0 != self.steps {
                 return Err(DriverError(
                     "a world with a real node cannot be cloned".to_owned(),
                 ));
             }
             self.steps += 1;
-            shared.0 = self.steps;
-            shared.1.step(
-                &Step {
-                    moment,
-                    thread,
-                    input,
-                },
-                disk,
-            )?
+            guard.0 = self.steps;
+            let step = Step {
+                moment,
+                thread,
+                input,
+            };
+            guard.1.step(&step, disk)?
         };
         let before = self.observed.state.snapshot;
-        let outcome = self.take(now, thread, outputs)?;
-        if brings_snapshot && self.observed.state.snapshot != before {
+        let outcome = self.apply_outputs(now, thread, outputs)?;
+        if is_snapshot_response && self.observed.state.snapshot != before {
             self.observed.fetched_snapshot = self.observed.state.snapshot;
         }
         Ok(outcome)
     }
 
-    fn take(
+    fn apply_outputs(
         &mut self,
         now: Time,
         thread: Thread,
@@ -190,10 +191,12 @@ impl ExternalNode {
         let mut outcome = Ok(());
         for output in outputs {
             match output {
-                Output::Request { id, address, frame } => self.traffic.sent(id, address, &frame)?,
-                Output::Response { token, frame } => self.traffic.responded(token, &frame)?,
-                Output::Registration(frame) => self.traffic.registers(now, &frame)?,
-                Output::Taken(token) => self.traffic.taken(token),
+                Output::Request { id, address, frame } => {
+                    self.traffic.send_request(id, address, &frame)?
+                }
+                Output::Response { token, frame } => self.traffic.on_response(token, &frame)?,
+                Output::Registration(frame) => self.traffic.send_registration(now, &frame)?,
+                Output::Taken(token) => self.traffic.on_request_dequeued(token),
                 Output::Callback(listener, callback) => {
                     if let (Listener::Controller, Callback::LoadSnapshot(id)) = (listener, callback)
                     {
@@ -211,9 +214,12 @@ impl ExternalNode {
                     self.stable.advance(offset, changed.as_ref(), &self.rules)?;
                 }
                 Output::Activated(activated) => {
-                    self.observed.activated(now, &activated, &self.rules)?;
+                    self.observed
+                        .record_activation(now, &activated, &self.rules)?;
                 }
-                Output::Fault(fault) => outcome = outcome.and(self.observed.fault(thread, &fault)),
+                Output::Fault(fault) => {
+                    outcome = outcome.and(self.observed.record_fault(thread, &fault))
+                }
                 Output::State(state) => self.observed.state = state,
                 Output::Crashed => outcome = Err(Ended::CrashedAtDisk),
                 Output::Stopped => self.lifecycle = Lifecycle::Stopped,
@@ -265,7 +271,7 @@ impl Process for ExternalNode {
     }
 
     fn request_failed(&mut self, now: Time, request: RequestId, error: Errors) {
-        let input = self.traffic.failed(now, request, error);
+        let input = self.traffic.on_request_failed(now, request, error);
         self.queue(Ok(input));
     }
 
@@ -281,11 +287,11 @@ impl Process for ExternalNode {
     }
 
     fn next_at(&self, thread: Thread) -> Time {
-        let own = self.observed.state.next_at[thread as usize];
+        let due = self.observed.state.next_at[thread as usize];
         match thread {
             _ if !self.inputs[thread as usize].is_empty() => Time::ZERO,
-            Thread::Registration => own.min(self.traffic.registration_at()),
-            _ => own,
+            Thread::Registration => due.min(self.traffic.next_registration_at()),
+            _ => due,
         }
     }
 

@@ -56,20 +56,28 @@ pub(crate) struct Traffic {
     registration_version: i16,
 }
 
+fn raft_response(correlation_id: i32, frame: Result<Bytes, Errors>) -> (Thread, Input) {
+    let input = Input::Response {
+        correlation_id,
+        frame,
+    };
+    (Thread::Raft, input)
+}
+
 fn undecodable(error: impl std::fmt::Display) -> DriverError {
     DriverError(format!(
         "kraftsim cannot carry a message of the node: {error}"
     ))
 }
 
-fn without_size(frame: Result<Bytes, protocol::wire::EncodeError>) -> Result<Bytes, DriverError> {
+fn strip_size(frame: Result<Bytes, protocol::wire::EncodeError>) -> Result<Bytes, DriverError> {
     frame
         .map(|frame| frame.slice(SIZE_BYTES..))
         .map_err(undecodable)
 }
 
 /// Decodes a request. A field that kraftsim does not know would be lost on the way, and so change what Kafka does.
-fn request(frame: &Bytes) -> Result<(RequestHeader, Payload), DriverError> {
+fn decode_request(frame: &Bytes) -> Result<(RequestHeader, Payload), DriverError> {
     let frame = Frame::<RequestHeader>::decode(frame).map_err(undecodable)?;
     if frame.unknown_tagged_fields != protocol::wire::UnknownTaggedFields::none() {
         let api = frame.header.api.name();
@@ -121,33 +129,17 @@ impl Traffic {
                 };
                 let (correlation_id, message) =
                     (*correlation_id, Message::Response(response.clone()));
-                let frame = Ok(without_size(transit::response_frame(
-                    header.version,
-                    correlation_id,
-                    message,
-                ))?);
-                Ok(Some((
-                    Thread::Raft,
-                    Input::Response {
-                        correlation_id,
-                        frame,
-                    },
-                )))
+                let frame = transit::response_frame(header.version, correlation_id, message);
+                Ok(Some(raft_response(correlation_id, Ok(strip_size(frame)?))))
             }
             Payload::RegistrationReply { number, outcome } => {
-                let is_final = self.registration.answered(now, *number, Some(outcome));
+                let is_final = self.registration.on_response(now, *number, Some(outcome));
                 let Some((_, message)) = transit::untyped(&payload).filter(|_| is_final) else {
                     return Ok(None);
                 };
-                let frame = without_size(transit::response_frame(
-                    self.registration_version,
-                    0,
-                    message,
-                ))?;
-                Ok(Some((
-                    Thread::Registration,
-                    Input::RegistrationResponse(Some(frame)),
-                )))
+                let frame = transit::response_frame(self.registration_version, 0, message);
+                let input = Input::RegistrationResponse(Some(strip_size(frame)?));
+                Ok(Some((Thread::Registration, input)))
             }
             _ if payload.request_id().is_none() => Ok(None),
             _ => self.receive_request(sender, payload, rules),
@@ -160,7 +152,8 @@ impl Traffic {
         request: Payload,
         rules: &Rules,
     ) -> Result<Queued, DriverError> {
-        let Some((api, version, message)) = self.form(&request, sender.versions, rules)? else {
+        let Some((api, version, message)) = self.negotiate(&request, sender.versions, rules)?
+        else {
             self.outbox.extend(unsupported(sender, &request));
             return Ok(None);
         };
@@ -176,15 +169,9 @@ impl Traffic {
             }
             _ => (0, Thread::Controller),
         };
-        let frame = without_size(transit::request_frame(
-            api,
-            version,
-            correlation_id,
-            message,
-        ))?;
-        let Sender {
-            node, connection, ..
-        } = sender;
+        let frame = transit::request_frame(api, version, correlation_id, message);
+        let frame = strip_size(frame)?;
+        let (node, connection) = (sender.node, sender.connection);
         let (token, from) = (self.next_token, Destination::Answer { node, connection });
         self.next_token += 1;
         self.received.insert(
@@ -200,14 +187,14 @@ impl Traffic {
     }
 
     /// A request in the version that its sender would negotiate; `None` if there is none that can express it.
-    fn form(
+    fn negotiate(
         &self,
         request: &Payload,
         versions: Versions<'_>,
         rules: &Rules,
     ) -> Result<Option<(Api, i16, Message)>, DriverError> {
         let newest = |api| version_between(api, rules, rules);
-        let to_controller = match request {
+        let controller_request = match request {
             Payload::RaftRequest { request, .. } => {
                 let api = request.api();
                 let version = newest(api.into()).map(|_| match versions {
@@ -241,17 +228,20 @@ impl Traffic {
         let no_rpc = || {
             DriverError(format!(
                 "a real node has no RPC for {}",
-                to_controller.name()
+                controller_request.name()
             ))
         };
-        let api = ControllerApi::of(&to_controller).ok_or_else(no_rpc)?.into();
+        let api = ControllerApi::of(&controller_request)
+            .ok_or_else(no_rpc)?
+            .into();
         Ok(newest(api).and_then(|version| {
             let mut message =
-                ControllerMessage::of_request(&to_controller, version).or_else(|| {
-                    let ControllerRequest::BrokerHeartbeat(mut heartbeat) = to_controller else {
+                ControllerMessage::of_request(&controller_request, version).or_else(|| {
+                    let ControllerRequest::BrokerHeartbeat(mut heartbeat) = controller_request
+                    else {
                         return None;
                     };
-                    // A release without this field has no metadata.version at which the model reads it.
+                    // Retry without the field that older request versions lack. Those releases do not support cordoning.
                     heartbeat.cordoned_log_dirs = None;
                     ControllerMessage::of_request(
                         &ControllerRequest::BrokerHeartbeat(heartbeat),
@@ -270,38 +260,36 @@ impl Traffic {
         }))
     }
 
-    pub(super) fn failed(&mut self, now: Time, request: RequestId, error: Errors) -> Queued {
+    pub(super) fn on_request_failed(
+        &mut self,
+        now: Time,
+        request: RequestId,
+        error: Errors,
+    ) -> Queued {
         match request {
             RequestId::Raft(correlation_id) => {
                 self.sent.remove(&correlation_id)?;
-                let frame = Err(error);
-                Some((
-                    Thread::Raft,
-                    Input::Response {
-                        correlation_id,
-                        frame,
-                    },
-                ))
+                Some(raft_response(correlation_id, Err(error)))
             }
             RequestId::Registration(number) => {
-                self.registration.answered(now, number, None);
+                self.registration.on_response(now, number, None);
                 None
             }
             RequestId::Features(_) | RequestId::Controller(_) => None,
         }
     }
 
-    pub(super) fn brings_snapshot(&self, input: &Input) -> bool {
+    pub(super) fn is_snapshot_response(&self, input: &Input) -> bool {
         matches!(input, Input::Response { correlation_id, .. } if self.snapshot_request == Some(*correlation_id))
     }
 
-    pub(super) fn sent(
+    pub(super) fn send_request(
         &mut self,
         id: i32,
         address: Address,
         frame: &Bytes,
     ) -> Result<(), DriverError> {
-        let (header, payload) = request(frame)?;
+        let (header, payload) = decode_request(frame)?;
         if header.api == ApiKey::FetchSnapshot.into() {
             self.snapshot_request = Some(header.correlation_id);
         }
@@ -320,18 +308,18 @@ impl Traffic {
         self.responses.clear();
     }
 
-    fn handled(&self, request: &Payload) -> Option<HandledRequest> {
+    fn summarize(&self, request: &Payload) -> Option<HandledRequest> {
         match request {
             Payload::RaftRequest { request, .. } => HandledRequest::of(request, &self.cluster_id),
             _ => None,
         }
     }
 
-    pub(super) fn taken(&mut self, token: u64) {
+    pub(super) fn on_request_dequeued(&mut self, token: u64) {
         let waiting = self
             .received
             .get(&token)
-            .and_then(|received| self.handled(&received.request));
+            .and_then(|received| self.summarize(&received.request));
         let answered = self.responses.iter().find(|(other, _)| *other == token);
         // `ControllerApis` cannot encode the top-level errors of `FETCH_SNAPSHOT`, so raft's own error is unknown then.
         let is_hidden = |handled: &HandledRequest| {
@@ -344,7 +332,7 @@ impl Traffic {
             .filter(|handled| !is_hidden(handled));
     }
 
-    pub(super) fn responded(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
+    pub(super) fn on_response(&mut self, token: u64, frame: &Bytes) -> Result<(), DriverError> {
         let Some(Received {
             from,
             request,
@@ -362,17 +350,21 @@ impl Traffic {
         }
         let reply = transit::reply(&request, api, version, frame).map_err(undecodable)?;
         if let (Payload::RaftResponse { response, .. }, Some(mut handled)) =
-            (&reply, self.handled(&request))
+            (&reply, self.summarize(&request))
         {
-            handled.responded(response);
+            handled.on_response(response);
             self.responses.push((token, handled));
         }
         self.outbox.push_back((from, reply));
         Ok(())
     }
 
-    pub(super) fn registers(&mut self, now: Time, frame: &Bytes) -> Result<(), DriverError> {
-        let (header, Payload::Registration { registration, .. }) = request(frame)? else {
+    pub(super) fn send_registration(
+        &mut self,
+        now: Time,
+        frame: &Bytes,
+    ) -> Result<(), DriverError> {
+        let (header, Payload::Registration { registration, .. }) = decode_request(frame)? else {
             return Err(undecodable(
                 "its registration manager sends another request",
             ));
@@ -382,11 +374,11 @@ impl Traffic {
         Ok(())
     }
 
-    pub(super) fn registration_at(&self) -> Time {
+    pub(super) fn next_registration_at(&self) -> Time {
         self.registration.next_at().unwrap_or(Time::MAX)
     }
 
-    /// Sends the registration if that is due. The result tells the process of a timeout.
+    /// Sends the registration if that is due. Returns an input for the process if the request timed out.
     pub(super) fn poll_registration(&mut self, now: Time, leader: Option<NodeId>) -> Option<Input> {
         match self.registration.poll(now, leader) {
             ChannelAction::Nothing => None,
@@ -408,9 +400,7 @@ impl Traffic {
 
 /// The response that the sender's network client makes if it finds no version for a request.
 fn unsupported(sender: Sender<'_>, request: &Payload) -> Option<(Destination, Payload)> {
-    let Sender {
-        node, connection, ..
-    } = sender;
+    let (node, connection) = (sender.node, sender.connection);
     if let Payload::RaftRequest {
         correlation_id,
         request,

@@ -1,4 +1,4 @@
-//! Rules in which a patch release differs from its line, and for which there is no [`KnownBug`](super::KnownBug).
+//! Rules in which a patch release differs from its release line, and for which there is no [`KnownBug`](super::KnownBug).
 
 use crate::raft::EmptyAppend;
 use crate::replication::{CordonedAssignment, LastKnownLeaderNote};
@@ -60,14 +60,14 @@ mod tests {
                     .unwrap()
             };
             let plain = Rules::plain(patch.release, patch.release.rule_set());
-            let own = patch.release.rules();
-            assert_ne!(row(&own), row(&plain), "{}", patch.field);
-            let changed = own
+            let patched = patch.release.rules();
+            assert_ne!(row(&patched), row(&plain), "{}", patch.field);
+            let changed = patched
                 .with("KAFKA-12619")
                 .unwrap()
                 .without("KAFKA-19964")
                 .unwrap();
-            assert_eq!(row(&changed), row(&own), "{}", patch.field);
+            assert_eq!(row(&changed), row(&patched), "{}", patch.field);
         }
     }
 }

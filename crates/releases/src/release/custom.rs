@@ -1,4 +1,4 @@
-//! A release with some other rules. Its name lists them, so every file that names it carries them.
+//! A release with overridden rules. Its name lists the overrides, so the name alone reproduces it.
 
 use std::cmp::Ordering;
 

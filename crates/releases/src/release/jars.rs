@@ -1,4 +1,4 @@
-//! Releases whose controllers are Kafka's own classes. Their rules are those of the base, and describe what is expected of them.
+//! Releases whose controllers run real Kafka jars. The rules of the base release describe their expected behaviour.
 
 use std::any::Any;
 
@@ -41,7 +41,7 @@ impl Release {
         CustomRelease::interned(self.base(), Vec::new(), self.name().to_owned(), Some(jars))
     }
 
-    /// The feature levels of its jars, or else those of its line.
+    /// The feature levels of its jars, or else of its release line.
     pub fn features(self) -> &'static FeatureTable {
         let build = self.jars().and_then(|jars| jars.build);
         build.map_or(FeatureTable::of(self.rule_set().line()), |build| {
@@ -54,7 +54,7 @@ impl Release {
         self.jars().is_some()
     }
 
-    /// The value that [`Self::bound_to`] has received.
+    /// The runner passed to [`Self::bound_to`]; `None` if the release is not bound.
     pub fn runner(self) -> Option<&'static dyn Any> {
         Some(self.jars()?.runner?)
     }
@@ -69,9 +69,7 @@ impl Release {
     /// Reads a name that [`Self::of_jars`] gives. `parse` refuses it, because only scenarios can be bound to jars.
     pub fn with_jars_suffix(name: &str) -> Option<Release> {
         let (base, number) = name.split_once("+jars")?;
-        let base = Release::ALL
-            .into_iter()
-            .find(|release| release.name() == base)?;
+        let base = Release::built_in(base)?;
         let number = match number {
             "" => 1,
             digits => digits.parse().ok().filter(|number| *number > 1)?,
@@ -85,7 +83,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_reads_back_without_its_runner() {
+    fn a_name_round_trips_without_its_runner() {
         static RUNNERS: [u8; 2] = [1, 2];
         let named = Release::V4_0_2.of_jars(2);
         let bound = named.bound_to(&RUNNERS[0]);

@@ -1,4 +1,4 @@
-//! [`Jars`]: the reference from a release to what runs its classes.
+//! [`Jars`]: the reference from a release to the driver of its jars.
 
 use std::any::Any;
 use std::fmt;
@@ -6,14 +6,14 @@ use std::panic::RefUnwindSafe;
 
 use records::build::Build;
 
-/// What runs the jars. It is opaque here, because its interface needs the crates that depend on this one.
+/// The driver of the jars. It is type-erased, because its trait is defined in a downstream crate.
 pub(super) type Runner = dyn Any + Send + Sync + RefUnwindSafe;
 
 /// The jars of a release. A name alone gives no runner, so that a scenario file can never choose code to execute.
 #[derive(Clone, Copy, Default)]
 pub(super) struct Jars {
     pub(super) runner: Option<&'static Runner>,
-    /// `None` if they have the feature levels and records of their line.
+    /// `None` if the jars have the feature levels and records of their release line.
     pub(super) build: Option<&'static Build>,
 }
 

@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use super::Release;
 
-/// The first line whose directories a modelled release can start on: `KRaft` became ready for production with it.
+/// The oldest `(major, minor)` whose directories a modelled release can start on: `KRaft` became ready for production with it.
 const OLDEST_READABLE: (u32, u32) = (3, 3);
 
 /// There is no release with this name.
@@ -17,25 +17,17 @@ pub struct UnknownRelease {
 
 impl UnknownRelease {
     pub(crate) fn new(given: &str) -> Self {
-        let name = nearest(
-            given
-                .trim_start_matches(['v', 'V'])
-                .split('+')
-                .next()
-                .unwrap_or(given),
-            Release::ALL.map(Release::name),
-        );
-        let nearest = Release::ALL
-            .into_iter()
-            .find(|release| release.name() == name);
+        let version = given.trim_start_matches(['v', 'V']);
+        let base = version.split('+').next().unwrap_or(given);
+        let nearest = Release::built_in(nearest(base, Release::ALL.map(Release::name)));
         UnknownRelease {
             given: given.to_owned(),
             nearest: nearest.expect("nearest picks one of the names"),
         }
     }
 
-    /// The explanation, if the name is another version and not a misspelling. It names no release of another line,
-    /// and warns about those of the same line, because even patch releases differ in what they accept (KAFKA-18281).
+    /// An explanation if the name is a version that is not modelled; `None` if it is a misspelling. It suggests no substitute,
+    /// because even patch releases differ in what they accept (KAFKA-18281).
     pub fn not_modelled(&self) -> Option<String> {
         let given = self.given.split('+').next()?;
         let version = given.trim_start_matches(['v', 'V']);
@@ -46,7 +38,7 @@ impl UnknownRelease {
         }
         let version = version.trim_start_matches("cp-");
         let (major, minor) = line_of(version)?;
-        let (line, origin) = match kafka_of_confluent(major, minor) {
+        let (line, origin) = match confluent_to_kafka(major, minor) {
             Some(line @ (kafka_major, kafka_minor)) => (
                 line,
                 format!(
@@ -67,8 +59,8 @@ fn line_of(version: &str) -> Option<(u32, u32)> {
     Some((numbers.next()?.ok()?, numbers.next()?.ok()?))
 }
 
-/// The line of Kafka in a line of Confluent Platform. Their patch numbers are unrelated.
-fn kafka_of_confluent(major: u32, minor: u32) -> Option<(u32, u32)> {
+/// The Kafka `(major, minor)` on which a Confluent Platform version is based. Their patch numbers are unrelated.
+fn confluent_to_kafka(major: u32, minor: u32) -> Option<(u32, u32)> {
     match (major, minor) {
         (6, 0..=2) => Some((2, minor + 6)),
         (7, 0..=9) | (8, _) => Some((major - 4, minor)),
@@ -76,17 +68,19 @@ fn kafka_of_confluent(major: u32, minor: u32) -> Option<(u32, u32)> {
     }
 }
 
-/// The end of the sentence about a release of this line of Kafka.
+/// The advice that ends the error message for an unmodelled release with this `(major, minor)`.
 fn advice(line: (u32, u32)) -> String {
     let names = Release::ALL.map(Release::name);
-    let same: Vec<&str> = names
+    let same_line: Vec<&str> = names
         .into_iter()
         .filter(|name| line_of(name) == Some(line))
         .collect();
     let (major, minor) = line;
-    if !same.is_empty() {
-        let same = same.join(", ");
-        format!(", and another release of Kafka {major}.{minor} ({same}) may behave differently")
+    if !same_line.is_empty() {
+        let same_line = same_line.join(", ");
+        format!(
+            ", and another release of Kafka {major}.{minor} ({same_line}) may behave differently"
+        )
     } else if line < OLDEST_READABLE {
         ": before Kafka 3.3, KRaft was a preview, and kraftsim does not support its directories"
             .to_owned()
@@ -101,16 +95,16 @@ fn advice(line: (u32, u32)) -> String {
 }
 
 /// The name with the smallest edit distance to `given`. If several names have the same distance, the result is the
-/// one with the longest common beginning, and then the last one, which is the newest release.
+/// one with the longest common prefix, and then the last one, which is the newest release.
 pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a str {
-    let agreement = |name: &str| {
+    let prefix_len = |name: &str| {
         given
             .chars()
             .zip(name.chars())
             .take_while(|(a, b)| a == b)
             .count()
     };
-    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), agreement(name));
+    let closeness = |name: &&str| (Reverse(strsim::levenshtein(given, name)), prefix_len(name));
     names.into_iter().max_by_key(closeness).unwrap_or("")
 }
 
@@ -118,7 +112,7 @@ pub fn nearest<'a>(given: &str, names: impl IntoIterator<Item = &'a str>) -> &'a
 mod tests {
     use super::*;
 
-    fn why(name: &str) -> String {
+    fn explanation(name: &str) -> String {
         UnknownRelease::new(name).not_modelled().unwrap()
     }
 
@@ -134,10 +128,14 @@ mod tests {
             ("6.2.1", "2.8"),
             ("4.9.0", "4.9"),
         ] {
-            let why = why(given).replace(given, "");
+            let explanation = explanation(given).replace(given, "");
             for release in Release::ALL {
                 let is_same = release.rule_set().name() == line;
-                assert_eq!(why.contains(release.name()), is_same, "{given}: {why}");
+                assert_eq!(
+                    explanation.contains(release.name()),
+                    is_same,
+                    "{given}: {explanation}"
+                );
             }
         }
     }
@@ -152,8 +150,12 @@ mod tests {
             ("7.2.0", false),
             ("5.0.0", false),
         ] {
-            assert_eq!(why(given).contains("from a restart"), is_offered, "{given}");
+            assert_eq!(
+                explanation(given).contains("from a restart"),
+                is_offered,
+                "{given}"
+            );
         }
-        assert!(why("7.6.1").contains("Confluent Platform 7.6 is based on Kafka 3.6"));
+        assert!(explanation("7.6.1").contains("Confluent Platform 7.6 is based on Kafka 3.6"));
     }
 }
