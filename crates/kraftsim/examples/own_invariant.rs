@@ -9,8 +9,8 @@ use kraftsim::{Cluster, Invariant, Logs, Observation, Observed, Problem, QuorumK
 /// A roll that restarts the leader last needs one more election, not one for each node.
 #[derive(Clone, Debug)]
 struct FewElections {
-    seen: u32,
-    most: u32,
+    elections: u32,
+    limit: u32,
 }
 
 impl Invariant for FewElections {
@@ -28,11 +28,11 @@ impl Invariant for FewElections {
 
     fn observe(&mut self, _logs: &Logs, seen: &Observation<'_>) -> Result<(), String> {
         if let Observed::Leads(epoch) = seen.what {
-            self.seen += 1;
-            if self.seen > self.most {
+            self.elections += 1;
+            if self.elections > self.limit {
                 return Err(format!(
                     "node {} leads epoch {epoch}: that is election {}",
-                    seen.node, self.seen
+                    seen.node, self.elections
                 ));
             }
         }
@@ -41,12 +41,15 @@ impl Invariant for FewElections {
 }
 
 /// Rolls three controllers with this limit on elections, and returns the violations.
-fn rolled(most: u32) -> Result<Vec<String>, Problem> {
+fn violations_during_roll(limit: u32) -> Result<Vec<String>, Problem> {
     let mut cluster = Cluster::new(3, 3, QuorumKind::Static)?;
     cluster.format("all", Release::V4_3_1)?;
     cluster.start("all", Release::V4_3_1)?;
     cluster.run_until("working", Duration::from_secs(10))?;
-    cluster.must_hold(FewElections { seen: 0, most });
+    cluster.must_hold(FewElections {
+        elections: 0,
+        limit,
+    });
     cluster.roll(Release::V4_4_0)?;
     Ok(cluster
         .violations()
@@ -56,8 +59,8 @@ fn rolled(most: u32) -> Result<Vec<String>, Problem> {
 }
 
 pub fn main() -> Result<(), Problem> {
-    assert_eq!(rolled(1)?, Vec::<String>::new());
-    let violations = rolled(0)?;
+    assert_eq!(violations_during_roll(1)?, Vec::<String>::new());
+    let violations = violations_during_roll(0)?;
     assert_eq!(violations.len(), 1, "{violations:?}");
     println!("if none were allowed: {}", violations[0]);
     Ok(())

@@ -1,4 +1,4 @@
-//! A proposed change of Kafka as rules: what would have kept KAFKA-20839 out of 3.9?
+//! Models a proposed change to Kafka as a rule, and shows that it would have prevented KAFKA-20839 in 3.9.
 //!
 //! `cargo run --example proposal`
 
@@ -6,7 +6,7 @@ use kraftsim::releases::controller::EmptyLogTest;
 use kraftsim::{Cluster, Problem, QuorumKind, Release, Rules};
 
 /// Node 1 leads, and its records are truncated; node 2 leads, and crashes; node 1 leads again, in the same process.
-const STORY: &str = "
+const COMMANDS: &str = "
 set 1 controller.quorum.election.timeout.ms 200
 set 2 controller.quorum.election.timeout.ms 500
 format all with 3.9.2
@@ -25,8 +25,8 @@ run until active 1 within 20s
 run 2s
 ";
 
-/// An activation asks whether metadata.version is known, instead of whether anything was ever replayed.
-fn ask_for_metadata_version(rules: &mut Rules) {
+/// Treats the log as empty while metadata.version is unknown, rather than until the first record is replayed.
+fn test_for_metadata_version(rules: &mut Rules) {
     rules.controller.empty_log_test = EmptyLogTest::MetadataVersionUnknown;
 }
 
@@ -35,7 +35,7 @@ fn violations(proposal: Option<fn(&mut Rules)>) -> Result<Vec<String>, Problem> 
     if let Some(change) = proposal {
         cluster.propose(change);
     }
-    for command in STORY.lines().filter(|line| !line.is_empty()) {
+    for command in COMMANDS.lines().filter(|line| !line.is_empty()) {
         cluster.execute(command)?;
     }
     Ok(cluster
@@ -55,7 +55,7 @@ pub fn main() -> Result<(), Problem> {
         "{before:?}"
     );
 
-    let after = violations(Some(ask_for_metadata_version))?;
+    let after = violations(Some(test_for_metadata_version))?;
     assert_eq!(after, Vec::<String>::new());
     println!("with the proposal: nothing is violated");
     Ok(())

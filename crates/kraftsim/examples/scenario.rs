@@ -1,4 +1,4 @@
-//! A scenario from Rust: a controller crashes at each of its first disk operations, and the cluster has to work in the end.
+//! A scenario from Rust: a controller crashes at each of its first disk operations, and the cluster must recover.
 //!
 //! `cargo run --example scenario`
 
@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use kraftsim::{Action, Cluster, Error, NodeId, QuorumKind, Release, State, Target};
 
-const POINTS: [&str; 4] = [
+const CRASH_POINTS: [&str; 4] = [
     "append 1 of *.log",
     "sync 2 of *.log",
     "sync 1 of quorum-state",
@@ -15,7 +15,7 @@ const POINTS: [&str; 4] = [
 
 pub fn main() -> Result<(), Error> {
     let (first, limit) = (Target::Node(NodeId(1)), Duration::from_secs(20));
-    for point in POINTS {
+    for point in CRASH_POINTS {
         let mut cluster = Cluster::new(1, 3, QuorumKind::Dynamic)?;
         cluster.apply(Action::Format(Target::All, Release::V4_4_0))?;
         cluster.execute(&format!("crash 1 at {point}"))?;

@@ -23,7 +23,7 @@ const STEP_LIMIT: Duration = Duration::from_secs(30);
 /// A simulated cluster of controllers, driven from Rust.
 ///
 /// There are two interfaces. The typed one ([`Self::apply`], [`Self::wait_until`], [`Self::expect`], [`Self::request`]) returns an
-/// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take the words of the scenario
+/// [`Error`] for everything that goes wrong, including a violated invariant. The other methods take text in the scenario
 /// language (`docs/scenarios.md`), such as `"1 3"`, `"leader"` or `"all"` for nodes. They return an error for a failed
 /// expectation or a timeout, and leave violations to [`Self::check`] and [`Self::violations`].
 ///
@@ -51,7 +51,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Creates controllers 1 to `voters` with empty disks. The seed decides delays and elections: the same one gives the same run.
+    /// Creates controllers 1 to `voters` with empty disks. The seed decides delays and elections: the same seed gives the same run.
     ///
     /// # Errors
     /// If there is no voter.
@@ -81,7 +81,7 @@ impl Cluster {
             );
             return Err(located(problem.suggesting("give it to `Cluster::execute`")));
         }
-        // What `execute` returns is the wording of version 1. Released programs get that for a declared version 2 as well.
+        // For compatibility, `execute` prints the transcript of scenario version 1 unless version 3 or later is declared.
         let version = scenario.version().filter(|version| *version >= 3);
         let version = simulator::run::action::Declaration::Version(version.unwrap_or(1));
         let header = scenario.with_declaration(&format!("{}\n", declarations.trim_end()), &version);
@@ -109,10 +109,10 @@ impl Cluster {
             .map_err(|problem| problem.located(commands))
     }
 
-    /// Lets [`Self::execute`] use a release of jars by its name. The methods that take a release do this themselves.
+    /// Lets [`Self::execute`] name a release that runs real Kafka jars. Methods that take a release call this themselves.
     ///
     /// # Errors
-    /// If that name stands for other jars already.
+    /// If that name is already bound to other jars.
     pub fn bind(&mut self, release: Release) -> Result<(), Problem> {
         self.session.run_mut().bind(release)
     }
@@ -180,7 +180,7 @@ impl Cluster {
         let mut ids = self.nodes();
         ids.sort_unstable();
         let restart = |cluster: &mut Self, id| {
-            // A timeout is no error, because the new release may be what the other broker needs.
+            // A timeout is ignored, because a lagging broker may catch up only after this upgrade.
             if let Some(in_sync) = RollingRestart::lagging_brokers(cluster.session.run(), id) {
                 cluster.try_run_until(&in_sync.to_string(), STEP_LIMIT)?;
             }
@@ -211,8 +211,8 @@ impl Cluster {
         let sent_at = self.journal().len();
         let printed = self.execute(request)?;
         self.run_until("answered", STEP_LIMIT)?;
-        let mut happened = self.journal()[sent_at..].iter().rev();
-        let response = happened.find_map(|entry| match (&entry.what, &entry.data) {
+        let mut entries = self.journal()[sent_at..].iter().rev();
+        let response = entries.find_map(|entry| match (&entry.what, &entry.data) {
             (JournalEvent::Answered { outcome, .. }, EventData::Response(_, code))
                 if *code != ResponseCode::DISCONNECTED =>
             {
@@ -249,7 +249,7 @@ impl Cluster {
     /// # Errors
     /// If the condition is not understood, or does not hold in time.
     pub fn run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
-        let parsed = condition_of(condition)?;
+        let parsed = parse_condition(condition)?;
         if self.try_run_until(condition, within)? {
             return Ok(true);
         }
@@ -270,7 +270,7 @@ impl Cluster {
         {
             return Ok(false);
         }
-        // The scenario must fail here, too.
+        // Record the failed expectation, so that replaying the scenario fails too.
         self.execute(&format!("expect {parsed}"))
             .map(|_| true)
             .map_err(|unmet| {
@@ -286,7 +286,7 @@ impl Cluster {
     /// # Errors
     /// If the condition is not understood, or the condition of an earlier `never` holds.
     pub fn try_run_until(&mut self, condition: &str, within: Duration) -> Result<bool, Problem> {
-        let condition = condition_of(condition)?;
+        let condition = parse_condition(condition)?;
         let within = Time::from_micros(u64::try_from(within.as_micros()).unwrap_or(u64::MAX / 2));
         self.with_expectations(|session| session.poll(&condition, within))?
     }
@@ -303,7 +303,7 @@ impl Cluster {
         self.session.leader()
     }
 
-    /// All nodes, by number.
+    /// The ids of all nodes.
     pub fn nodes(&self) -> Vec<NodeId> {
         self.session.run().setting().nodes()
     }
@@ -334,7 +334,7 @@ impl Cluster {
         self.session.run_mut().add_invariant(invariant);
     }
 
-    /// Changes the rules of every release, for processes that start from now on: what a proposal would do to Kafka. The scenario of
+    /// Changes the rules of every release, for processes that start from now on, to model a proposed change to Kafka. The scenario of
     /// the run does not contain the change.
     pub fn propose(&mut self, change: fn(&mut Rules)) {
         self.session.remark("From here on, a program changes the rules. This file does not, so its output can differ.");
@@ -342,20 +342,12 @@ impl Cluster {
     }
 }
 
-fn condition_of(text: &str) -> Result<Condition, Problem> {
+fn parse_condition(text: &str) -> Result<Condition, Problem> {
     match parse_command(&format!("expect {text}"))? {
         Command::Judging(Judging::Expect(condition, None)) => Ok(condition),
         _ => Err(Problem::new(
             0..text.len(),
             format!("`{text}` is not a condition"),
         )),
-    }
-}
-
-impl Cluster {
-    /// Use [`Self::execute`].
-    #[deprecated = "use `execute`"]
-    pub fn say(&mut self, commands: &str) -> Result<Vec<String>, Problem> {
-        self.execute(commands)
     }
 }

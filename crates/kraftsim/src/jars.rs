@@ -10,7 +10,7 @@ use simulator::judge::Judgement;
 
 use crate::{Problem, Release, scenario};
 
-/// A build of Kafka whose own classes are the storage tool and the controllers. It needs a JDK 17 or later.
+/// A build of Kafka whose real classes run the storage tool and the controllers. It needs a JDK 17 or later.
 ///
 /// It owns its JVMs, and threads can share it. After it is dropped, every run of its [release](Self::release) is an error.
 ///

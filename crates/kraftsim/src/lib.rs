@@ -8,7 +8,7 @@
 //!   or [`property::Checker::with_invariant`], and finds the types of records in [`metadata`].
 //! * [`Scenario`]: a text file that says what happens and carries its own expected output; [`play`] runs one, and
 //!   [`judge()`] gives the verdict of `kraftsim run`.
-//! * [`Release`]: what runs. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
+//! * [`Release`]: the Kafka version of a node. Its [`Rules`] are data: [`Cluster::propose`] changes them, as a KIP would.
 //!
 //! Only the names documented here are the intended API; other paths of release 0.1.0 still compile. `examples/` holds a program for
 //! each of the last four.
@@ -31,6 +31,7 @@
 //! * `proptest` (default): the strategies of [`property`] and [`upgrade`].
 
 mod cluster;
+mod compat;
 #[cfg(feature = "jars")]
 mod jars;
 pub mod metadata;

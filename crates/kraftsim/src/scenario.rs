@@ -27,7 +27,7 @@ pub fn play(text: &str) -> Result<ScenarioOutcome, Problem> {
     play_on(text, &[])
 }
 
-/// Like [`play`], with these releases of jars in the place of their names.
+/// Like [`play`], but each release in `jars` replaces the modelled release of the same name.
 pub(crate) fn play_on(text: &str, jars: &[Release]) -> Result<ScenarioOutcome, Problem> {
     let no_files = &mut |path: &str| Err(format!("{path}: only a scenario file can load"));
     let located = |problem: Problem| problem.located(text);

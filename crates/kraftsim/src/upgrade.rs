@@ -21,6 +21,8 @@ mod strategy;
 #[cfg(feature = "proptest")]
 pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
 
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::kept;
 pub use simulator::rehearse::{PhaseFault, Step};
 pub use simulator::run::BugOverrides;
 #[doc(hidden)]
@@ -37,26 +39,20 @@ pub use simulator::upgrade::{
 /// Writes the run as a scenario with its output into `file`, and returns a description of the failure. During shrinking, each shorter path
 /// that fails replaces the one before it.
 ///
-/// `kraftsim run` repeats the file, and fails only if the run violates a built-in invariant.
+/// `kraftsim run` replays the file, and fails only if the run violates a built-in invariant.
 pub fn write_scenario(outcome: &Outcome, file: &str) -> String {
     let text = outcome.scenario().to_string();
-    let blessed = converted(&text, &Options::default(), Refusals::Allowed, &mut |_| {
+    let with_output = converted(&text, &Options::default(), Refusals::Allowed, &mut |_| {
         Err(String::new())
     });
-    let folder = std::path::Path::new(file)
+    let created = std::path::Path::new(file)
         .parent()
         .map_or(Ok(()), fs::create_dir_all);
-    match folder.and_then(|()| fs::write(file, blessed.unwrap_or(text))) {
+    match created.and_then(|()| fs::write(file, with_output.unwrap_or(text))) {
         Ok(()) => format!(
             "{outcome}the run: kraftsim run --trace {}",
             simulator::describe::shell::path(file)
         ),
         Err(error) => format!("{outcome}{file} cannot be written: {error}"),
     }
-}
-
-/// Use [`write_scenario`].
-#[deprecated = "use `write_scenario`"]
-pub fn kept(outcome: &Outcome, file: &str) -> String {
-    write_scenario(outcome, file)
 }

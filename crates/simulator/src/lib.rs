@@ -15,7 +15,10 @@
 //! # Ok::<(), disk::DiskError>(())
 //! ```
 
-// Earlier names of enums are re-exports, because a type alias would not allow `use Enum::Variant`.
+#![allow(deprecated, reason = "released paths are re-exported")]
+
+// Earlier names of enums are not in `compat`, because a type alias would not allow `use Enum::Variant`.
+mod compat;
 
 pub use ::rehearse::upgrade;
 pub use ::search::explore;
@@ -24,6 +27,7 @@ pub use ::world::{
     Fate, FaultEffect, FileView, LinkState, Machine, MessageFate, MessageRule, NamePattern,
     Network, Resolved, SimDisk, TraceEvent, Wire, World,
 };
+pub use compat::FileSight;
 pub use engine::describe;
 #[doc(hidden)]
 pub use world::{AdministratorAnswer, Question, Sight};
@@ -38,11 +42,9 @@ pub mod judge {
     };
 }
 
-#[deprecated = "use `FileView`"]
-pub type FileSight<'a> = FileView<'a>;
-
 /// Machines, network, disks, and the order of events.
 pub mod world {
+    pub use crate::compat::Letter;
     pub use ::world::{
         ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Detail, Direction, DiskFault,
         DiskState, Down, EPOCH_MS, EnabledEvent, Fate, FaultEffect, FileView, LinkState, Machine,
@@ -53,13 +55,11 @@ pub mod world {
     pub use ::world::{
         AdminRequest as Question, AdminResponse as AdministratorAnswer, TraceEvent as Sight,
     };
-
-    #[deprecated = "use `PendingMessage`"]
-    pub type Letter = PendingMessage;
 }
 
 /// The safety and liveness properties.
 pub mod invariants {
+    pub use crate::compat::Judged;
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
     pub use ::invariants::{
@@ -77,11 +77,9 @@ pub mod invariants {
         OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, told_features,
     };
 
-    #[deprecated = "use `LivenessProperty`"]
-    pub type Judged = LivenessProperty;
-
     /// What the invariants see of a run.
     pub mod observation {
+        pub use crate::compat::Beliefs;
         #[doc(hidden)]
         pub use ::invariants::observation::AdminChange as Wish;
         pub use ::invariants::observation::{
@@ -89,9 +87,6 @@ pub mod invariants {
             Leadership, LogBegin, Observation, Observed, ObservedActivation, SnapshotContent,
             Voters,
         };
-
-        #[deprecated = "use `ElectionState`"]
-        pub type Beliefs = ElectionState;
     }
 }
 
@@ -110,6 +105,7 @@ pub mod observer {
 
 /// Upgrades and restarts of given directories.
 pub mod rehearse {
+    pub use crate::compat::WayBack;
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
     pub use ::rehearse::{
@@ -124,9 +120,6 @@ pub mod rehearse {
     };
     #[doc(hidden)]
     pub use ::rehearse::{Beat, Ending, Exchange, LookBack, on};
-
-    #[deprecated = "use `Rollback`"]
-    pub type WayBack = Rollback;
 
     /// The verdict that `rehearse` and `diagnose` print.
     pub mod verdict {
@@ -146,6 +139,7 @@ pub mod rehearse {
 
     /// The causes of an outage, and the changes that may help.
     pub mod diagnose {
+        pub use crate::compat::WayOut;
         pub use ::rehearse::diagnose::{
             Assumption, Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
             RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, before_start, causes_of_loss,
@@ -153,9 +147,6 @@ pub mod rehearse {
         };
         #[doc(hidden)]
         pub use ::rehearse::diagnose::{apart, gathered};
-
-        #[deprecated = "use `RecoveryProcedure`"]
-        pub type WayOut = RecoveryProcedure;
     }
 }
 
@@ -183,6 +174,5 @@ pub mod run {
     };
     #[doc(hidden)]
     pub use engine::run::{Quirks, Said};
-    #[allow(deprecated, reason = "it is released")]
     pub use engine::run::{RollingRestart, Truth, until_stopped};
 }

@@ -80,7 +80,7 @@ pub enum Request<'a> {
 #[non_exhaustive]
 pub struct Response {
     pub code: ResponseCode,
-    /// The content, or the code with its explanation.
+    /// The response as text, or the error code with its message.
     pub message: String,
 }
 
@@ -101,11 +101,11 @@ impl Cluster {
     ///
     /// # Errors
     ///
-    /// Besides the usual errors, if a format or a start is refused, or if the action has no effect, such as a crash of the leader
+    /// If an invariant is violated, if a format or a start is refused, or if the action has no effect, such as a crash of the leader
     /// while there is no leader.
     pub fn apply(&mut self, action: Action) -> Result<(), Error> {
         let warnings = self.session.warnings().len();
-        let done = match action {
+        let result = match action {
             Action::Format(nodes, release) => self.format(&nodes.to_string(), release),
             Action::Start(nodes, release) => self.start(&nodes.to_string(), release),
             Action::Stop(nodes) => self.stop(&nodes.to_string()),
@@ -123,7 +123,7 @@ impl Cluster {
             .filter(|_| !matches!(action, Action::Roll(_)));
         let ineffective = self.session.ineffective();
         let warning = warning.or(ineffective).cloned();
-        self.checked(done.and(warning.map_or(Ok(()), Err)))
+        self.checked(result.and(warning.map_or(Ok(()), Err)))
     }
 
     /// Lets simulated time pass until the cluster is in this state. A timeout is an error.
@@ -147,7 +147,7 @@ impl Cluster {
         }
     }
 
-    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was described with
+    /// Fails if an invariant was violated or an expectation failed, at any time of the run. Unless the cluster was declared with
     /// `version 3`, a process that has exited is no error here; [`Self::judge`] reports it.
     pub fn check(&self) -> Result<(), Error> {
         self.checked(self.session.failures().first().cloned().map_or(Ok(()), Err))
@@ -171,7 +171,7 @@ impl Cluster {
         judgement
     }
 
-    /// A violation comes first, because it is the likely reason for any other error.
+    /// Returns `result` unless an invariant was violated, which is the likely cause of any other error.
     fn checked<T>(&self, result: Result<T, Problem>) -> Result<T, Error> {
         self.session.run().check_drivers()?;
         match self.session.unexpected_violations().next() {

@@ -19,8 +19,8 @@ pub fn any_paths() -> Paths {
 /// Generates supported paths of clusters with brokers or combined nodes, in both roll orders.
 pub fn broker_paths() -> impl Strategy<Value = BrokerPath> {
     (paths(), any::<bool>(), 0..3_usize, any::<bool>()).prop_map(
-        |(path, is_combined, more, brokers_first)| {
-            let mut topology = Topology::of_brokers(usize::from(!is_combined) + more);
+        |(path, is_combined, extra_brokers, brokers_first)| {
+            let mut topology = Topology::of_brokers(usize::from(!is_combined) + extra_brokers);
             (topology.is_combined, topology.brokers_first) = (is_combined, brokers_first);
             BrokerPath::new(path, topology)
         },
@@ -63,7 +63,8 @@ impl<P: Clone> Shrinking<P> {
         }
     }
 
-    fn next(&mut self) -> bool {
+    /// Selects the next untried path. If none is left, restores the shortest one and returns false.
+    fn advance(&mut self) -> bool {
         let next = self.untried.pop();
         let is_new = next.is_some();
         self.current = next.unwrap_or_else(|| self.shortest.clone());
@@ -83,11 +84,11 @@ impl<P: Clone + std::fmt::Debug> ValueTree for Shrinking<P> {
         self.shortest = self.current.clone();
         self.untried = (self.simpler)(&self.shortest);
         self.untried.reverse();
-        self.next()
+        self.advance()
     }
 
     /// The current path does not fail.
     fn complicate(&mut self) -> bool {
-        self.next()
+        self.advance()
     }
 }

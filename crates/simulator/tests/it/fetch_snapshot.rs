@@ -1,70 +1,38 @@
 //! A follower that is far behind the leader's log start must catch up with `FETCH_SNAPSHOT`.
 
-use config::ServerConfig;
-use determinism::{Rng, Time};
+use determinism::Time;
 use node::{Node, NodeConfig, RegistrationState};
 use records::NodeId;
 use releases::Release;
 use simulator::run::{Run, Setting};
 use simulator::{MessageFate, MessageRule, Wire, World};
-use storage_tool::{FormatRequest, SeededDraws, plan};
 
-const THREE: [i32; 3] = [1, 2, 3];
+use crate::world::{VOTERS, add_formatted_voters, config_with};
+
 const LEADER: NodeId = NodeId(1);
 const LATE: NodeId = NodeId(3);
-/// The distance of the log start offset.
+/// How far the leader's log start offset must be ahead of the follower's log end.
 const RECORDS: i64 = 100_000;
 
 fn config(id: i32) -> NodeConfig {
-    let voters = THREE
-        .map(|id| format!("{id}@controller-{id}:9093"))
-        .join(",");
     let election = if id == LEADER.0 { "200" } else { "1000" };
     let entries = [
-        ("process.roles", "controller".to_owned()),
-        ("node.id", id.to_string()),
-        ("controller.quorum.voters", voters),
-        ("controller.listener.names", "CONTROLLER".to_owned()),
-        ("listeners", format!("CONTROLLER://controller-{id}:9093")),
-        ("log.dirs", format!("/node-{id}/data")),
-        ("controller.quorum.election.timeout.ms", election.to_owned()),
-        // The settings: one record in every millisecond; small and frequent checkpoints with short retention; many
-        // parts in each fetched checkpoint.
-        ("metadata.max.idle.interval.ms", "1".to_owned()),
-        (
-            "metadata.log.max.record.bytes.between.snapshots",
-            "100000".to_owned(),
-        ),
-        ("internal.metadata.log.segment.bytes", "50000".to_owned()),
-        ("metadata.max.retention.bytes", "150000".to_owned()),
-        (
-            "controller.quorum.fetch.snapshot.max.bytes",
-            "100".to_owned(),
-        ),
+        ("controller.quorum.election.timeout.ms", election),
+        // One record per millisecond, frequent snapshots with short retention, and many chunks per fetched snapshot.
+        ("metadata.max.idle.interval.ms", "1"),
+        ("metadata.log.max.record.bytes.between.snapshots", "100000"),
+        ("internal.metadata.log.segment.bytes", "50000"),
+        ("metadata.max.retention.bytes", "150000"),
+        ("controller.quorum.fetch.snapshot.max.bytes", "100"),
     ];
-    NodeConfig::new(ServerConfig::parse(&Release::V4_4_0.rules(), entries).unwrap())
+    config_with(id, &entries)
 }
 
 fn started(release: Release) -> Run {
     let mut world = World::new(1);
     world.set_wire(Wire::On);
-    for id in THREE {
-        let config = config(id);
-        world.add(config.clone(), release.rules());
-        let mut draws = SeededDraws::new(Rng::from_seed(id as u64), 1_700_000_000_000);
-        let disk = world.disk_mut(NodeId(id)).unwrap();
-        let request = FormatRequest::new("cluster");
-        let plan = plan(
-            &release.rules(),
-            config.server(),
-            &request,
-            disk,
-            &mut draws,
-        );
-        plan.unwrap().write(disk, &mut draws).unwrap();
-        disk.settle();
-    }
-    for id in THREE {
+    add_formatted_voters(&mut world, release, config);
+    for id in VOTERS {
         world.start(NodeId(id));
     }
     Run::over(world, Setting::default())
@@ -82,23 +50,23 @@ fn settled(run: &Run, id: NodeId) -> bool {
 /// as the others.
 fn catches_up(release: Release) {
     let mut run = started(release);
-    let all = |run: &Run| THREE.iter().all(|id| settled(run, NodeId(*id)));
+    let all = |run: &Run| VOTERS.iter().all(|id| settled(run, NodeId(*id)));
     assert!(run.run_until(Time::from_secs(20), all), "nobody leads");
     assert!(node(&run, LEADER).unwrap().is_active());
-    let left_at = node(&run, LATE).unwrap().replica().log_end_offset();
+    let end_at_crash = node(&run, LATE).unwrap().replica().log_end_offset();
     run.world_mut().crash(LATE);
 
-    let far = |run: &Run| {
+    let is_far_ahead = |run: &Run| {
         let leader = node(run, LEADER).unwrap();
-        leader.replica().log().start_offset() >= left_at + RECORDS
+        leader.replica().log().start_offset() >= end_at_crash + RECORDS
     };
     assert!(
-        run.run_until(Time::from_secs(400), far),
+        run.run_until(Time::from_secs(400), is_far_ahead),
         "the log start stays"
     );
     let target = node(&run, LEADER).unwrap().replica().log_end_offset();
 
-    // One part is lost on its way, and the follower must request it again.
+    // One chunk is dropped, and the follower must request it again.
     run.world_mut().network_mut().add_rule(MessageRule {
         direction: None,
         kind: Some("fetch-snapshot-response"),
@@ -119,20 +87,20 @@ fn catches_up(release: Release) {
     run.run_for(Time::from_secs(2));
     let (late, leader) = (node(&run, LATE).unwrap(), node(&run, LEADER).unwrap());
     assert!(
-        late.replica().log().start_offset() >= left_at + RECORDS,
+        late.replica().log().start_offset() >= end_at_crash + RECORDS,
         "its log begins at a checkpoint that it was given"
     );
     assert_eq!(late.image().hash(), leader.image().hash());
-    assert_eq!(late.image().cluster().controllers().count(), THREE.len());
+    assert_eq!(late.image().cluster().controllers().count(), VOTERS.len());
     assert_eq!(run.world().wire_faults(), [] as [&str; 0]);
 }
 
 #[test]
-fn on_4_4_0() {
+fn a_follower_catches_up_on_4_4_0() {
     catches_up(Release::V4_4_0);
 }
 
 #[test]
-fn on_3_9_2() {
+fn a_follower_catches_up_on_3_9_2() {
     catches_up(Release::V3_9_2);
 }

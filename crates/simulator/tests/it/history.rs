@@ -1,4 +1,4 @@
-//! Goes back and forward in a run.
+//! Reconstructing earlier states of a run.
 
 use records::NodeId;
 use simulator::run::condition::Fact;
@@ -33,22 +33,21 @@ fn history(text: &str) -> History {
     History::of(&scenario, &mut |_| Err(String::new())).unwrap()
 }
 
-/// After every command that changes something, a state is kept. `heal` has nothing to change here, but the states after it
-/// are reached from another kept state.
+/// `History` caches a state after each action. The no-op `heal`s add cached states without changing the run.
 #[test]
-fn a_state_does_not_depend_on_the_kept_state_from_which_it_is_reached() {
-    let long = history(TEXT);
-    let short = history(&TEXT.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
-    assert_eq!(long.outcome().journal, short.outcome().journal);
-    for (stop, happened) in long.stops().iter().enumerate() {
-        let mut same = short.stops().iter();
-        let same = same.position(|stop| stop.entries == happened.entries);
+fn a_state_does_not_depend_on_where_its_replay_starts() {
+    let sparse = history(TEXT);
+    let dense = history(&TEXT.replace("run 5s\n", &"run 100ms\nheal\n".repeat(50)));
+    assert_eq!(sparse.outcome().journal, dense.outcome().journal);
+    for (stop, expected) in sparse.stops().iter().enumerate() {
+        let mut same = dense.stops().iter();
+        let same = same.position(|stop| stop.entries == expected.entries);
         let same = same.expect("the journals are the same");
-        let (state, other) = (long.state(stop), short.state(same));
-        assert_eq!(state.hash(), other.hash(), "{happened:?}");
-        // What happens on the way to the state happened in the run, too.
-        let prefix = &long.outcome().journal[..happened.entries.end];
-        assert!(prefix.ends_with(state.observer().journal()), "{happened:?}");
+        let (state, other) = (sparse.state(stop), dense.state(same));
+        assert_eq!(state.hash(), other.hash(), "{expected:?}");
+        // The events replayed since the cached state match the original run.
+        let prefix = &sparse.outcome().journal[..expected.entries.end];
+        assert!(prefix.ends_with(state.observer().journal()), "{expected:?}");
     }
 }
 
@@ -61,7 +60,7 @@ fn the_last_state_is_the_end_of_the_run() {
 }
 
 #[test]
-fn the_journal_is_the_one_of_that_moment() {
+fn the_journal_ends_at_the_selected_state() {
     let history = history(TEXT);
     let middle = history.stops().len() / 2;
     let run = history.state_with_journal(middle);

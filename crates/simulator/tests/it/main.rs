@@ -1,4 +1,4 @@
-//! The integration tests. They are one program, because each further one costs a link.
+//! The integration tests. They share one binary to save link time.
 #![allow(
     clippy::disallowed_methods,
     reason = "these tests read the internals of modelled nodes"

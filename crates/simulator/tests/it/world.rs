@@ -13,14 +13,10 @@ use simulator::world::Choice;
 use simulator::{DiskFault, Down, FaultEffect, NamePattern, World};
 use storage_tool::{FormatRequest, SeededDraws, plan};
 
-const THREE: [i32; 3] = [1, 2, 3];
+pub(crate) const VOTERS: [i32; 3] = [1, 2, 3];
 
-fn config(id: i32) -> NodeConfig {
-    config_with(id, &[("metadata.max.idle.interval.ms", "0")])
-}
-
-fn config_with(id: i32, more: &[(&'static str, &str)]) -> NodeConfig {
-    let voters = THREE
+pub(crate) fn config_with(id: i32, overrides: &[(&'static str, &str)]) -> NodeConfig {
+    let voters = VOTERS
         .map(|id| format!("{id}@controller-{id}:9093"))
         .join(",");
     let entries = [
@@ -31,37 +27,46 @@ fn config_with(id: i32, more: &[(&'static str, &str)]) -> NodeConfig {
         ("listeners", format!("CONTROLLER://controller-{id}:9093")),
         ("log.dirs", format!("/node-{id}/data")),
     ];
-    let more = more.iter().map(|(key, value)| (*key, (*value).to_owned()));
+    let overrides = overrides
+        .iter()
+        .map(|(key, value)| (*key, (*value).to_owned()));
     NodeConfig::new(
-        ServerConfig::parse(&Release::V4_4_0.rules(), entries.into_iter().chain(more)).unwrap(),
+        ServerConfig::parse(
+            &Release::V4_4_0.rules(),
+            entries.into_iter().chain(overrides),
+        )
+        .unwrap(),
     )
 }
 
 /// Three formatted controllers that are not started.
 fn formatted(seed: u64, release: Release) -> Run {
+    let config = |id| config_with(id, &[("metadata.max.idle.interval.ms", "0")]);
     let mut world = World::new(seed);
-    for id in THREE {
+    add_formatted_voters(&mut world, release, config);
+    Run::over(world, Setting::default())
+}
+
+pub(crate) fn add_formatted_voters(
+    world: &mut World,
+    release: Release,
+    config: impl Fn(i32) -> NodeConfig,
+) {
+    let rules = release.rules();
+    for id in VOTERS {
         let config = config(id);
         world.add(config.clone(), release.rules());
         let mut draws = SeededDraws::new(Rng::from_seed(id as u64), 1_700_000_000_000);
         let disk = world.disk_mut(NodeId(id)).unwrap();
         let request = FormatRequest::new("cluster");
-        let plan = plan(
-            &release.rules(),
-            config.server(),
-            &request,
-            disk,
-            &mut draws,
-        )
-        .unwrap();
+        let plan = plan(&rules, config.server(), &request, disk, &mut draws).unwrap();
         plan.write(disk, &mut draws).unwrap();
         disk.settle();
     }
-    Run::over(world, Setting::default())
 }
 
 fn start_all(run: &mut Run) {
-    for id in THREE {
+    for id in VOTERS {
         run.world_mut().start(NodeId(id));
     }
 }
@@ -75,12 +80,17 @@ fn active(run: &Run) -> Option<NodeId> {
     active.map(node::Node::id)
 }
 
-/// Starts the controllers for the first time, crashes the active one, and restarts it.
-fn chapter(run: &mut Run) {
+/// Starts the controllers, and returns the active one.
+fn start_and_elect(run: &mut Run) -> NodeId {
     start_all(run);
     assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
     run.run_for(Time::from_secs(2));
-    let first = active(run).unwrap();
+    active(run).unwrap()
+}
+
+/// Starts the controllers, crashes the active one, and restarts it.
+fn fail_over(run: &mut Run) {
+    let first = start_and_elect(run);
     run.world_mut().crash(first);
     assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
     run.world_mut().start(first);
@@ -93,7 +103,7 @@ fn the_same_seed_has_the_same_hash() {
         let hashes: Vec<(u64, u64)> = (0..2)
             .map(|_| {
                 let mut run = formatted(seed, Release::V4_4_0);
-                chapter(&mut run);
+                fail_over(&mut run);
                 (run.world().hash(), run.world().events())
             })
             .collect();
@@ -103,19 +113,14 @@ fn the_same_seed_has_the_same_hash() {
 
 /// A debug build writes the file, and both debug and release builds are compared with it.
 #[test]
-fn hashes_are_those_on_file() {
+fn hashes_match_the_golden_file() {
     let mut found = String::new();
     for release in [Release::V3_9_2, Release::V4_1_2, Release::V4_4_0] {
         for seed in 1..4 {
             let mut run = formatted(seed, release);
-            chapter(&mut run);
-            writeln!(
-                found,
-                "{release} {seed} {:016x} {}",
-                run.world().hash(),
-                run.world().events()
-            )
-            .unwrap();
+            fail_over(&mut run);
+            let (hash, events) = (run.world().hash(), run.world().events());
+            writeln!(found, "{release} {seed} {hash:016x} {events}").unwrap();
         }
     }
     expect_test::expect_file!["hashes.txt"].assert_eq(&found);
@@ -159,12 +164,9 @@ fn a_node_restarts_after_a_crash_at_a_disk_operation() {
 }
 
 #[test]
-fn a_paused_leader_is_replaced_and_hears_of_it() {
+fn a_paused_leader_is_replaced_and_learns_the_new_epoch() {
     let mut run = formatted(4, Release::V4_4_0);
-    start_all(&mut run);
-    assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
-    run.run_for(Time::from_secs(2));
-    let first = active(&run).unwrap();
+    let first = start_and_elect(&mut run);
     run.world_mut().pause(first);
     run.run_for(Time::from_secs(10));
     run.world_mut().resume(first);
@@ -179,10 +181,7 @@ fn a_paused_leader_is_replaced_and_hears_of_it() {
 #[test]
 fn a_clean_shutdown_hands_over_the_leadership() {
     let mut run = formatted(5, Release::V4_4_0);
-    start_all(&mut run);
-    assert!(run.run_until(Time::from_secs(10), |run| active(run).is_some()));
-    run.run_for(Time::from_secs(2));
-    let first = active(&run).unwrap();
+    let first = start_and_elect(&mut run);
     run.world_mut().stop(first);
     let handed_over = |run: &Run| {
         let down = run.world().machine(first).unwrap().down();
@@ -194,8 +193,8 @@ fn a_clean_shutdown_hands_over_the_leadership() {
 #[test]
 fn another_release_starts_on_the_same_directories() {
     let mut run = formatted(6, Release::V4_3_1);
-    chapter(&mut run);
-    for id in THREE {
+    fail_over(&mut run);
+    for id in VOTERS {
         run.world_mut().stop(NodeId(id));
         run.run_for(Time::from_secs(6));
         run.world_mut()
@@ -215,7 +214,7 @@ fn another_release_starts_on_the_same_directories() {
 fn every_controller_writes_checkpoints_and_starts_from_them() {
     for release in [Release::V3_9_2, Release::V4_4_0] {
         let mut run = formatted(8, release);
-        for id in THREE {
+        for id in VOTERS {
             let limit = [("metadata.log.max.record.bytes.between.snapshots", "500")];
             run.world_mut()
                 .add(config_with(id, &limit), release.rules());
@@ -229,7 +228,7 @@ fn every_controller_writes_checkpoints_and_starts_from_them() {
                 "{release}: {written} {faults:?}"
             );
         }
-        for id in THREE {
+        for id in VOTERS {
             run.world_mut().crash(NodeId(id));
         }
         start_all(&mut run);
@@ -277,7 +276,7 @@ fn applying_the_first_enabled_event_is_a_step() {
 }
 
 #[test]
-fn another_choice_is_another_run_and_a_message_arrives_once() {
+fn an_early_delivery_changes_the_run_and_cannot_repeat() {
     let mut run = formatted(1, Release::V4_4_0);
     start_all(&mut run);
     let world = run.world_mut();
@@ -291,14 +290,14 @@ fn another_choice_is_another_run_and_a_message_arrives_once() {
         }
         world.step().unwrap();
     };
-    let mut usual = world.clone();
-    usual.step();
+    let mut default_order = world.clone();
+    default_order.step();
     let Choice::Deliver(number) = late.choice else {
         unreachable!()
     };
     assert!(world.apply(Choice::Timer(number)).is_err());
     assert_eq!(world.apply(late.choice), Ok(late.at));
-    assert_ne!(world.hash(), usual.hash());
+    assert_ne!(world.hash(), default_order.hash());
     assert!(world.apply(late.choice).is_err());
     assert!(world.step() >= Some(late.at), "the clock does not go back");
 }
