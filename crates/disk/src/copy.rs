@@ -1,6 +1,6 @@
 //! Copying a directory from one disk to another.
 
-use crate::{Disk, DiskError, EntryKind, Operation, Result, path};
+use crate::{Disk, EntryKind, Operation, Result, path};
 
 /// Copies the directory `from` with its whole content to `to` on another disk, and returns the number of copied
 /// files.
@@ -24,11 +24,7 @@ pub fn copy_tree(
                 count += 1;
             }
             EntryKind::Special(special) => {
-                return Err(DiskError::Failed {
-                    operation: Operation::Read,
-                    path: source_path,
-                    reason: special.to_string(),
-                });
+                return crate::refuse(Operation::Read, &source_path, &special.to_string());
             }
         }
     }

@@ -196,21 +196,21 @@ impl fmt::Display for DiskError {
 impl std::error::Error for DiskError {}
 
 impl DiskError {
-    /// The same error with another path. If a directory is missing, no file can be created in it.
-    fn at(self, path: &str) -> DiskError {
-        let path = path.to_owned();
-        match self {
-            DiskError::NotFound { operation, .. } => DiskError::NotFound { operation, path },
-            DiskError::Failed {
-                operation, reason, ..
-            } => DiskError::Failed {
-                operation,
-                path,
-                reason,
-            },
-            DiskError::Crash => DiskError::Crash,
+    /// Replaces the path, so that an error about a parent directory names the file that the caller asked for.
+    fn with_path(mut self, new_path: &str) -> DiskError {
+        if let DiskError::NotFound { path, .. } | DiskError::Failed { path, .. } = &mut self {
+            new_path.clone_into(path);
         }
+        self
     }
+}
+
+fn refuse<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
+    Err(DiskError::Failed {
+        operation,
+        path: path.to_owned(),
+        reason: reason.to_owned(),
+    })
 }
 
 /// The result of a disk operation.

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
 
-use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path};
+use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Via, path, refuse};
 
 /// A disk in memory. All written data is durable, and operations fail only if they would fail on a healthy file
 /// system.
@@ -39,11 +39,11 @@ impl MemFile {
     }
 
     fn truncate(&mut self, size: u64) {
-        let mut left = size;
+        let mut remaining = size;
         self.extents.retain_mut(|extent| {
-            let keep = (extent.len() as u64).min(left);
+            let keep = (extent.len() as u64).min(remaining);
             extent.truncate(keep as usize);
-            left -= keep;
+            remaining -= keep;
             keep > 0
         });
         self.size = size;
@@ -74,18 +74,10 @@ impl MemDisk {
         })
     }
 
-    fn failed<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
-        Err(DiskError::Failed {
-            operation,
-            path: path.to_owned(),
-            reason: reason.to_owned(),
-        })
-    }
-
     fn file(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
         let key = path::clean(path);
         if self.directory_exists(&key) {
-            return Self::failed(operation, path, "is a directory");
+            return refuse(operation, path, "is a directory");
         }
         match self.files.get_mut(&key) {
             Some(file) => Ok(Arc::make_mut(file)),
@@ -96,7 +88,7 @@ impl MemDisk {
     fn writable(&mut self, operation: Operation, path: &str) -> Result<&mut MemFile> {
         let file = self.file(operation, path)?;
         if file.read_only {
-            return Self::failed(operation, path, "the file is read-only");
+            return refuse(operation, path, "the file is read-only");
         }
         Ok(file)
     }
@@ -104,7 +96,7 @@ impl MemDisk {
     fn existing_directory(&self, operation: Operation, path: &str) -> Result<String> {
         let key = path::clean(path);
         if self.files.contains_key(&key) {
-            return Self::failed(operation, path, "not a directory");
+            return refuse(operation, path, "not a directory");
         }
         if !self.directory_exists(&key) {
             return Self::not_found(operation, path);
@@ -121,7 +113,7 @@ impl Disk for MemDisk {
             _ => format!("{key}/"),
         };
         let mut entries = Vec::new();
-        let inside = |path: &str| {
+        let child_name = |path: &str| {
             let name = path.strip_prefix(&prefix)?;
             (!name.is_empty() && !name.contains('/')).then(|| name.to_owned())
         };
@@ -129,7 +121,7 @@ impl Disk for MemDisk {
             if !path.starts_with(&prefix) {
                 break;
             }
-            entries.extend(inside(path).map(|name| Entry {
+            entries.extend(child_name(path).map(|name| Entry {
                 name,
                 kind: EntryKind::Directory,
                 via: Via::Name,
@@ -141,7 +133,7 @@ impl Disk for MemDisk {
             }
             let kind = EntryKind::File { size: file.size };
             let via = Via::Name;
-            entries.extend(inside(path).map(|name| Entry { name, kind, via }));
+            entries.extend(child_name(path).map(|name| Entry { name, kind, via }));
         }
         entries.sort();
         Ok(entries)
@@ -151,7 +143,7 @@ impl Disk for MemDisk {
         let key = path::clean(dir);
         for ancestor in path::ancestors(&key) {
             if self.files.contains_key(ancestor) {
-                return Self::failed(Operation::CreateDirectory, dir, "not a directory");
+                return refuse(Operation::CreateDirectory, dir, "not a directory");
             }
             if !self.directory_exists(ancestor) {
                 self.directories.insert(ancestor.to_owned());
@@ -163,7 +155,7 @@ impl Disk for MemDisk {
     fn create(&mut self, path: &str) -> Result<()> {
         let key = path::clean(path);
         self.existing_directory(Operation::Create, path::parent(&key))
-            .map_err(|error| error.at(path))?;
+            .map_err(|error| error.with_path(path))?;
         match self.writable(Operation::Create, path) {
             Ok(file) => *file = MemFile::default(),
             Err(DiskError::NotFound { .. }) => {
@@ -191,9 +183,9 @@ impl Disk for MemDisk {
         self.file(Operation::Rename, from)?;
         let target = path::clean(to);
         self.existing_directory(Operation::Rename, path::parent(&target))
-            .map_err(|error| error.at(to))?;
+            .map_err(|error| error.with_path(to))?;
         if self.directory_exists(&target) {
-            return Self::failed(Operation::Rename, to, "is a directory");
+            return refuse(Operation::Rename, to, "is a directory");
         }
         if let Some(file) = self.files.remove(&path::clean(from)) {
             self.files.insert(target, file);
@@ -209,7 +201,7 @@ impl Disk for MemDisk {
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
         let file = self.writable(Operation::Truncate, path)?;
         if size > file.size {
-            return Self::failed(Operation::Truncate, path, "the file is shorter than that");
+            return refuse(Operation::Truncate, path, "the file is shorter than that");
         }
         file.truncate(size);
         Ok(())

@@ -4,7 +4,7 @@ use std::any::Any;
 use std::fmt;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-/// The results of pure functions of one immutable input, by their other arguments.
+/// Caches the results of pure functions of one immutable input, keyed by their other arguments.
 ///
 /// A caller cannot tell whether a result was computed or found, so runs stay deterministic even if they share a memo across
 /// threads. It is meant for a few expensive results: a lookup is linear, and nothing is evicted.

@@ -24,7 +24,7 @@ impl NamePattern {
         glob(self.0.as_bytes(), name.as_bytes())
             || name
                 .strip_suffix(".tmp")
-                .is_some_and(|whole| glob(self.0.as_bytes(), whole.as_bytes()))
+                .is_some_and(|stem| glob(self.0.as_bytes(), stem.as_bytes()))
     }
 }
 
@@ -36,23 +36,23 @@ impl fmt::Display for NamePattern {
 
 /// The number of steps is at most the product of both lengths, because only the last `*` is ever extended.
 fn glob(pattern: &[u8], name: &[u8]) -> bool {
-    let (mut at, mut in_name) = (0, 0);
+    let (mut pattern_index, mut name_index) = (0, 0);
     let mut star = None;
-    while in_name < name.len() {
-        if pattern.get(at) == Some(&b'*') {
-            star = Some((at + 1, in_name));
-            at += 1;
-        } else if pattern.get(at) == Some(&name[in_name]) {
-            at += 1;
-            in_name += 1;
-        } else if let Some((behind, taken)) = star {
-            star = Some((behind, taken + 1));
-            (at, in_name) = (behind, taken + 1);
+    while name_index < name.len() {
+        if pattern.get(pattern_index) == Some(&b'*') {
+            star = Some((pattern_index + 1, name_index));
+            pattern_index += 1;
+        } else if pattern.get(pattern_index) == Some(&name[name_index]) {
+            pattern_index += 1;
+            name_index += 1;
+        } else if let Some((after_star, star_end)) = star {
+            star = Some((after_star, star_end + 1));
+            (pattern_index, name_index) = (after_star, star_end + 1);
         } else {
             return false;
         }
     }
-    pattern[at..].iter().all(|byte| *byte == b'*')
+    pattern[pattern_index..].iter().all(|byte| *byte == b'*')
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! Functions for paths. Paths are text with `/` between names, and nothing is resolved.
 //!
-//! [`below`] is the only function that joins names from outside (members of archives, scenarios, configurations) to a
+//! [`below`] is the only function that joins untrusted names (members of archives, scenarios, configurations) to a
 //! directory.
 
 use std::fmt;
@@ -9,12 +9,12 @@ use std::fmt;
 #[allow(deprecated, reason = "a released path")]
 pub use crate::compat::{MOST_NAME_BYTES, MOST_PATH_BYTES, Misplaced};
 
-/// Maximum length of a path from outside, in bytes. It is the same as in Linux.
+/// Maximum length of an untrusted path, in bytes. It is the same as in Linux.
 pub const MAX_PATH_BYTES: usize = 4096;
-/// Maximum length of a name in a path from outside, in bytes. It is the same as in Linux.
+/// Maximum length of a name in an untrusted path, in bytes. It is the same as in Linux.
 pub const MAX_NAME_BYTES: usize = 255;
 
-/// Why a name from outside cannot be joined to a directory.
+/// Why an untrusted name cannot be joined to a directory.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PathError {
     /// The name is empty.

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::{Disk, DiskError, Entry, Operation, Result};
+use crate::{Disk, Entry, Operation, Result};
 
 /// A wrapper that refuses all writing operations. It is used to inspect the directories of real controllers.
 #[derive(Clone, Copy, Debug, Default)]
@@ -11,18 +11,13 @@ pub struct ReadOnlyDisk<D> {
 }
 
 impl<D: Disk> ReadOnlyDisk<D> {
-    /// Wraps a disk, which stays as it is.
+    /// Wraps `inner`, which is never modified.
     pub fn new(inner: D) -> ReadOnlyDisk<D> {
         ReadOnlyDisk { inner }
     }
 
     fn refuse(operation: Operation, path: &str) -> Result<()> {
-        let reason = "this disk is opened for reading only".to_owned();
-        Err(DiskError::Failed {
-            operation,
-            path: path.to_owned(),
-            reason,
-        })
+        crate::refuse(operation, path, "this disk is opened for reading only")
     }
 }
 
@@ -87,7 +82,7 @@ impl<D: Disk> Disk for ReadOnlyDisk<D> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::MemDisk;
+    use crate::{DiskError, MemDisk};
 
     #[test]
     fn every_writing_operation_is_refused_and_changes_nothing() {

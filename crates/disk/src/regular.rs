@@ -51,8 +51,8 @@ pub fn read(path: &Path, max_bytes: u64) -> io::Result<Bytes> {
     }
     let mut bytes = Vec::new();
     if size == 0 && (&file).read(&mut [0])? > 0 && file.metadata()?.len() == 0 {
-        let what = "its size is 0, but it has content; copy it to a regular file first";
-        return Err(io::Error::other(what));
+        let message = "its size is 0, but it has content; copy it to a regular file first";
+        return Err(io::Error::other(message));
     }
     bytes.try_reserve_exact(size as usize)?;
     file.take(size).read_to_end(&mut bytes)?;
@@ -68,32 +68,32 @@ pub fn too_large(size: u64, max_bytes: u64) -> io::Error {
 }
 
 fn must_be_regular(metadata: &Metadata) -> io::Result<()> {
-    let found = metadata.file_type();
-    if found.is_file() {
+    let file_type = metadata.file_type();
+    if file_type.is_file() {
         return Ok(());
     }
-    let kind = if found.is_dir() {
+    let kind = if file_type.is_dir() {
         return Err(io::Error::new(
             io::ErrorKind::IsADirectory,
             "a directory, not a regular file",
         ));
     } else {
-        special(found)
+        special(file_type)
     };
     Err(io::Error::other(kind.to_string()))
 }
 
 /// The type of an entry that is neither a directory nor a regular file.
 #[cfg(unix)]
-pub(crate) fn special(found: FileType) -> Special {
+pub(crate) fn special(file_type: FileType) -> Special {
     use std::os::unix::fs::FileTypeExt as _;
-    if found.is_fifo() {
+    if file_type.is_fifo() {
         Special::Fifo
-    } else if found.is_socket() {
+    } else if file_type.is_socket() {
         Special::Socket
-    } else if found.is_char_device() {
+    } else if file_type.is_char_device() {
         Special::CharacterDevice
-    } else if found.is_block_device() {
+    } else if file_type.is_block_device() {
         Special::BlockDevice
     } else {
         Special::Unknown
@@ -130,38 +130,41 @@ mod tests {
 
     use super::*;
 
-    fn refused(path: &Path) -> String {
+    fn read_error(path: &Path) -> String {
         read(path, 10).expect_err("nothing to read").to_string()
     }
 
     #[test]
     fn only_regular_files_are_opened() {
         let temp = tempfile::tempdir().unwrap();
-        let at = |name: &str| temp.path().join(name);
-        fs::write(at("plain"), b"0123456789").unwrap();
-        symlink(at("plain"), at("link")).unwrap();
-        assert_eq!(read(&at("link"), 10).unwrap(), "0123456789");
-        assert!(read(&at("plain"), 9).is_err());
+        let path_of = |name: &str| temp.path().join(name);
+        fs::write(path_of("plain"), b"0123456789").unwrap();
+        symlink(path_of("plain"), path_of("link")).unwrap();
+        assert_eq!(read(&path_of("link"), 10).unwrap(), "0123456789");
+        assert!(read(&path_of("plain"), 9).is_err());
 
         assert!(
             Command::new("mkfifo")
-                .arg(at("fifo"))
+                .arg(path_of("fifo"))
                 .status()
                 .unwrap()
                 .success()
         );
-        let _socket = UnixListener::bind(at("socket")).unwrap();
-        symlink("/dev/zero", at("zero")).unwrap();
-        symlink("nowhere", at("broken")).unwrap();
-        assert_eq!(refused(&at("fifo")), "a FIFO, not a regular file");
-        assert_eq!(refused(&at("socket")), "a socket, not a regular file");
+        let _socket = UnixListener::bind(path_of("socket")).unwrap();
+        symlink("/dev/zero", path_of("zero")).unwrap();
+        symlink("nowhere", path_of("broken")).unwrap();
+        assert_eq!(read_error(&path_of("fifo")), "a FIFO, not a regular file");
         assert_eq!(
-            refused(&at("zero")),
+            read_error(&path_of("socket")),
+            "a socket, not a regular file"
+        );
+        assert_eq!(
+            read_error(&path_of("zero")),
             "a character device, not a regular file"
         );
-        assert_eq!(refused(temp.path()), "a directory, not a regular file");
+        assert_eq!(read_error(temp.path()), "a directory, not a regular file");
         assert_eq!(
-            read(&at("broken"), 10).unwrap_err().kind(),
+            read(&path_of("broken"), 10).unwrap_err().kind(),
             io::ErrorKind::NotFound
         );
     }

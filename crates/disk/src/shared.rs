@@ -57,7 +57,8 @@ impl SharedFiles {
         }
     }
 
-    /// The memo of one file, the same for all clones. It can hold a result that depends on several files, if the key identifies them.
+    /// The memo of an arbitrary file, the same for all clones; `None` if there are no files. It can cache a result that
+    /// depends on several files, if the key identifies them.
     pub fn any_memo(&self) -> Option<&Memo> {
         self.by_address.values().next().map(|file| &file.memo)
     }
@@ -74,7 +75,8 @@ impl SharedFiles {
         })
     }
 
-    /// The first of `parts` that follow each other in one shared file: their number, and their bytes as one slice.
+    /// Joins the leading `parts` that are adjacent in one shared file, and returns their count and the joined slice.
+    /// `None` if the first part is not in a shared file.
     pub fn join<'a>(&self, parts: impl IntoIterator<Item = &'a Bytes>) -> Option<(usize, Bytes)> {
         let mut parts = parts.into_iter();
         let SharedRange {

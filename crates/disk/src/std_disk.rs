@@ -12,7 +12,7 @@ use std::path::Path;
 use bytes::Bytes;
 
 use crate::regular::{self, MAX_FILE_BYTES, Regular};
-use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via};
+use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via, refuse};
 
 /// The real file system. Paths are absolute, or relative to the working directory.
 ///
@@ -21,7 +21,7 @@ use crate::{Disk, DiskError, Entry, EntryKind, Operation, Result, Special, Via};
 #[derive(Clone, Copy, Debug, Default)]
 pub struct StdDisk {}
 
-fn failure(operation: Operation, path: &str, error: &io::Error) -> DiskError {
+fn disk_error(operation: Operation, path: &str, error: &io::Error) -> DiskError {
     let path = path.to_owned();
     if error.kind() == io::ErrorKind::NotFound {
         return DiskError::NotFound { operation, path };
@@ -35,26 +35,18 @@ fn failure(operation: Operation, path: &str, error: &io::Error) -> DiskError {
 
 const IS_A_DIRECTORY: &str = "is a directory";
 
-fn refuse<T>(operation: Operation, path: &str, reason: &str) -> Result<T> {
-    Err(DiskError::Failed {
-        operation,
-        path: path.to_owned(),
-        reason: reason.to_owned(),
-    })
-}
-
 impl StdDisk {
     pub fn new() -> StdDisk {
         StdDisk {}
     }
 
-    fn directory(path: &str) -> &str {
+    fn or_current_dir(path: &str) -> &str {
         if path.is_empty() { "." } else { path }
     }
 
     /// The metadata of an existing file, for its size and its permissions.
-    fn file(operation: Operation, path: &str) -> Result<fs::Metadata> {
-        let metadata = fs::metadata(path).map_err(|error| failure(operation, path, &error))?;
+    fn file_metadata(operation: Operation, path: &str) -> Result<fs::Metadata> {
+        let metadata = fs::metadata(path).map_err(|error| disk_error(operation, path, &error))?;
         if metadata.is_dir() {
             return refuse(operation, path, IS_A_DIRECTORY);
         }
@@ -66,7 +58,7 @@ impl StdDisk {
     }
 
     fn writable(operation: Operation, path: &str) -> Result<fs::Metadata> {
-        let metadata = Self::file(operation, path)?;
+        let metadata = Self::file_metadata(operation, path)?;
         if metadata.permissions().readonly() {
             return refuse(operation, path, "the file is read-only");
         }
@@ -76,7 +68,7 @@ impl StdDisk {
 
 /// Reads the type of a directory entry. `None` if the entry has disappeared, which can happen in the directory of a
 /// running process.
-fn listed(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
+fn read_entry(entry: &fs::DirEntry) -> io::Result<Option<Entry>> {
     let found = match entry.metadata() {
         Ok(found) => found,
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
@@ -122,18 +114,18 @@ fn kind_of(metadata: &fs::Metadata) -> EntryKind {
 
 impl Disk for StdDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {
-        let failed = |error| failure(Operation::List, dir, &error);
+        let failed = |error| disk_error(Operation::List, dir, &error);
         let mut entries = Vec::new();
-        for entry in fs::read_dir(Self::directory(dir)).map_err(failed)? {
-            entries.extend(listed(&entry.map_err(failed)?).map_err(failed)?);
+        for entry in fs::read_dir(Self::or_current_dir(dir)).map_err(failed)? {
+            entries.extend(read_entry(&entry.map_err(failed)?).map_err(failed)?);
         }
         entries.sort();
         Ok(entries)
     }
 
     fn create_dir_all(&mut self, dir: &str) -> Result<()> {
-        fs::create_dir_all(Self::directory(dir))
-            .map_err(|error| failure(Operation::CreateDirectory, dir, &error))
+        fs::create_dir_all(Self::or_current_dir(dir))
+            .map_err(|error| disk_error(Operation::CreateDirectory, dir, &error))
     }
 
     fn create(&mut self, path: &str) -> Result<()> {
@@ -143,7 +135,7 @@ impl Disk for StdDisk {
         }
         File::create(path)
             .map(|_| ())
-            .map_err(|error| failure(Operation::Create, path, &error))
+            .map_err(|error| disk_error(Operation::Create, path, &error))
     }
 
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
@@ -152,27 +144,27 @@ impl Disk for StdDisk {
             .append(true)
             .open(path)
             .and_then(|mut file| file.write_all(bytes))
-            .map_err(|error| failure(Operation::Append, path, &error))
+            .map_err(|error| disk_error(Operation::Append, path, &error))
     }
 
     fn sync(&mut self, path: &str) -> Result<()> {
-        Self::file(Operation::Sync, path)?;
+        Self::file_metadata(Operation::Sync, path)?;
         File::open(path)
             .and_then(|file| file.sync_all())
-            .map_err(|error| failure(Operation::Sync, path, &error))
+            .map_err(|error| disk_error(Operation::Sync, path, &error))
     }
 
     fn rename(&mut self, from: &str, to: &str) -> Result<()> {
-        Self::file(Operation::Rename, from)?;
+        Self::file_metadata(Operation::Rename, from)?;
         if fs::metadata(to).is_ok_and(|metadata| metadata.is_dir()) {
             return refuse(Operation::Rename, to, IS_A_DIRECTORY);
         }
-        fs::rename(from, to).map_err(|error| failure(Operation::Rename, to, &error))
+        fs::rename(from, to).map_err(|error| disk_error(Operation::Rename, to, &error))
     }
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
-        let failed = |error| failure(Operation::SyncDirectory, dir, &error);
-        let path = Self::directory(dir);
+        let failed = |error| disk_error(Operation::SyncDirectory, dir, &error);
+        let path = Self::or_current_dir(dir);
         if !fs::metadata(path).map_err(failed)?.is_dir() {
             return refuse(Operation::SyncDirectory, dir, "not a directory");
         }
@@ -189,26 +181,26 @@ impl Disk for StdDisk {
             .write(true)
             .open(path)
             .and_then(|file| file.set_len(size))
-            .map_err(|error| failure(Operation::Truncate, path, &error))
+            .map_err(|error| disk_error(Operation::Truncate, path, &error))
     }
 
     fn remove(&mut self, path: &str) -> Result<()> {
-        Self::file(Operation::Remove, path)?;
-        fs::remove_file(path).map_err(|error| failure(Operation::Remove, path, &error))
+        Self::file_metadata(Operation::Remove, path)?;
+        fs::remove_file(path).map_err(|error| disk_error(Operation::Remove, path, &error))
     }
 
     fn remove_dir(&mut self, dir: &str) -> Result<()> {
-        fs::remove_dir_all(dir).map_err(|error| failure(Operation::Remove, dir, &error))
+        fs::remove_dir_all(dir).map_err(|error| disk_error(Operation::Remove, dir, &error))
     }
 
     fn read(&mut self, path: &str) -> Result<Bytes> {
-        Self::file(Operation::Read, path)?;
+        Self::file_metadata(Operation::Read, path)?;
         regular::read(Path::new(path), MAX_FILE_BYTES)
-            .map_err(|error| failure(Operation::Read, path, &error))
+            .map_err(|error| disk_error(Operation::Read, path, &error))
     }
 
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
-        Self::file(Operation::Read, path)?;
+        Self::file_metadata(Operation::Read, path)?;
         let read = || {
             let Regular { mut file, .. } = regular::open(Path::new(path))?;
             file.seek(SeekFrom::Start(at))?;
@@ -217,11 +209,11 @@ impl Disk for StdDisk {
                 .read_to_end(&mut bytes)?;
             Ok(Bytes::from(bytes))
         };
-        read().map_err(|error: io::Error| failure(Operation::Read, path, &error))
+        read().map_err(|error: io::Error| disk_error(Operation::Read, path, &error))
     }
 
     fn size(&mut self, path: &str) -> Result<Option<u64>> {
-        match Self::file(Operation::Read, path) {
+        match Self::file_metadata(Operation::Read, path) {
             Ok(metadata) => Ok(Some(metadata.len())),
             Err(DiskError::Failed { reason, .. }) if reason == IS_A_DIRECTORY => Ok(None),
             Err(DiskError::NotFound { .. }) => Ok(None),
@@ -230,9 +222,9 @@ impl Disk for StdDisk {
     }
 
     fn set_read_only(&mut self, path: &str) -> Result<()> {
-        let mut permissions = Self::file(Operation::SetReadOnly, path)?.permissions();
+        let mut permissions = Self::file_metadata(Operation::SetReadOnly, path)?.permissions();
         permissions.set_readonly(true);
         fs::set_permissions(path, permissions)
-            .map_err(|error| failure(Operation::SetReadOnly, path, &error))
+            .map_err(|error| disk_error(Operation::SetReadOnly, path, &error))
     }
 }

@@ -24,8 +24,11 @@ pub const CASES: &[Case] = &[
     ),
     ("rename replaces", rename_replaces),
     ("truncate only shortens", truncate_only_shortens),
-    ("remove removes the one or the whole", remove_removes),
-    ("read-only files stay", read_only_files_stay),
+    (
+        "remove removes the one or the whole",
+        remove_file_and_directory,
+    ),
+    ("read-only files stay", read_only_files_reject_writes),
     ("a directory is not a file", directory_is_not_a_file),
     ("slashes do not matter", slashes_do_not_matter),
 ];
@@ -33,7 +36,7 @@ pub const CASES: &[Case] = &[
 /// Runs all tests. `make` returns a disk and a directory for each of them; the directory is created first.
 ///
 /// # Panics
-/// Panics with the name of the test if the disk behaves differently.
+/// Panics if the disk fails a test.
 pub fn run<D: Disk>(mut make: impl FnMut(&str) -> (D, String)) {
     for (name, case) in CASES {
         let (mut disk, root) = make(name);
@@ -52,7 +55,7 @@ fn ok<T>(result: Result<T>) -> T {
 }
 
 #[track_caller]
-fn not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
+fn assert_not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
     match result {
         Err(DiskError::NotFound {
             operation: found, ..
@@ -65,7 +68,7 @@ fn not_found<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
 }
 
 #[track_caller]
-fn refused<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
+fn assert_refused<T: std::fmt::Debug>(result: Result<T>, operation: Operation) {
     match result {
         Err(DiskError::Failed {
             operation: found, ..
@@ -110,21 +113,21 @@ fn appended_bytes_are_read_back(disk: &mut dyn Disk, root: &str) {
 
 fn missing_file_is_not_found(disk: &mut dyn Disk, root: &str) {
     let file = path::join(root, "missing");
-    not_found(disk.append(&file, &HELLO), Operation::Append);
-    not_found(disk.sync(&file), Operation::Sync);
-    not_found(disk.truncate(&file, 0), Operation::Truncate);
-    not_found(disk.remove(&file), Operation::Remove);
-    not_found(disk.read(&file), Operation::Read);
-    not_found(disk.read_at(&file, 0, 1), Operation::Read);
-    not_found(disk.set_read_only(&file), Operation::SetReadOnly);
-    not_found(
+    assert_not_found(disk.append(&file, &HELLO), Operation::Append);
+    assert_not_found(disk.sync(&file), Operation::Sync);
+    assert_not_found(disk.truncate(&file, 0), Operation::Truncate);
+    assert_not_found(disk.remove(&file), Operation::Remove);
+    assert_not_found(disk.read(&file), Operation::Read);
+    assert_not_found(disk.read_at(&file, 0, 1), Operation::Read);
+    assert_not_found(disk.set_read_only(&file), Operation::SetReadOnly);
+    assert_not_found(
         disk.rename(&file, &path::join(root, "other")),
         Operation::Rename,
     );
-    not_found(disk.list(&file), Operation::List);
-    not_found(disk.sync_dir(&file), Operation::SyncDirectory);
-    not_found(disk.remove_dir(&file), Operation::Remove);
-    not_found(disk.create(&path::join(&file, "f")), Operation::Create);
+    assert_not_found(disk.list(&file), Operation::List);
+    assert_not_found(disk.sync_dir(&file), Operation::SyncDirectory);
+    assert_not_found(disk.remove_dir(&file), Operation::Remove);
+    assert_not_found(disk.create(&path::join(&file, "f")), Operation::Create);
     assert_eq!(ok(disk.size(&file)), None);
     assert!(names(disk, root).is_empty());
 }
@@ -172,7 +175,7 @@ fn rename_replaces(disk: &mut dyn Disk, root: &str) {
     ok(disk.rename(&to, &to));
     assert_eq!(ok(disk.read(&to)), "hello");
     let lost = path::join(root, "missing/f");
-    not_found(disk.rename(&to, &lost), Operation::Rename);
+    assert_not_found(disk.rename(&to, &lost), Operation::Rename);
     assert_eq!(ok(disk.read(&to)), "hello");
 }
 
@@ -183,7 +186,7 @@ fn truncate_only_shortens(disk: &mut dyn Disk, root: &str) {
     ok(disk.truncate(&file, 12));
     ok(disk.truncate(&file, 7));
     assert_eq!(ok(disk.read(&file)), "hello, ");
-    refused(disk.truncate(&file, 8), Operation::Truncate);
+    assert_refused(disk.truncate(&file, 8), Operation::Truncate);
     ok(disk.truncate(&file, 5));
     ok(disk.append(&file, &HELLO));
     assert_eq!(ok(disk.read(&file)), "hellohello");
@@ -191,7 +194,7 @@ fn truncate_only_shortens(disk: &mut dyn Disk, root: &str) {
     assert_eq!(ok(disk.size(&file)), Some(0));
 }
 
-fn remove_removes(disk: &mut dyn Disk, root: &str) {
+fn remove_file_and_directory(disk: &mut dyn Disk, root: &str) {
     let dir = path::join(root, "d");
     ok(disk.create_dir_all(&path::join(&dir, "e")));
     write(disk, &path::join(&dir, "f"), &HELLO);
@@ -201,19 +204,19 @@ fn remove_removes(disk: &mut dyn Disk, root: &str) {
     assert_eq!(names(disk, &dir), ["e"]);
     ok(disk.remove_dir(&dir));
     assert_eq!(names(disk, root), ["d2"]);
-    not_found(disk.read(&path::join(&dir, "e/g")), Operation::Read);
+    assert_not_found(disk.read(&path::join(&dir, "e/g")), Operation::Read);
 }
 
-fn read_only_files_stay(disk: &mut dyn Disk, root: &str) {
+fn read_only_files_reject_writes(disk: &mut dyn Disk, root: &str) {
     let (file, moved) = (path::join(root, "f"), path::join(root, "g"));
     write(disk, &file, &HELLO);
     ok(disk.set_read_only(&file));
-    refused(disk.append(&file, &WORLD), Operation::Append);
-    refused(disk.truncate(&file, 1), Operation::Truncate);
-    refused(disk.create(&file), Operation::Create);
+    assert_refused(disk.append(&file, &WORLD), Operation::Append);
+    assert_refused(disk.truncate(&file, 1), Operation::Truncate);
+    assert_refused(disk.create(&file), Operation::Create);
     assert_eq!(ok(disk.read(&file)), "hello");
     ok(disk.rename(&file, &moved));
-    refused(disk.append(&moved, &WORLD), Operation::Append);
+    assert_refused(disk.append(&moved, &WORLD), Operation::Append);
     ok(disk.remove(&moved));
     assert!(names(disk, root).is_empty());
 }
@@ -222,16 +225,16 @@ fn directory_is_not_a_file(disk: &mut dyn Disk, root: &str) {
     let (dir, file) = (path::join(root, "d"), path::join(root, "f"));
     ok(disk.create_dir_all(&dir));
     write(disk, &file, &HELLO);
-    refused(disk.create(&dir), Operation::Create);
-    refused(disk.append(&dir, &HELLO), Operation::Append);
-    refused(disk.read(&dir), Operation::Read);
-    refused(disk.remove(&dir), Operation::Remove);
-    refused(disk.rename(&dir, &file), Operation::Rename);
-    refused(disk.rename(&file, &dir), Operation::Rename);
-    refused(disk.list(&file), Operation::List);
-    refused(disk.sync_dir(&file), Operation::SyncDirectory);
-    refused(disk.create_dir_all(&file), Operation::CreateDirectory);
-    refused(
+    assert_refused(disk.create(&dir), Operation::Create);
+    assert_refused(disk.append(&dir, &HELLO), Operation::Append);
+    assert_refused(disk.read(&dir), Operation::Read);
+    assert_refused(disk.remove(&dir), Operation::Remove);
+    assert_refused(disk.rename(&dir, &file), Operation::Rename);
+    assert_refused(disk.rename(&file, &dir), Operation::Rename);
+    assert_refused(disk.list(&file), Operation::List);
+    assert_refused(disk.sync_dir(&file), Operation::SyncDirectory);
+    assert_refused(disk.create_dir_all(&file), Operation::CreateDirectory);
+    assert_refused(
         disk.create_dir_all(&path::join(&file, "d")),
         Operation::CreateDirectory,
     );

@@ -52,34 +52,34 @@ enum Step {
 const PATHS: [&str; 7] = ["a", "b", "a/f", "a/g", "b/f", "b/c", "b/c/f"];
 
 fn step() -> impl Strategy<Value = Step> {
-    let place = 0..PATHS.len();
+    let index = 0..PATHS.len();
     prop_oneof![
-        3 => place.clone().prop_map(Step::CreateDir),
-        4 => place.clone().prop_map(Step::Create),
-        4 => (place.clone(), proptest::collection::vec(any::<u8>(), 0..5))
+        3 => index.clone().prop_map(Step::CreateDir),
+        4 => index.clone().prop_map(Step::Create),
+        4 => (index.clone(), proptest::collection::vec(any::<u8>(), 0..5))
             .prop_map(|(at, bytes)| Step::Append(at, bytes)),
-        2 => (place.clone(), place.clone()).prop_map(|(from, to)| Step::Rename(from, to)),
-        1 => (place.clone(), 0..6_u64).prop_map(|(at, size)| Step::Truncate(at, size)),
-        1 => place.clone().prop_map(Step::Remove),
-        1 => place.clone().prop_map(Step::RemoveDir),
-        1 => place.prop_map(Step::ReadOnly),
+        2 => (index.clone(), index.clone()).prop_map(|(from, to)| Step::Rename(from, to)),
+        1 => (index.clone(), 0..6_u64).prop_map(|(at, size)| Step::Truncate(at, size)),
+        1 => index.clone().prop_map(Step::Remove),
+        1 => index.clone().prop_map(Step::RemoveDir),
+        1 => index.prop_map(Step::ReadOnly),
     ]
 }
 
 /// `Ok`, or the kind of the error. The messages of a real system can differ.
-fn take(disk: &mut dyn Disk, root: &str, step: &Step) -> Result<(), &'static str> {
-    let at = |place: &usize| path::join(root, PATHS[*place]);
-    let done = match step {
-        Step::CreateDir(place) => disk.create_dir_all(&at(place)),
-        Step::Create(place) => disk.create(&at(place)),
-        Step::Append(place, bytes) => disk.append(&at(place), &Bytes::copy_from_slice(bytes)),
+fn apply(disk: &mut dyn Disk, root: &str, step: &Step) -> Result<(), &'static str> {
+    let at = |index: &usize| path::join(root, PATHS[*index]);
+    let result = match step {
+        Step::CreateDir(index) => disk.create_dir_all(&at(index)),
+        Step::Create(index) => disk.create(&at(index)),
+        Step::Append(index, bytes) => disk.append(&at(index), &Bytes::copy_from_slice(bytes)),
         Step::Rename(from, to) => disk.rename(&at(from), &at(to)),
-        Step::Truncate(place, size) => disk.truncate(&at(place), *size),
-        Step::Remove(place) => disk.remove(&at(place)),
-        Step::RemoveDir(place) => disk.remove_dir(&at(place)),
-        Step::ReadOnly(place) => disk.set_read_only(&at(place)),
+        Step::Truncate(index, size) => disk.truncate(&at(index), *size),
+        Step::Remove(index) => disk.remove(&at(index)),
+        Step::RemoveDir(index) => disk.remove_dir(&at(index)),
+        Step::ReadOnly(index) => disk.set_read_only(&at(index)),
     };
-    done.map_err(|error| match error {
+    result.map_err(|error| match error {
         DiskError::NotFound { .. } => "not found",
         DiskError::Failed { .. } => "failed",
         DiskError::Crash => "crash",
@@ -103,7 +103,7 @@ proptest! {
         let (mut mem, mut real) = (MemDisk::new(), StdDisk::new());
         mem.create_dir_all(root).unwrap();
         for step in &steps {
-            let (in_memory, on_disk) = (take(&mut mem, root, step), take(&mut real, root, step));
+            let (in_memory, on_disk) = (apply(&mut mem, root, step), apply(&mut real, root, step));
             prop_assert_eq!(in_memory.is_ok(), on_disk.is_ok(), "{:?}: {:?} {:?}", step, in_memory, on_disk);
         }
         prop_assert_eq!(contents(&mut mem, root), contents(&mut real, root));

@@ -115,6 +115,7 @@ pub enum Want {
     Name,
     /// The entry counts as not read, for this reason.
     Refused(&'static str),
+    /// The entry is ignored.
     Nothing,
 }
 
@@ -164,7 +165,7 @@ impl ReadFile {
 pub struct NotRead {
     /// Path below the directory or in the archive; empty for the directory or archive itself.
     pub path: String,
-    /// The reason, in words that continue `PATH: `.
+    /// The reason, printed after `PATH: `.
     pub why: String,
 }
 
@@ -245,7 +246,7 @@ pub fn read_tree(
         reading: Reading::default(),
         admitted: Some(Vec::new()),
     };
-    walk.directory("", 0)?;
+    walk.visit_directory("", 0)?;
     for (path, size) in walk.admitted.take().unwrap_or_default() {
         walk.file(path, size)?;
     }
@@ -263,13 +264,13 @@ struct Walk<'a> {
 }
 
 impl Walk<'_> {
-    fn directory(&mut self, below: &str, depth: usize) -> Result<()> {
-        let dir = match below {
+    fn visit_directory(&mut self, relative_dir: &str, depth: usize) -> Result<()> {
+        let dir = match relative_dir {
             "" => self.root.to_owned(),
-            below => path::join(self.root, below),
+            relative_dir => path::join(self.root, relative_dir),
         };
         for entry in self.disk.list(&dir)? {
-            let path = path::join(below, &entry.name);
+            let path = path::join(relative_dir, &entry.name);
             let (kind, via) = (entry.kind, entry.via);
             let want = (self.want)(&Candidate {
                 path: &path,
@@ -285,11 +286,11 @@ impl Walk<'_> {
             match (want, kind) {
                 (Want::Nothing, _) | (Want::Name, EntryKind::Directory) => {}
                 (Want::Refused(reason), _) => self.reading.leave_out(path, reason),
-                (Want::Name, EntryKind::File { size }) => self.named(path, size),
+                (Want::Name, EntryKind::File { size }) => self.add_name_only(path, size),
                 (Want::Openable, EntryKind::File { size }) => {
                     match self.disk.read_at(&path::join(self.root, &path), 0, 1) {
-                        Ok(_) => self.named(path, size),
-                        Err(error) => self.failed(path, error)?,
+                        Ok(_) => self.add_name_only(path, size),
+                        Err(error) => self.record_error(path, error)?,
                     }
                 }
                 (Want::Whole | Want::File, EntryKind::File { size }) => self.admit(path, size),
@@ -300,9 +301,10 @@ impl Walk<'_> {
                 (Want::Whole, EntryKind::Directory) if depth + 1 > MAX_DEPTH => {
                     self.reading.leave_out(path, LimitExceeded::Depth);
                 }
-                (Want::Whole, EntryKind::Directory) => match self.directory(&path, depth + 1) {
+                (Want::Whole, EntryKind::Directory) => match self.visit_directory(&path, depth + 1)
+                {
                     Ok(()) => self.reading.add_directory(path),
-                    Err(error) => self.failed(path, error)?,
+                    Err(error) => self.record_error(path, error)?,
                 },
                 (_, EntryKind::Special(special)) => self.reading.leave_out(path, special),
             }
@@ -310,61 +312,61 @@ impl Walk<'_> {
         Ok(())
     }
 
-    fn named(&mut self, path: String, size: u64) {
+    fn add_name_only(&mut self, path: String, size: u64) {
         self.reading.add(ReadFile::named(path, size));
     }
 
-    fn admit(&mut self, within: String, size: u64) {
+    fn admit(&mut self, relative_path: String, size: u64) {
         match (self.budget.file(size), &mut self.admitted) {
-            (Ok(()), Some(admitted)) => admitted.push((within, size)),
+            (Ok(()), Some(admitted)) => admitted.push((relative_path, size)),
             (Err(excess @ LimitExceeded::Bytes { .. }), Some(_)) => {
                 self.admitted = None;
                 self.reading
-                    .leave_out("", format!("{within}: {excess}; no file is read"));
+                    .leave_out("", format!("{relative_path}: {excess}; no file is read"));
             }
-            (Err(excess), Some(_)) => self.reading.leave_out(within, excess),
+            (Err(excess), Some(_)) => self.reading.leave_out(relative_path, excess),
             (_, None) => {}
         }
     }
 
-    fn file(&mut self, within: String, listed: u64) -> Result<()> {
-        let path = path::join(self.root, &within);
+    fn file(&mut self, relative_path: String, listed_size: u64) -> Result<()> {
+        let path = path::join(self.root, &relative_path);
         let content = match self.disk.read(&path) {
             Ok(content) => content,
-            Err(error) => return self.failed(within, error),
+            Err(error) => return self.record_error(relative_path, error),
         };
         let read = content.len() as u64;
         let after = match self.disk.size(&path) {
             Ok(after) => after,
-            Err(error) => return self.failed(within, error),
+            Err(error) => return self.record_error(relative_path, error),
         };
         match after {
             // If bytes were only appended, the earlier bytes still show the file as it was at one moment.
-            Some(after) if listed <= read && read <= after => self.reading.add(ReadFile {
-                path: within,
-                size: listed,
+            Some(after) if listed_size <= read && read <= after => self.reading.add(ReadFile {
+                path: relative_path,
+                size: listed_size,
                 content: Some(content),
                 grew_by: after - read,
             }),
             _ => {
                 let after = after.map_or("it is gone".to_owned(), |after| after.to_string());
                 let reason = format!(
-                    "it changed while it was read: {listed} bytes were listed, {read} read, then {after}"
+                    "it changed while it was read: {listed_size} bytes were listed, {read} read, then {after}"
                 );
-                self.reading.leave_out(within, reason);
+                self.reading.leave_out(relative_path, reason);
             }
         }
         Ok(())
     }
 
-    /// Only the end of a simulated process stops the reading.
-    fn failed(&mut self, within: String, error: DiskError) -> Result<()> {
+    /// Records the entry as not read. Only a simulated crash is returned as an error.
+    fn record_error(&mut self, relative_path: String, error: DiskError) -> Result<()> {
         let reason = match error {
             DiskError::Crash => return Err(error),
             DiskError::NotFound { .. } => "it went away while it was read".to_owned(),
             DiskError::Failed { reason, .. } => format!("it cannot be read: {reason}"),
         };
-        self.reading.leave_out(within, reason);
+        self.reading.leave_out(relative_path, reason);
         Ok(())
     }
 }

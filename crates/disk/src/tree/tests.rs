@@ -8,7 +8,7 @@ fn put(disk: &mut dyn Disk, path: &str, content: &'static [u8]) {
     disk.append(path, &Bytes::from_static(content)).unwrap();
 }
 
-fn everything(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
+fn read_all(disk: &mut dyn Disk, root: &str) -> (Vec<String>, Vec<String>) {
     let reading = read_tree(disk, root, &mut Budget::default(), &mut |_| Want::Whole).unwrap();
     let (files, not_read) = reading.parts();
     let names = files.into_iter().map(|file| file.path).collect();
@@ -40,7 +40,7 @@ fn selected_entries_are_read() {
 }
 
 #[test]
-fn limits_are_named() {
+fn exceeded_limits_are_reported() {
     let mut disk = MemDisk::new();
     put(&mut disk, "r/a", b"1234");
     put(&mut disk, "r/b", b"1234");
@@ -63,7 +63,7 @@ fn limits_are_named() {
     assert_eq!((files.len(), not_read.len()), (1, 1));
     let deep = format!("r/{}f", "d/".repeat(MAX_DEPTH + 1));
     put(&mut disk, &deep, b"1");
-    let (_, not_read) = everything(&mut disk, "r");
+    let (_, not_read) = read_all(&mut disk, "r");
     assert!(not_read[0].contains("directories deep"), "{not_read:?}");
     assert_eq!(
         Budget::default().file(MAX_FILE_BYTES + 1),
@@ -76,18 +76,21 @@ fn limits_are_named() {
 /// A disk on which one file changes during the reading, or cannot be read.
 struct ChangingDisk {
     inner: MemDisk,
-    at: &'static str,
+    trigger_path: &'static str,
     mutation: fn(&mut MemDisk) -> Result<()>,
 }
 
 impl ChangingDisk {
-    fn of(at: &'static str, mutation: fn(&mut MemDisk) -> Result<()>) -> ReadOnlyDisk<Self> {
+    fn new(
+        trigger_path: &'static str,
+        mutation: fn(&mut MemDisk) -> Result<()>,
+    ) -> ReadOnlyDisk<Self> {
         let mut inner = MemDisk::new();
         put(&mut inner, "r/f", b"12345");
         put(&mut inner, "r/g", b"1");
         ReadOnlyDisk::new(ChangingDisk {
             inner,
-            at,
+            trigger_path,
             mutation,
         })
     }
@@ -99,7 +102,7 @@ impl Disk for ChangingDisk {
     }
     fn read(&mut self, path: &str) -> Result<Bytes> {
         let content = self.inner.read(path);
-        if path == self.at {
+        if path == self.trigger_path {
             (self.mutation)(&mut self.inner)?;
         }
         content
@@ -143,29 +146,29 @@ impl Disk for ChangingDisk {
 }
 
 #[test]
-fn a_file_that_changes_meanwhile_is_not_read_whole_unless_it_grew() {
-    let mut grows = ChangingDisk::of("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
+fn concurrent_changes_other_than_appends_are_reported() {
+    let mut grows = ChangingDisk::new("r/f", |disk| disk.append("r/f", &Bytes::from_static(b"6")));
     let reading = read_tree(&mut grows, "r", &mut Budget::default(), &mut |_| {
         Want::Whole
     });
     let files = reading.unwrap().whole().unwrap();
     assert_eq!(files[0].grew_by, 1);
-    let mut shrinks = ChangingDisk::of("r/f", |disk| disk.truncate("r/f", 1));
-    let (files, not_read) = everything(&mut shrinks, "r");
+    let mut shrinks = ChangingDisk::new("r/f", |disk| disk.truncate("r/f", 1));
+    let (files, not_read) = read_all(&mut shrinks, "r");
     assert_eq!(files, ["g"]);
     assert!(not_read[0].starts_with("f: it changed while"));
-    let mut removed = ChangingDisk::of("r/f", |disk| disk.remove("r/g"));
-    let (files, not_read) = everything(&mut removed, "r");
+    let mut removed = ChangingDisk::new("r/f", |disk| disk.remove("r/g"));
+    let (files, not_read) = read_all(&mut removed, "r");
     assert_eq!(files, ["f"]);
     assert_eq!(not_read, ["g: it went away while it was read"]);
-    let mut fails = ChangingDisk::of("r/f", |_| {
+    let mut fails = ChangingDisk::new("r/f", |_| {
         Err(DiskError::Failed {
             operation: crate::Operation::Read,
             path: "r/f".to_owned(),
             reason: "input/output error".to_owned(),
         })
     });
-    let (files, not_read) = everything(&mut fails, "r");
+    let (files, not_read) = read_all(&mut fails, "r");
     assert_eq!(files, ["g"]);
     assert_eq!(not_read, ["f: it cannot be read: input/output error"]);
 }
@@ -206,7 +209,7 @@ fn special_files_are_reported_and_links_are_followed() {
         assert!(found.starts_with(reason), "{found}");
     }
     // A loop of links ends at a limit.
-    let (_, not_read) = everything(&mut StdDisk::new(), root);
+    let (_, not_read) = read_all(&mut StdDisk::new(), root);
     assert!(
         not_read
             .iter()
