@@ -22,13 +22,12 @@ use crate::action::{
 };
 use crate::duration;
 use crate::invariant_ids::LIVENESS;
-use crate::nearest;
 use crate::{Problem, Span, Spanned, VersionDefault, feature_level};
 
 /// The maximum drift of a wall clock per second.
 const MAX_CLOCK_GAIN: Time = Time::from_millis(500);
 
-/// Checks that the scenario has controllers and uses only declared nodes and existing quirks. Commands that describe
+/// Checks that the scenario has controllers and uses only declared nodes and known bugs. Commands that describe
 /// the world must come before all others. Only commands that take no time can follow `at` and `when`.
 pub fn check(scenario: &Scenario) -> Result<(), Problem> {
     let mut checker = Checker::default();
@@ -44,7 +43,7 @@ pub fn check(scenario: &Scenario) -> Result<(), Problem> {
 fn commands_within_limit(scenario: &Scenario) -> Checked {
     let mut count = 0_u64;
     for statement in scenario.statements() {
-        count = count.saturating_add(commands(statement));
+        count = count.saturating_add(command_count(statement));
         if count > MAX_COMMANDS {
             let what = format!("a scenario executes at most {MAX_COMMANDS} commands");
             let span = statement.command.span.clone();
@@ -68,10 +67,12 @@ fn demand(statement: &Statement) -> Checked {
     Err(Problem::new(demand.span.clone(), what).suggesting("remove this word"))
 }
 
-fn commands(statement: &Statement) -> u64 {
+fn command_count(statement: &Statement) -> u64 {
     match &statement.command.value {
         Command::Timing(Timing::Repeat(times, body)) => {
-            let body = statements(body).map(commands).fold(0, u64::saturating_add);
+            let body = statements(body)
+                .map(command_count)
+                .fold(0, u64::saturating_add);
             // An empty `repeat` also takes time.
             let body = body.max(1).saturating_mul(u64::from(*times));
             body.saturating_add(1)
@@ -90,7 +91,7 @@ pub struct Checker {
     copies: Vec<String>,
     backups: Vec<String>,
     /// The kinds of declarations so far.
-    said: Vec<Discriminant<Declaration>>,
+    declared: Vec<Discriminant<Declaration>>,
 }
 
 type Checked = Result<(), Problem>;
@@ -122,9 +123,9 @@ impl Checker {
             Command::Judging(judging) => {
                 self.begin(span)?;
                 match judging {
-                    Judging::Expect(condition, broken) => {
+                    Judging::Expect(condition, invariant) => {
                         self.condition(condition)?;
-                        judged(broken)
+                        check_else(invariant)
                     }
                     Judging::Never(condition) => self.condition(condition),
                     Judging::Audit => Ok(()),
@@ -197,19 +198,17 @@ impl Checker {
         match declaration {
             Declaration::Controllers(nodes) => {
                 if self.controllers.is_some() {
-                    return Err(Problem::new(
-                        span.clone(),
-                        "the controllers are named twice",
-                    ));
+                    let what = "the controllers are named twice";
+                    return Err(Problem::new(span.clone(), what));
                 }
                 self.controllers = Some(span.clone());
-                self.join(nodes)?;
+                self.add_members(nodes)?;
             }
-            Declaration::Observers(nodes) => self.join(nodes)?,
-            Declaration::Brokers(nodes) => self.join_brokers(nodes, span)?,
-            Declaration::With(quirk) | Declaration::Without(quirk) => {
-                Rules::known_bug(&quirk.value)
-                    .map_err(|error| Problem::new(quirk.span.clone(), error.to_string()))?;
+            Declaration::Observers(nodes) => self.add_members(nodes)?,
+            Declaration::Brokers(nodes) => self.add_brokers(nodes, span)?,
+            Declaration::With(bug) | Declaration::Without(bug) => {
+                Rules::known_bug(&bug.value)
+                    .map_err(|error| Problem::new(bug.span.clone(), error.to_string()))?;
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 if let Some(node) = node {
@@ -219,7 +218,7 @@ impl Checker {
             }
             _ => {}
         }
-        let once = matches!(
+        let is_header_only = matches!(
             declaration,
             Declaration::Controllers(_)
                 | Declaration::Observers(_)
@@ -237,14 +236,15 @@ impl Checker {
                 | Declaration::Version(_)
         );
         let kind = std::mem::discriminant(declaration);
-        let is_single = once && !matches!(declaration, Declaration::Observers(_));
-        if (is_single || matches!(declaration, Declaration::Title(_))) && self.said.contains(&kind)
+        let is_single = is_header_only && !matches!(declaration, Declaration::Observers(_));
+        if (is_single || matches!(declaration, Declaration::Title(_)))
+            && self.declared.contains(&kind)
         {
             let what = "an earlier line already sets this";
             return Err(Problem::new(span.clone(), what).suggesting("keep one of them"));
         }
-        self.said.push(kind);
-        if once && self.begun {
+        self.declared.push(kind);
+        if is_header_only && self.begun {
             return Err(Problem::new(
                 span.clone(),
                 "this describes the cluster, which exists already",
@@ -254,8 +254,8 @@ impl Checker {
         Ok(())
     }
 
-    /// A controller that is named again is a combined node.
-    fn join_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> Checked {
+    /// Adds the brokers. A node that is also a controller is a combined node, not a duplicate.
+    fn add_brokers(&mut self, nodes: &[Spanned<NodeId>], span: &Span) -> Checked {
         if self.controllers.is_none() {
             return Err(
                 Problem::new(span.clone(), "no controllers are named before this line")
@@ -263,17 +263,17 @@ impl Checker {
             );
         }
         let controllers = std::mem::take(&mut self.members);
-        self.join(nodes)?;
+        self.add_members(nodes)?;
         self.members = controllers;
         let new: Vec<_> = nodes
             .iter()
             .filter(|node| !self.members.contains(&node.value))
             .cloned()
             .collect();
-        self.join(&new)
+        self.add_members(&new)
     }
 
-    fn join(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
+    fn add_members(&mut self, nodes: &[Spanned<NodeId>]) -> Checked {
         let count = self.members.len() + nodes.len();
         if count > MAX_NODES
             && let Some(node) = nodes.first()
@@ -283,10 +283,8 @@ impl Checker {
         }
         for node in nodes {
             if self.members.contains(&node.value) {
-                return Err(Problem::new(
-                    node.span.clone(),
-                    format!("node {node} is named twice"),
-                ));
+                let what = format!("node {node} is named twice");
+                return Err(Problem::new(node.span.clone(), what));
             }
             self.members.push(node.value);
         }
@@ -333,7 +331,7 @@ impl Checker {
                 self.file(file)
             }
             DiskAction::Put { name, file } => {
-                is_kept(name, &self.copies, "copy 1:FILE")?;
+                check_saved(name, &self.copies, "copy 1:FILE")?;
                 self.file(file)
             }
             DiskAction::BackUp { node, name } => {
@@ -341,7 +339,7 @@ impl Checker {
                 self.number(node)
             }
             DiskAction::Restore { name, node } => {
-                is_kept(name, &self.backups, "back-up 1")?;
+                check_saved(name, &self.backups, "back-up 1")?;
                 self.number(node)
             }
             DiskAction::Remove(file)
@@ -358,9 +356,10 @@ impl Checker {
     fn timing(&mut self, timing: &Timing, span: &Span) -> Checked {
         self.begin(span)?;
         match timing {
-            Timing::RunUntil(condition, _, broken) | Timing::RunWhile(condition, _, broken) => {
+            Timing::RunUntil(condition, _, invariant)
+            | Timing::RunWhile(condition, _, invariant) => {
                 self.condition(condition)?;
-                judged(broken)
+                check_else(invariant)
             }
             Timing::RunFor(_) | Timing::Repeat(..) | Timing::Write { .. } | Timing::MarkLeader => {
                 Ok(())
@@ -369,15 +368,15 @@ impl Checker {
             Timing::Restart(nodes, _) | Timing::Upgrade(nodes, _) | Timing::Roll(nodes, _) => {
                 self.nodes(nodes)
             }
-            Timing::At(_, command) | Timing::After(_, command) => self.later(command, span),
+            Timing::At(_, command) | Timing::After(_, command) => self.deferred(command, span),
             Timing::When(condition, command) => {
                 self.condition(condition)?;
-                self.later(command, span)
+                self.deferred(command, span)
             }
         }
     }
 
-    fn later(&mut self, command: &Command, span: &Span) -> Checked {
+    fn deferred(&mut self, command: &Command, span: &Span) -> Checked {
         if matches!(command, Command::Declaration(_) | Command::Timing(_)) {
             let problem = |what: &str| Problem::new(span.clone(), what);
             return Err(match command {
@@ -443,41 +442,30 @@ impl Checker {
             | Looking::Registrations(nodes)
             | Looking::Callbacks(nodes)
             | Looking::Versions(nodes) => self.nodes(nodes),
-            Looking::Diff(a, b) => {
-                self.node(a)?;
-                self.node(b)
-            }
+            Looking::Diff(a, b) => self.node(a).and(self.node(b)),
             Looking::Quorum | Looking::Timeline => Ok(()),
         }
     }
 }
 
 /// Checks the name of a file or disk that an earlier command saved.
-fn is_kept(name: &Spanned<String>, kept: &[String], keeps: &str) -> Checked {
+fn check_saved(name: &Spanned<String>, kept: &[String], save_command: &str) -> Checked {
     if kept.contains(&name.value) {
         return Ok(());
     }
     let problem = Problem::new(name.span.clone(), format!("nothing is saved as `{name}`"));
-    Err(
-        match nearest(&name.value, kept.iter().map(String::as_str)) {
-            Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
-            None => problem.suggesting(format!("`{keeps} as {name}` comes first")),
-        },
-    )
+    let problem = problem.suggesting(format!("`{save_command} as {name}` comes first"));
+    Err(problem.suggesting_nearest(&name.value, kept.iter().map(String::as_str)))
 }
 
-/// Only invariants that are checked by waiting can follow `else`.
-fn judged(broken: &Else) -> Checked {
-    let Some(id) = broken else { return Ok(()) };
-    let known = || LIVENESS.iter().copied();
-    if known().any(|known| known == id.value) {
+/// Checks that the id after `else` is a liveness property.
+fn check_else(invariant: &Else) -> Checked {
+    let Some(id) = invariant else { return Ok(()) };
+    if LIVENESS.contains(&id.value.as_str()) {
         return Ok(());
     }
-    let ids: Vec<&str> = known().collect();
     let problem = format!("`{id}` is not an invariant that `else` accepts");
     let problem = Problem::new(id.span.clone(), problem);
-    Err(match nearest(&id.value, known()) {
-        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
-        None => problem.suggesting(format!("`else` accepts {}", ids.join(", "))),
-    })
+    let problem = problem.suggesting(format!("`else` accepts {}", LIVENESS.join(", ")));
+    Err(problem.suggesting_nearest(&id.value, LIVENESS.iter().copied()))
 }

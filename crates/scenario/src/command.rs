@@ -32,7 +32,7 @@ impl Command {
         }
     }
 
-    /// Its own condition, but not that of a deferred command.
+    /// The command's condition, if it has one. The condition of a nested command is not included.
     pub fn condition(&self) -> Option<&Condition> {
         match self {
             Command::Judging(Judging::Expect(condition, _) | Judging::Never(condition))
@@ -110,7 +110,6 @@ pub(crate) fn demand(input: &mut Input<'_>) -> Parsed<Option<(Demand, crate::Spa
     .parse_next(input)
 }
 
-/// Parses a command.
 pub(crate) fn command(input: &mut Input<'_>) -> Parsed<Command> {
     if let Some((_, span)) = demand(input)? {
         let problem = Problem::new(span, "this word is not allowed here");

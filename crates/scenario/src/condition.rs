@@ -108,16 +108,16 @@ pub enum Fact {
     Leader(Option<Spanned<NodeSelector>>),
     /// This node leads this epoch, and no node leads a higher one.
     Leads(Spanned<NodeId>, i32),
-    /// A controller is active and has committed a metadata.version.
+    /// `ready`: a controller is active and has committed a metadata.version.
     Working,
-    /// One of these nodes is active, and its high watermark is above this offset.
+    /// `advanced`: one of these nodes is active, and its high watermark is above this offset.
     MovedOn(Nodes, i64),
-    /// All nodes run, follow the same leader in the same epoch, and have the same log end offset. All records are
+    /// `converged`: all nodes run, follow the same leader in the same epoch, and have the same log end offset. All records are
     /// committed.
     InStep,
     /// The voter set of the leader is committed and contains this node.
     Voter(Spanned<NodeId>),
-    /// The same, with an endpoint at this port.
+    /// Like `Voter`, and the voter has an endpoint at this port.
     VoterAt(Spanned<NodeId>, u16),
     /// The voter set of the leader is committed and does not contain this node.
     NonVoter(Spanned<NodeId>),
@@ -136,7 +136,7 @@ pub enum Fact {
     Fenced(Nodes),
     /// Number of partitions in a state, in the committed metadata of the active controller.
     Partitions(PartitionState, Count),
-    /// There is no activity except timers and no-op records.
+    /// `quiescent`: there is no activity except timers and no-op records.
     Quiet,
     /// All requests were answered.
     Answered,

@@ -26,13 +26,7 @@ pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {
 }
 
 fn clause(input: &mut Input<'_>) -> Parsed<Clause> {
-    let sense = opt(keyword("no")).map(|no| {
-        if no.is_some() {
-            Sense::HoldsNot
-        } else {
-            Sense::Holds
-        }
-    });
+    let sense = opt(keyword("no")).map(|no| no.map_or(Sense::Holds, |_| Sense::HoldsNot));
     (sense, fact)
         .map(|(sense, fact)| Clause { sense, fact })
         .parse_next(input)
@@ -46,8 +40,8 @@ fn fact(input: &mut Input<'_>) -> Parsed<Fact> {
         |input: &mut Input<'_>| processes(input, &group),
         |input: &mut Input<'_>| offsets(input, &group),
         |input: &mut Input<'_>| metadata(input, &group),
-        |input: &mut Input<'_>| files(input, &group),
-        of_cluster,
+        |input: &mut Input<'_>| other_facts(input, &group),
+        cluster_facts,
     ))
     .parse_next(input)?;
     Ok(match group.quantifier.get() {
@@ -63,7 +57,7 @@ struct Group {
 }
 
 impl Group {
-    /// Parses a quantifier, if there is one. The result is the selector that goes with it, unless ordinary ones follow.
+    /// Parses an optional quantifier. Returns the implied selector, or `None` if the caller must still parse the nodes.
     fn quantifier(&self, input: &mut Input<'_>) -> Parsed<On> {
         let any = (keyword("any"), opt(keyword("of"))).map(|(_, of)| (Quantifier::Any, of));
         let all = (keyword("all"), keyword("of")).map(|(_, of)| (Quantifier::All, Some(of)));
@@ -97,7 +91,7 @@ impl Group {
     }
 }
 
-fn of_cluster(input: &mut Input<'_>) -> Parsed<Fact> {
+fn cluster_facts(input: &mut Input<'_>) -> Parsed<Fact> {
     alt((
         after_either(["ready", "working"], empty).value(Fact::Working),
         after_either(["converged", "in-step"], empty).value(Fact::InStep),
@@ -187,7 +181,7 @@ fn metadata(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     .parse_next(input)
 }
 
-fn files(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
+fn other_facts(input: &mut Input<'_>, group: &Group) -> Parsed<Fact> {
     alt((
         after("file", file_ref).map(Fact::File),
         after("caught-up", group.nodes()).map(Fact::CaughtUp),
@@ -214,7 +208,7 @@ fn known_version(input: &mut Input<'_>) -> Parsed<String> {
     .parse_next(input)
 }
 
-/// `4.4-IV2`
+/// Parses a word that looks like the name of a metadata.version, such as `4.4-IV2`.
 pub(crate) fn metadata_version(input: &mut Input<'_>) -> Parsed<String> {
     super::grammar::word_of_kind(input, "a metadata.version such as 4.4-IV2", |word| {
         word.starts_with(|c: char| c.is_ascii_digit())

@@ -51,13 +51,13 @@ impl Scenario {
         }
     }
 
-    /// The same commands in version 2, which reports every exit of a process. None of them has to have its effect.
+    /// The same commands in version 2, which reports every exit of a process. No command is required to take effect.
     #[must_use]
     pub fn reporting_all_exits(&self) -> Self {
         self.in_version(2)
     }
 
-    /// The same commands with the defaults of another version. None of them has to have its effect.
+    /// The same commands with the defaults of another version. No command is required to take effect.
     #[doc(hidden)]
     #[must_use]
     pub fn in_version(&self, new: u32) -> Self {
@@ -90,7 +90,7 @@ impl Scenario {
         }
     }
 
-    /// The same scenario, in which each of these releases of jars stands for its name.
+    /// A copy of the scenario in which each of these real Kafka builds replaces the modelled release of the same name.
     #[doc(hidden)]
     #[must_use]
     pub fn with_jars(&self, jars: &[Release]) -> Self {
@@ -105,7 +105,7 @@ impl Scenario {
         }
     }
 
-    /// Whether it names a release of jars.
+    /// Whether the scenario declares or starts a release that runs real Kafka jars.
     #[doc(hidden)]
     pub fn has_jars(&self) -> bool {
         self.all_statements()
@@ -121,7 +121,7 @@ impl Scenario {
         scenario
     }
 
-    /// The same for a run with an additional fault, which can make other faults needless. Requests must still succeed.
+    /// Like [`Self::without_demands`], but admin requests keep their required result.
     #[must_use]
     pub fn with_demands_on_requests(&self) -> Self {
         let mut scenario = self.clone();
@@ -215,19 +215,16 @@ fn starts_jars(command: &Command) -> bool {
         | Command::Action(Action::Process(ProcessAction::Start(_, Some(release)))) => {
             release.is_jars()
         }
-        Command::Timing(
-            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
-        ) => starts_jars(inner),
-        _ => false,
+        _ => command.deferred().is_some_and(starts_jars),
     }
 }
 
-fn drop_demands(lines: &mut [ScenarioLine], is_meant: fn(&Command) -> bool) {
+fn drop_demands(lines: &mut [ScenarioLine], is_selected: fn(&Command) -> bool) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line {
             match &mut statement.command.value {
-                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body, is_meant),
-                command if command.can_lack_effect() && is_meant(command) => {
+                Command::Timing(Timing::Repeat(_, body)) => drop_demands(body, is_selected),
+                command if command.can_lack_effect() && is_selected(command) => {
                     statement.demand.value = Demand::Any;
                 }
                 _ => {}

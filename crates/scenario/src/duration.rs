@@ -38,9 +38,9 @@ pub fn parse(word: &str) -> Result<Time, Problem> {
                 let what = format!("`{word}` is not a time in whole microseconds");
                 return Problem::new(0..0, what);
             }
-            let most = u64::MAX / Time::UNITS[0].1;
+            let max_hours = u64::MAX / Time::UNITS[0].1;
             Problem::new(0..0, format!("`{word}` is too long"))
-                .suggesting(format!("the longest time is {most}h"))
+                .suggesting(format!("the longest time is {max_hours}h"))
         })
 }
 

@@ -1,4 +1,4 @@
-//! Parses an [`Entity`], in the words of the request that creates it.
+//! Parses an [`Entity`], with the same syntax as the request that creates it.
 
 use records::NodeId;
 use winnow::combinator::{alt, opt};
@@ -42,7 +42,8 @@ fn partition_state(input: &mut Input<'_>) -> Parsed<Entity> {
     })
 }
 
-/// The key and the value are one word, because an optional word could not be told from the command after `when`.
+/// `KEY=VALUE` is one token, because a separate optional value would be ambiguous with the command in `when CONDITION
+/// COMMAND`.
 fn config(input: &mut Input<'_>) -> Parsed<Entity> {
     let (resource, entry) = (config_resource, word("KEY or KEY=VALUE")).parse_next(input)?;
     let (key, value) = match entry.split_once('=') {

@@ -28,10 +28,10 @@ fn read(word: &str) -> Option<FileRef> {
             NodeSelector::Number(NodeId(digits.then(|| number.parse().ok())??))
         }
     };
-    let inside = !path.is_empty()
+    let stays_in_directory = !path.is_empty()
         && !path.starts_with('/')
         && path.split('/').all(|part| !matches!(part, "" | "." | ".."));
-    inside.then(|| FileRef {
+    stays_in_directory.then(|| FileRef {
         node,
         path: path.to_owned(),
     })

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use crate::token::Token;
 use crate::{Problem, nearest};
 
-/// Keywords, each with words that users try in its place. Edit distance would suggest an unrelated keyword for these.
+/// Keywords, each with synonyms that users are likely to type. Edit distance would not find these.
 const SYNONYMS: &[(&str, &[&str])] = &[
     ("run", &["sleep", "wait"]),
     ("add-voter", &["add-controller"]),
@@ -28,11 +28,11 @@ pub(crate) enum Expected {
     Kind(&'static str),
     /// A word that the message may suggest, but does not list. The message lists its kind.
     Candidate(&'static str),
-    /// A number up to this one. The word consists of digits, but its number is larger.
+    /// The maximum that a number has exceeded.
     AtMost(u64),
 }
 
-/// More words than this are possible only at the beginning of a command or a condition.
+/// If more words than this are expected, the message says "a command" or "a condition" instead of listing them.
 const MAX_LISTED: usize = 20;
 pub(crate) const CONDITION: Expected = Expected::Kind("a condition");
 
@@ -94,9 +94,9 @@ impl Furthest {
             );
         };
         let word = found.kind.as_written();
-        if let Some(Expected::AtMost(most)) = self.expected.last() {
+        if let Some(Expected::AtMost(max)) = self.expected.last() {
             let problem = Problem::new(found.span.clone(), format!("`{word}` is too large"));
-            return problem.suggesting(format!("the largest number here is {most}"));
+            return problem.suggesting(format!("the largest number here is {max}"));
         }
         let problem = Problem::new(found.span.clone(), format!("`{word}` is not {expected}"));
         let synonym = SYNONYMS.iter().find(|(_, others)| others.contains(&word));

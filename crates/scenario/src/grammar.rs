@@ -39,13 +39,19 @@ impl TokenKind {
     }
 }
 
+/// The next token and its position, if it is an unquoted word.
+fn peek_word<'t>(input: &Input<'t>) -> Option<(&'t str, &'t Span)> {
+    let token = input.peek_token()?;
+    matches!(token.kind, TokenKind::Word(_)).then(|| (token.kind.as_written(), &token.span))
+}
+
 /// Number of consumed words.
-pub(crate) fn taken(input: &Input<'_>) -> usize {
+pub(crate) fn position(input: &Input<'_>) -> usize {
     input.previous_tokens().count()
 }
 
 fn fail<T>(input: &mut Input<'_>, expected: Expected) -> Parsed<T> {
-    let at = taken(input);
+    let at = position(input);
     input.state.expect(at, expected);
     Err(ErrMode::Backtrack(EmptyError))
 }
@@ -57,7 +63,7 @@ pub(crate) fn refuse<T>(input: &mut Input<'_>, problem: Problem) -> Parsed<T> {
 }
 
 /// Runs `parser` for a command inside another command.
-pub(crate) fn deeper<'t, T>(
+pub(crate) fn nested<'t, T>(
     mut parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
 ) -> impl Parser<Input<'t>, T, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
@@ -91,11 +97,8 @@ fn keyword_expecting<'t>(
     word: &'static str,
     expected: Expected,
 ) -> impl Parser<Input<'t>, Span, ErrMode<EmptyError>> + Copy {
-    move |input: &mut Input<'t>| match input.peek_token() {
-        Some(Token {
-            kind: TokenKind::Word(found),
-            span,
-        }) if found == word => {
+    move |input: &mut Input<'t>| match peek_word(input) {
+        Some((found, span)) if found == word => {
             input.next_token();
             Ok(span.clone())
         }
@@ -111,7 +114,7 @@ pub(crate) fn after<'t, T>(
     winnow::combinator::preceded(keyword(word), winnow::combinator::cut_err(parser))
 }
 
-/// The same for a command with a second name, which messages suggest but do not list.
+/// Like [`after`], for a keyword with an alias. Errors may suggest the alias, but do not list it.
 pub(crate) fn after_either<'t, T>(
     [word, alias]: [&'static str; 2],
     parser: impl Parser<Input<'t>, T, ErrMode<EmptyError>>,
@@ -123,16 +126,13 @@ pub(crate) fn after_either<'t, T>(
     winnow::combinator::preceded(name, winnow::combinator::cut_err(parser))
 }
 
-/// Parses a word that `read` accepts. Messages name it `kind`.
+/// Parses a word that `read` accepts. `kind` describes it in errors.
 pub(crate) fn word_of_kind<'t, T>(
     input: &mut Input<'t>,
     kind: &'static str,
     read: impl FnOnce(&'t str) -> Option<T>,
 ) -> Parsed<Spanned<T>> {
-    if let Some(Token {
-        kind: TokenKind::Word(word),
-        span,
-    }) = input.peek_token()
+    if let Some((word, span)) = peek_word(input)
         && let Some(value) = read(word)
     {
         input.next_token();
@@ -152,7 +152,7 @@ pub(crate) fn spanned<'t, T>(
     }
 }
 
-/// Parses a word of a fixed list. Messages name it `kind`.
+/// Parses a word of a fixed list. `kind` describes it in errors.
 pub(crate) fn one_of<'t, T: Copy + 't>(
     kind: &'static str,
     list: &'static [(&'static str, T)],
@@ -161,7 +161,7 @@ pub(crate) fn one_of<'t, T: Copy + 't>(
         let find = |word: &str| list.iter().find(|(name, _)| *name == word);
         let found = word_of_kind(input, kind, |word| find(word).map(|(_, value)| *value));
         if found.is_err() {
-            let at = taken(input);
+            let at = position(input);
             for (word, _) in list {
                 input.state.expect(at, Expected::Candidate(word));
             }
@@ -170,37 +170,27 @@ pub(crate) fn one_of<'t, T: Copy + 't>(
     }
 }
 
-/// Parses a word or a quoted text that is in the list of known words. Messages name it `kind`.
+/// Parses a word or a quoted text that is in the list of known words. `kind` describes it in errors.
 pub(crate) fn known<'t, I: Iterator<Item = &'static str>>(
     kind: &'static str,
     words: fn() -> I,
 ) -> impl Parser<Input<'t>, String, ErrMode<EmptyError>> {
     move |input: &mut Input<'t>| {
-        let is_known = |text: &str| words().any(|word| word == text);
-        if let Some(Token {
-            kind: TokenKind::Word(text) | TokenKind::Text(text),
-            ..
-        }) = input.peek_token()
-            && is_known(text)
-        {
-            input.next_token();
-            return Ok(text.clone());
+        let found = text_of_kind(input, kind, |text| words().find(|word| *word == text));
+        if found.is_err() {
+            let at = position(input);
+            for word in words() {
+                input.state.expect(at, Expected::Candidate(word));
+            }
         }
-        let at = taken(input);
-        for word in words() {
-            input.state.expect(at, Expected::Candidate(word));
-        }
-        fail(input, Expected::Kind(kind))
+        found.map(|found| found.value.to_owned())
     }
 }
 
 /// Parses `|` between the sides of a split.
 pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
-    match input.peek_token() {
-        Some(Token {
-            kind: TokenKind::Bar,
-            ..
-        }) => {
+    match input.peek_token().map(|token| &token.kind) {
+        Some(TokenKind::Bar) => {
             input.next_token();
             Ok(())
         }
@@ -210,7 +200,7 @@ pub(crate) fn bar(input: &mut Input<'_>) -> Parsed<()> {
 
 /// Records that a condition is possible here.
 pub(crate) fn expect_condition(input: &mut Input<'_>) {
-    let at = taken(input);
+    let at = position(input);
     input.state.expect(at, CONDITION);
 }
 
@@ -223,7 +213,7 @@ pub(crate) fn end_of_line(input: &mut Input<'_>) -> Parsed<()> {
     }
 }
 
-/// Parses any word or quoted text. Messages name it `kind`.
+/// Parses any word or quoted text. `kind` describes it in errors.
 pub(crate) fn text<'t>(
     kind: &'static str,
 ) -> impl Parser<Input<'t>, Spanned<String>, ErrMode<EmptyError>> {
@@ -250,11 +240,8 @@ pub(crate) fn text_of_kind<'t, T>(
 
 /// Parses text in double quotes on one line.
 pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
-    match input.peek_token() {
-        Some(Token {
-            kind: TokenKind::Text(text),
-            ..
-        }) => {
+    match input.peek_token().map(|token| &token.kind) {
+        Some(TokenKind::Text(text)) => {
             input.next_token();
             Ok(text.clone())
         }
@@ -264,7 +251,6 @@ pub(crate) fn quoted_text(input: &mut Input<'_>) -> Parsed<String> {
 
 /// A type of the numbers in scenarios.
 pub(crate) trait Number: FromStr {
-    /// The largest number.
     const LARGEST: u64;
 }
 
@@ -292,7 +278,7 @@ impl Number for i64 {
     const LARGEST: u64 = i64::MAX as u64;
 }
 
-/// Parses a whole number. Messages name it `kind`.
+/// Parses a whole number. `kind` describes it in errors.
 pub(crate) fn number<'t, N: Number>(
     kind: &'static str,
 ) -> impl Parser<Input<'t>, N, ErrMode<EmptyError>> {
@@ -319,31 +305,24 @@ pub(crate) fn node_number(input: &mut Input<'_>) -> Parsed<Spanned<NodeId>> {
     found.inspect_err(|_| expect_at_most(input, i32::LARGEST))
 }
 
-fn is_digits(word: &str) -> bool {
+pub(crate) fn is_digits(word: &str) -> bool {
     word.bytes().all(|b| b.is_ascii_digit())
 }
 
 /// Records that a rejected word was too large, if it is a nonzero number.
-fn expect_at_most(input: &mut Input<'_>, most: u64) {
-    if let Some(Token {
-        kind: TokenKind::Word(word),
-        ..
-    }) = input.peek_token()
+fn expect_at_most(input: &mut Input<'_>, max: u64) {
+    if let Some((word, _)) = peek_word(input)
         && is_digits(word)
         && word.bytes().any(|b| b != b'0')
     {
-        let at = taken(input);
-        input.state.expect(at, Expected::AtMost(most));
+        let at = position(input);
+        input.state.expect(at, Expected::AtMost(max));
     }
 }
 
 /// Parses a duration with its unit.
 pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
-    let Some(Token {
-        kind: TokenKind::Word(word),
-        span,
-    }) = input.peek_token()
-    else {
+    let Some((word, span)) = peek_word(input) else {
         return fail(input, Expected::Kind("a time such as 300ms"));
     };
     if !word.starts_with(|c: char| c.is_ascii_digit()) {
@@ -354,11 +333,8 @@ pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
             input.next_token();
             Ok(time)
         }
-        Err(problem) => {
-            let problem = Problem {
-                span: span.clone(),
-                ..problem
-            };
+        Err(mut problem) => {
+            problem.span = span.clone();
             refuse(input, problem)
         }
     }
@@ -366,11 +342,7 @@ pub(crate) fn time(input: &mut Input<'_>) -> Parsed<Time> {
 
 /// Parses the name of a release.
 pub(crate) fn release(input: &mut Input<'_>) -> Parsed<Release> {
-    let Some(Token {
-        kind: TokenKind::Word(word),
-        span,
-    }) = input.peek_token()
-    else {
+    let Some((word, span)) = peek_word(input) else {
         return fail(input, Expected::Kind("a release such as 4.4.0"));
     };
     let unknown = match Release::with_jars_suffix(word).map_or_else(|| word.parse(), Ok) {

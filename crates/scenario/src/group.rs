@@ -36,7 +36,7 @@ fn subject(fact: &mut Fact) -> Option<Subject<'_>> {
     }
 }
 
-/// The nodes of a fact that must hold for each of them; `None` for other facts, including quantified ones.
+/// The nodes on which a per-node fact is evaluated; `None` for other facts, including quantified facts.
 pub fn nodes_of(fact: &Fact) -> Option<Nodes> {
     if let Fact::MetadataVersion(_, None) | Fact::Feature(_, _, None) = fact {
         return Some(Nodes(vec![Spanned::made(NodeSelector::Running)]));
@@ -66,7 +66,7 @@ pub fn quantified(quantifier: Quantifier, fact: &Fact) -> Fact {
     }
 }
 
-/// Whether a clause can be read in two ways. `is_forbidden` says that it follows `never`.
+/// Whether a clause could mean either `any of` or `all of` its nodes. `is_forbidden` is true if it follows `never`.
 pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
     use NodeSelector::{All, Brokers, Controllers, Followers, Running};
     let is_negated = is_forbidden || clause.sense == Sense::HoldsNot;
@@ -78,7 +78,8 @@ pub(crate) fn is_ambiguous(clause: &Clause, is_forbidden: bool) -> bool {
     })
 }
 
-/// The first clause of a command that can be read in two ways, with both spellings as the suggestion.
+/// An error for the first ambiguous clause of a command, which suggests both quantifiers; `None` if there is no such
+/// clause.
 pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     let is_forbidden = matches!(command, Command::Judging(Judging::Never(_)));
     let mut clauses = command.condition()?.without_secrets().clauses.into_iter();
@@ -89,8 +90,8 @@ pub fn missing_quantifier(command: &Command, span: &Span) -> Option<Problem> {
     if nodes.0.first()?.value == NodeSelector::All {
         nodes.0.remove(0);
     }
-    let meant = about(&fact, nodes);
-    let [any, all] = [Quantifier::Any, Quantifier::All].map(|word| quantified(word, &meant));
+    let intended = about(&fact, nodes);
+    let [any, all] = [Quantifier::Any, Quantifier::All].map(|word| quantified(word, &intended));
     let what = format!("`{fact}` is about several nodes, and does not say `any of` or `all of`");
     let advice = format!("write `{any}` for at least one of them, or `{all}` for all at once");
     Some(Problem::new(span.clone(), what).suggesting(advice))

@@ -9,7 +9,7 @@ pub(crate) const INVARIANTS: &[&str] = &[
     "TOOL-2", "TXN-1",
 ];
 
-/// The invariants that are checked by waiting.
+/// The liveness properties, which `else` can name.
 pub(crate) const LIVENESS: &[&str] = &["LDR-3", "LIVE-1", "LIVE-2", "LIVE-3", "LIVE-4"];
 
 /// The bug ids that `expect violation` accepts in place of the invariants that detect them.

@@ -47,7 +47,7 @@ pub fn feature(name: &str, span: &Span) -> Result<(), Problem> {
         return Ok(());
     }
     let problem = Problem::new(span.clone(), format!("there is no feature `{name}`"));
-    Err(suggesting(problem, name, features()))
+    Err(problem.suggesting_nearest(name, features()))
 }
 
 /// Checks the name of a property of `server.properties`. It can belong to any release, even if no node runs this
@@ -73,31 +73,12 @@ pub(super) fn error_codes() -> impl Iterator<Item = &'static str> {
 
 /// Checks the id of an invariant, or of a bug that violates an invariant.
 pub(super) fn violation(id: &Spanned<String>) -> Result<(), Problem> {
-    if INVARIANTS
-        .iter()
-        .chain(BUGS)
-        .any(|known| *known == id.value)
-    {
+    let ids = INVARIANTS.iter().chain(BUGS).copied();
+    if ids.clone().any(|known| known == id.value) {
         return Ok(());
     }
-    let ids = INVARIANTS.iter().chain(BUGS).copied();
     let what = format!("`{id}` is neither an invariant nor a bug that an invariant finds");
-    Err(suggesting(
-        Problem::new(id.span.clone(), what),
-        &id.value,
-        ids,
-    ))
-}
-
-fn suggesting<'a>(
-    problem: Problem,
-    word: &str,
-    known: impl IntoIterator<Item = &'a str>,
-) -> Problem {
-    match nearest(word, known) {
-        Some(near) => problem.suggesting(format!("did you mean `{near}`?")),
-        None => problem,
-    }
+    Err(Problem::new(id.span.clone(), what).suggesting_nearest(&id.value, ids))
 }
 
 // ── Files ───────────────────────────────────────────────────────────────────────────────────────────────────────────
@@ -125,13 +106,13 @@ const FILES: [&str; 18] = [
 ];
 
 /// The suffixes of temporary files.
-const ENDINGS: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
+const SUFFIXES: [&str; 5] = ["", ".tmp", ".part", ".deleted", ".swap"];
 
 /// Checks the path of a file in a node's directory. An unknown path is accepted if it is not similar to a known one,
 /// because it may come from `load` or `put`.
 pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
     let name = path.strip_prefix(METADATA_LOG_DIR_NAME);
-    let name = zeroed(name.map_or(path, |rest| rest.trim_start_matches('/')));
+    let name = zero_digits(name.map_or(path, |rest| rest.trim_start_matches('/')));
     let is_known = |file: &str| {
         let rest = name.strip_prefix(file);
         rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
@@ -140,9 +121,9 @@ pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
     let partition = path
         .strip_suffix("/partition.metadata")
         .and_then(|folder| folder.rsplit_once('-'));
-    let is_of_replica = partition
+    let is_replica_file = partition
         .is_some_and(|(topic, number)| !topic.starts_with('_') && number.parse::<u32>().is_ok());
-    if name.is_empty() || is_of_replica || FILES.into_iter().any(is_known) {
+    if name.is_empty() || is_replica_file || FILES.into_iter().any(is_known) {
         return Ok(());
     }
     let inside = FILES.map(|file| format!("{METADATA_LOG_DIR_NAME}/{file}"));
@@ -159,21 +140,21 @@ pub(super) fn file(path: &str, span: &Span) -> Result<(), Problem> {
 
 /// Checks that a pattern can match the name of a file that a controller writes.
 pub(super) fn pattern(text: &str, span: &Span) -> Result<(), Problem> {
-    let pattern = NamePattern::new(&zeroed(text));
+    let pattern = NamePattern::new(&zero_digits(text));
     let mut names = FILES
         .into_iter()
         .chain(["data"])
-        .flat_map(|file| ENDINGS.iter().map(move |ending| format!("{file}{ending}")));
-    if names.any(|name| pattern.matches(&zeroed(&name))) {
+        .flat_map(|file| SUFFIXES.iter().map(move |suffix| format!("{file}{suffix}")));
+    if names.any(|name| pattern.matches(&zero_digits(&name))) {
         return Ok(());
     }
     let what = format!("`{text}` matches no file of a controller");
     let shown = ["*.log", "*.checkpoint", "*.index", "*.timeindex"];
     let known = shown.into_iter().chain(FILES);
-    Err(suggesting(Problem::new(span.clone(), what), text, known))
+    Err(Problem::new(span.clone(), what).suggesting_nearest(text, known))
 }
 
-fn zeroed(name: &str) -> String {
+fn zero_digits(name: &str) -> String {
     let zero = |c: char| if c.is_ascii_digit() { '0' } else { c };
     name.chars().map(zero).collect()
 }
@@ -186,9 +167,9 @@ pub fn feature_level(feature: &str, level: &Spanned<String>) -> Result<i16, Prob
     }
     let names_version = [METADATA_VERSION, RELEASE_VERSION].contains(&feature);
     let known = |line: &Line| FeatureTable::of(*line).metadata_version_named(&level.value);
-    let of_jars =
+    let in_jars =
         || Build::all().find_map(|build| build.features.metadata_version_named(&level.value));
-    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(of_jars) {
+    if names_version && let Some(info) = Line::ALL.iter().rev().find_map(known).or_else(in_jars) {
         return Ok(info.version.0);
     }
     let (problem, suggestion) = match feature {

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 use jiff::civil::Date;
 use jiff::tz::TimeZone;
 
-/// Description of the accepted form, for error messages. `jiff` has no later day.
+/// Description of the accepted form, for error messages. The upper limit is that of `jiff`.
 pub const FORM: &str =
     "a time from 1970-01-01 to 9999-12-30, such as 2026-12-17 or 2026-12-17T08:00:00Z";
 

@@ -37,26 +37,24 @@ impl fmt::Display for Nodes {
 
 /// Parses the number of a node, or a role: `leader`, `followers`, `all`.
 pub(crate) fn node(input: &mut Input<'_>) -> Parsed<Spanned<NodeSelector>> {
-    let part = |word: &'static str, part: NodeSelector| {
-        keyword(word).map(move |span| Spanned::new(part, span))
-    };
+    let role = |word, selector| keyword(word).map(move |span| Spanned::new(selector, span));
     alt((
         node_number.map(|n| Spanned::new(NodeSelector::Number(n.value), n.span)),
-        part("leader", NodeSelector::Leader),
-        part("old-leader", NodeSelector::OldLeader),
-        part("followers", NodeSelector::Followers),
-        part("follower", NodeSelector::Follower),
-        part("active", NodeSelector::Active),
-        part("brokers", NodeSelector::Brokers),
-        part("controllers", NodeSelector::Controllers),
-        part("all", NodeSelector::All),
+        role("leader", NodeSelector::Leader),
+        role("old-leader", NodeSelector::OldLeader),
+        role("followers", NodeSelector::Followers),
+        role("follower", NodeSelector::Follower),
+        role("active", NodeSelector::Active),
+        role("brokers", NodeSelector::Brokers),
+        role("controllers", NodeSelector::Controllers),
+        role("all", NodeSelector::All),
     ))
     .parse_next(input)
 }
 
 /// Parses one or more selectors.
 pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
-    let numbers = listed.map(|ids| {
+    let numbers = comma_list.map(|ids| {
         ids.into_iter()
             .map(|id| Spanned::new(NodeSelector::Number(id.value), id.span))
             .collect()
@@ -69,20 +67,15 @@ pub(crate) fn nodes(input: &mut Input<'_>) -> Parsed<Nodes> {
 /// Parses one or more node numbers.
 pub(crate) fn node_numbers(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
     let parts: Vec<Vec<_>> =
-        repeat(1.., alt((node_number.map(|id| vec![id]), listed))).parse_next(input)?;
+        repeat(1.., alt((node_number.map(|id| vec![id]), comma_list))).parse_next(input)?;
     Ok(parts.concat())
 }
 
 /// Parses `1,2,3`, or the `1,` of `1, 2, 3`.
-fn listed(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
+fn comma_list(input: &mut Input<'_>) -> Parsed<Vec<Spanned<NodeId>>> {
     let ids = word_of_kind(input, "a node number", |word| {
         let numbers = word.strip_suffix(',').unwrap_or(word).split(',');
-        let id = |number: &str| {
-            number
-                .bytes()
-                .all(|byte| byte.is_ascii_digit())
-                .then(|| number.parse().ok())?
-        };
+        let id = |number: &str| crate::grammar::is_digits(number).then(|| number.parse().ok())?;
         numbers.map(id).collect::<Option<Vec<i32>>>()
     })?;
     Ok(ids

@@ -33,7 +33,7 @@ pub fn parse_command(text: &str) -> Result<Command, Problem> {
         end: text.len(),
     };
     match statement(&only)? {
-        Read::Statement(statement) if statement.demand.value == Demand::Effect => {
+        ParsedLine::Statement(statement) if statement.demand.value == Demand::Effect => {
             Ok(statement.command.value)
         }
         _ => Err(Problem::new(0..text.len(), "there is no command here")),
@@ -64,7 +64,7 @@ fn source_lines(text: &str) -> Vec<SourceLine<'_>> {
 }
 
 #[expect(clippy::large_enum_variant, reason = "most lines are statements")]
-enum Read {
+enum ParsedLine {
     Blank,
     Comment(String),
     Output(String),
@@ -72,7 +72,7 @@ enum Read {
     Statement(Statement),
 }
 
-/// Several lines, and the position of the next line.
+/// The parsed lines of a block, and the byte offset after it.
 struct Body {
     lines: Vec<ScenarioLine>,
     end: usize,
@@ -88,23 +88,18 @@ fn body(
     let mut end = 0;
     while let Some(line) = lines.next() {
         end = line.end;
+        let error = |message| Problem::new(line.start..line.start + line.text.len(), message);
         match statement(&line)? {
-            Read::Blank => body.push(ScenarioLine::Blank),
-            Read::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
-            Read::Output(_) => {
-                return Err(Problem::new(
-                    line.start..line.start + line.text.len(),
-                    "there is no command above this output",
-                ));
+            ParsedLine::Blank => body.push(ScenarioLine::Blank),
+            ParsedLine::Comment(comment) => body.push(ScenarioLine::Comment(comment)),
+            ParsedLine::Output(_) => {
+                return Err(error("there is no command above this output"));
             }
-            Read::End if repeat.is_some() => return Ok(Body { lines: body, end }),
-            Read::End => {
-                return Err(Problem::new(
-                    line.start..line.start + line.text.len(),
-                    "this `end` has no `repeat`",
-                ));
+            ParsedLine::End if repeat.is_some() => return Ok(Body { lines: body, end }),
+            ParsedLine::End => {
+                return Err(error("this `end` has no `repeat`"));
             }
-            Read::Statement(read) => {
+            ParsedLine::Statement(read) => {
                 body.push(ScenarioLine::Statement(complete(
                     read, lines, &line, repeats,
                 )?));
@@ -147,14 +142,14 @@ fn complete(
     Ok(statement)
 }
 
-/// The following lines of output, and the position after them.
+/// Consumes the following `|` lines. Returns their text, and the span of the last line if there is one.
 fn output(
     lines: &mut Peekable<vec::IntoIter<SourceLine<'_>>>,
 ) -> Result<(Vec<String>, Option<Span>), Problem> {
     let mut output = Vec::new();
     let mut last = None;
     while let Some(line) = lines.next_if(|line| line.text.trim_start().starts_with('|')) {
-        if let Read::Output(text) = statement(&line)? {
+        if let ParsedLine::Output(text) = statement(&line)? {
             output.push(text);
         }
         last = Some(line.start..line.end);
@@ -162,23 +157,23 @@ fn output(
     Ok((output, last))
 }
 
-fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
+fn statement(line: &SourceLine<'_>) -> Result<ParsedLine, Problem> {
     let text = line.text.trim_start();
     if let Some(output) = text.strip_prefix('|') {
         let output = output.strip_prefix(' ').unwrap_or(output).trim_end();
-        return Ok(Read::Output(output.to_owned()));
+        return Ok(ParsedLine::Output(output.to_owned()));
     }
     if line.text.len() > MAX_LINE_BYTES {
         let found = line.text.len();
         let what = format!("this line has {found} bytes, and at most {MAX_LINE_BYTES} are read");
         return Err(Problem::new(line.start..line.start, what));
     }
-    let cut = tokenize(line.text, line.start)?;
-    let (Some(first), Some(last)) = (cut.tokens.first(), cut.tokens.last()) else {
-        return Ok(cut.comment.map_or(Read::Blank, Read::Comment));
+    let lexed = tokenize(line.text, line.start)?;
+    let (Some(first), Some(last)) = (lexed.tokens.first(), lexed.tokens.last()) else {
+        return Ok(lexed.comment.map_or(ParsedLine::Blank, ParsedLine::Comment));
     };
     let mut input = Stateful {
-        input: TokenSlice::new(&cut.tokens),
+        input: TokenSlice::new(&lexed.tokens),
         state: Furthest::default(),
     };
     let demanded = demand(&mut input).ok().flatten().map(|(demand, _)| demand);
@@ -190,14 +185,14 @@ fn statement(line: &SourceLine<'_>) -> Result<Read, Problem> {
     };
     let parsed = parsed.and_then(|command| end_of_line(&mut input).map(|()| command));
     match parsed {
-        Ok(None) => Ok(Read::End),
-        Ok(Some(command)) => Ok(Read::Statement(Statement {
+        Ok(None) => Ok(ParsedLine::End),
+        Ok(Some(command)) => Ok(ParsedLine::Statement(Statement {
             command: Spanned::new(command, span),
-            comment: cut.comment,
+            comment: lexed.comment,
             expected: Spanned::made(Vec::new()),
             demand: Spanned::new(demanded.unwrap_or(Demand::Effect), first.span.start..start),
         })),
-        Err(_) => Err(input.state.into_problem(&cut.tokens, span.end)),
+        Err(_) => Err(input.state.into_problem(&lexed.tokens, span.end)),
     }
 }
 

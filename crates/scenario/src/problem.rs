@@ -33,7 +33,19 @@ impl Problem {
         self
     }
 
-    /// Adds the number of its line in the parsed text, for callers that do not [render](Self::render) it.
+    /// Suggests the most similar of the `known` words, if one is close enough to `word`.
+    pub(crate) fn suggesting_nearest<'a>(
+        self,
+        word: &str,
+        known: impl IntoIterator<Item = &'a str>,
+    ) -> Self {
+        match crate::nearest::nearest(word, known) {
+            Some(near) => self.suggesting(format!("did you mean `{near}`?")),
+            None => self,
+        }
+    }
+
+    /// Adds the line number in the parsed text, for callers that do not [render](Self::render) it.
     #[must_use]
     pub fn located(mut self, text: &str) -> Self {
         self.line = (self.span.end > 0).then(|| self.place(text).line);
@@ -48,12 +60,17 @@ impl Problem {
     /// Formats the error: `name:line:column: message`, then the line with a mark below the position, and the
     /// suggestion.
     pub fn render(&self, name: &str, text: &str) -> String {
-        Rendered {
-            problem: self,
-            name,
-            text,
+        let Place { line, column } = self.place(text);
+        let source = text.lines().nth(line - 1).unwrap_or("");
+        let marked = text.get(self.span.clone()).unwrap_or("");
+        let width = marked.lines().next().unwrap_or("").chars().count().max(1);
+        let marker = " ".repeat(column - 1) + &"^".repeat(width);
+        let message = &self.message;
+        let rendered = format!("{name}:{line}:{column}: {message}\n  {source}\n  {marker}");
+        match &self.suggestion {
+            Some(suggestion) => format!("{rendered} {suggestion}"),
+            None => rendered,
         }
-        .to_string()
     }
 }
 
@@ -71,25 +88,3 @@ impl fmt::Display for Problem {
 }
 
 impl std::error::Error for Problem {}
-
-struct Rendered<'a> {
-    problem: &'a Problem,
-    name: &'a str,
-    text: &'a str,
-}
-
-impl fmt::Display for Rendered<'_> {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Place { line, column } = self.problem.place(self.text);
-        let source = self.text.lines().nth(line - 1).unwrap_or("");
-        let marked = self.text.get(self.problem.span.clone()).unwrap_or("");
-        let width = marked.lines().next().unwrap_or("").chars().count().max(1);
-        writeln!(f, "{}:{line}:{column}: {}", self.name, self.problem.message)?;
-        writeln!(f, "  {source}")?;
-        write!(f, "  {}{}", " ".repeat(column - 1), "^".repeat(width))?;
-        match &self.problem.suggestion {
-            Some(suggestion) => write!(f, " {suggestion}"),
-            None => Ok(()),
-        }
-    }
-}

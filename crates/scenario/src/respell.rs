@@ -1,4 +1,5 @@
-//! Gives the conditions of a text the spelling of version 3. It edits single words, so that the layout and the comments stay.
+//! Rewrites conditions in the syntax of scenario version 3. Only single words change, so layout and comments are
+//! preserved.
 
 use crate::condition_table::standard_name;
 use crate::group::is_ambiguous;
@@ -24,16 +25,16 @@ pub fn respelled(text: &str) -> Result<String, Problem> {
 fn respelled_line(line: &str) -> Result<String, Problem> {
     let (mut new, mut command) = (line.to_owned(), parse_command(line)?);
     for token in tokenize(line, 0)?.tokens.iter().rev() {
-        let (before, behind) = new.split_at(token.span.end);
-        let open = ambiguous_clauses(&command);
+        let (before, after) = new.split_at(token.span.end);
+        let ambiguous = ambiguous_clauses(&command);
         let insertions = [" all of", " on all of running"]
             .into_iter()
-            .filter(|_| open > 0);
+            .filter(|_| ambiguous > 0);
         let quantified = insertions
-            .map(|words| [before, words, behind].concat())
+            .map(|words| [before, words, after].concat())
             .find_map(|edited| {
                 let parsed = parse_command(&edited).ok()?;
-                (ambiguous_clauses(&parsed) < open).then_some((edited, parsed))
+                (ambiguous_clauses(&parsed) < ambiguous).then_some((edited, parsed))
             });
         if let Some(edit) = quantified {
             (new, command) = edit;

@@ -4,10 +4,10 @@ use releases::{Release, RuleChange};
 use toml::de::{DeTable, DeValue};
 
 use crate::token::{TokenKind, tokenize};
-use crate::{Problem, Span, Spanned};
+use crate::{Problem, Spanned};
 
 const VERSION: &str = "1";
-const KEYS: &str = "a rule set has `version = 1`, `base = \"4.4.0\"`, and `[rules]` with lines such as `both_files = \"LegacyFile\"`";
+const FORMAT_HINT: &str = "a rule set has `version = 1`, `base = \"4.4.0\"`, and `[rules]` with lines such as `both_files = \"LegacyFile\"`";
 
 /// Whether a word names a rule-set file, and not a release.
 pub fn is_rule_file(word: &str) -> bool {
@@ -22,15 +22,15 @@ pub fn is_rule_file(word: &str) -> bool {
 /// If a key, a rule or a behaviour is unknown, or if the model cannot run the combination.
 pub fn rule_set(text: &str) -> Result<Release, Problem> {
     let table = DeTable::parse(text).map_err(|error| {
-        Problem::new(error.span().unwrap_or(0..0), error.message()).suggesting(KEYS)
+        Problem::new(error.span().unwrap_or(0..0), error.message()).suggesting(FORMAT_HINT)
     })?;
     let table = table.get_ref();
-    let needed = |key: &str| {
-        table
-            .get(key)
-            .ok_or_else(|| Problem::new(0..0, format!("`{key}` is missing")).suggesting(KEYS))
+    let required = |key: &str| {
+        table.get(key).ok_or_else(|| {
+            Problem::new(0..0, format!("`{key}` is missing")).suggesting(FORMAT_HINT)
+        })
     };
-    let version = needed("version")?;
+    let version = required("version")?;
     if !matches!(version.get_ref(), DeValue::Integer(number) if number.as_str() == VERSION) {
         let problem = Problem::new(
             version.span(),
@@ -46,12 +46,12 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
     {
         return Err(
             Problem::new(key.span(), format!("there is no key `{}`", key.get_ref()))
-                .suggesting(KEYS),
+                .suggesting(FORMAT_HINT),
         );
     }
-    let (base, rules) = (needed("base")?, needed("rules")?);
+    let (base, rules) = (required("base")?, required("rules")?);
     let name = base.get_ref().as_str().ok_or_else(|| {
-        Problem::new(base.span(), "expected a release in quotes").suggesting(KEYS)
+        Problem::new(base.span(), "expected a release in quotes").suggesting(FORMAT_HINT)
     })?;
     let release: Release = name
         .trim()
@@ -60,7 +60,9 @@ pub fn rule_set(text: &str) -> Result<Release, Problem> {
     let mut changes = Vec::new();
     read_changes("", rules, &mut changes)?;
     if changes.is_empty() {
-        return Err(Problem::new(rules.span(), "this rule set changes no rule").suggesting(KEYS));
+        return Err(
+            Problem::new(rules.span(), "this rule set changes no rule").suggesting(FORMAT_HINT)
+        );
     }
     release
         .with_rules(&changes)
@@ -73,7 +75,7 @@ fn read_changes(
     value: &toml::Spanned<DeValue<'_>>,
     changes: &mut Vec<RuleChange>,
 ) -> Result<(), Problem> {
-    let wrong = |what: String| Problem::new(value.span(), what);
+    let invalid = |what: String| Problem::new(value.span(), what);
     match value.get_ref() {
         DeValue::Table(table) => table.iter().try_for_each(|(key, value)| {
             let dot = if name.is_empty() { "" } else { "." };
@@ -81,15 +83,15 @@ fn read_changes(
         }),
         DeValue::String(behaviour) if !name.is_empty() => {
             changes.push(
-                RuleChange::named(name, behaviour).map_err(|error| wrong(error.to_string()))?,
+                RuleChange::named(name, behaviour).map_err(|error| invalid(error.to_string()))?,
             );
             Ok(())
         }
-        _ => Err(wrong("expected a behaviour in quotes".to_owned()).suggesting(KEYS)),
+        _ => Err(invalid("expected a behaviour in quotes".to_owned()).suggesting(FORMAT_HINT)),
     }
 }
 
-/// The words of a scenario that stand where a release does, after `on`, `to`, `with` or `release`.
+/// The words of a scenario that may name a release, because they follow `on`, `to`, `with` or `release`.
 pub fn release_words(text: &str) -> Vec<Spanned<String>> {
     let (mut words, mut start) = (Vec::new(), 0);
     for line in text.split_inclusive('\n') {
@@ -110,11 +112,7 @@ pub fn release_words(text: &str) -> Vec<Spanned<String>> {
             .filter(|pair| is_word(&pair[0].kind, &["on", "to", "with", "release"]))
         {
             if let TokenKind::Word(word) | TokenKind::Text(word) = &pair[1].kind {
-                let span: Span = pair[1].span.clone();
-                words.push(Spanned {
-                    value: word.clone(),
-                    span,
-                });
+                words.push(Spanned::new(word.clone(), pair[1].span.clone()));
             }
         }
     }

@@ -7,12 +7,11 @@ use releases::{is_known_key, may_be_secret};
 use crate::action::{ClientAction, Declaration, MetadataRequest};
 use crate::condition::{Condition, Entity, Fact};
 use crate::token::tokenize;
-use crate::verbs::time::Timing;
 use crate::{Action, Command, Problem, Span, mask_urls, parse_command};
 
 /// Masks each value whose property may be a secret, and the credentials in URLs.
 ///
-/// A masked command can still be parsed. In any other line, everything behind such a property is masked, because a typing error
+/// A masked command can still be parsed. In any other line, everything after such a property is masked, because a typing error
 /// must not reveal the value.
 pub fn without_secrets(text: &str) -> String {
     let mut follows_secret = false;
@@ -30,7 +29,7 @@ pub fn without_secrets(text: &str) -> String {
 
 /// [`without_secrets`] for a line that a run has printed, or is expected to print.
 pub fn output_without_secrets(line: &str) -> String {
-    masked_echo(line).unwrap_or_else(|| guessed(line, Kind::Prose))
+    masked_echo(line).unwrap_or_else(|| mask_heuristically(line, Kind::Prose))
 }
 
 /// Whether two lines of output differ only in the secrets of a command that they repeat. Transcripts of earlier releases and of
@@ -89,11 +88,11 @@ fn mask_fact(fact: &mut Fact) {
     }
 }
 
-/// Whether a condition of the command asks for a value that may be a secret.
-fn asks_for_secret(command: &Command) -> bool {
-    let own = command.condition();
-    own.is_some_and(|own| own.without_secrets() != *own)
-        || command.deferred().is_some_and(asks_for_secret)
+/// Whether a condition of the command compares a value that may be a secret.
+fn compares_secret(command: &Command) -> bool {
+    let condition = command.condition();
+    condition.is_some_and(|condition| condition.without_secrets() != *condition)
+        || command.deferred().is_some_and(compares_secret)
 }
 
 fn masked_line(line: &str) -> String {
@@ -102,17 +101,17 @@ fn masked_line(line: &str) -> String {
         format!("{indent}|{}", output_without_secrets(output))
     } else if let Some(comment) = rest.strip_prefix('#') {
         let shown = masked_command(comment).filter(|shown| shown != comment);
-        let shown = shown.unwrap_or_else(|| guessed(comment, Kind::Prose));
+        let shown = shown.unwrap_or_else(|| mask_heuristically(comment, Kind::Prose));
         format!("{indent}#{shown}")
     } else {
-        masked_command(line).unwrap_or_else(|| guessed(line, Kind::Command))
+        masked_command(line).unwrap_or_else(|| mask_heuristically(line, Kind::Command))
     }
 }
 
 /// Whether a line does not start like a command. After a secret, such a line probably continues it, as in a PEM key.
 fn continues_value(line: &str) -> bool {
     let start = line.len() - line.trim_start().len();
-    // The quote that closes the value on its last line would be the only error that is reported.
+    // Strip the value's closing quote, or the parser would report an unterminated string instead of an unknown command.
     let unquoted = line
         .trim_end()
         .strip_suffix('"')
@@ -125,7 +124,10 @@ fn continues_value(line: &str) -> bool {
 
 /// Masks a command; `None` if the line does not parse. Lines that cannot contain a secret are not parsed.
 fn masked_command(line: &str) -> Option<String> {
-    if !line.contains("set") && !line.contains("config") && guessed(line, Kind::Command) == line {
+    if !line.contains("set")
+        && !line.contains("config")
+        && mask_heuristically(line, Kind::Command) == line
+    {
         return None;
     }
     let command = parse_command(line).ok()?;
@@ -133,14 +135,14 @@ fn masked_command(line: &str) -> Option<String> {
     let tokens = tokenize(line, 0).ok()?.tokens;
     let mut shown = mask_urls(line);
     let mut mask = |span: Span| shown.replace_range(span.clone(), &"*".repeat(span.len()));
-    let is_asked = asks_for_secret(&command);
+    let is_compared = compares_secret(&command);
     let secret_start = |word: &str| match word.split_once('=') {
-        Some((key, _)) if is_asked && crate::known::features().all(|name| name != key) => {
+        Some((key, _)) if is_compared && crate::known::features().all(|name| name != key) => {
             Some(key.len() + 1)
         }
         _ => value_start(word, Kind::Word),
     };
-    let mut has_secret = is_asked;
+    let mut has_secret = is_compared;
     for (key, value) in tokens.iter().zip(&tokens[1..]) {
         let pair = (key.kind.as_written(), value.kind.as_written());
         if properties.contains(&pair) && may_be_secret(pair.0) {
@@ -155,7 +157,7 @@ fn masked_command(line: &str) -> Option<String> {
     Some(match rest.split_once('#') {
         // A password without quotes can contain ` #`.
         Some((blanks, comment)) if has_secret => format!("{command}{blanks}#{}", stars(comment)),
-        _ => command.to_owned() + &guessed(rest, Kind::Prose),
+        _ => command.to_owned() + &mask_heuristically(rest, Kind::Prose),
     })
 }
 
@@ -175,17 +177,14 @@ fn properties(command: &Command) -> Vec<(&str, &str)> {
                 .collect(),
             _ => Vec::new(),
         },
-        Command::Timing(
-            Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
-        ) => properties(later),
-        _ => Vec::new(),
+        _ => command.deferred().map_or_else(Vec::new, properties),
     }
 }
 
 /// How many backticks are tried as the end of a command. The bound keeps a long line cheap.
-const MAX_ENDS: usize = 16;
+const MAX_CLOSING_BACKTICKS: usize = 16;
 
-/// For output that repeats a command in backticks or after `when:`.
+/// Masks a command that a line of output quotes in backticks or after `when:`. `None` if no such command was parsed.
 fn masked_echo(line: &str) -> Option<String> {
     let masked = |span: Span| {
         let command = masked_command(&line[span.clone()])?;
@@ -196,7 +195,9 @@ fn masked_echo(line: &str) -> Option<String> {
     }
     let start = line.find('`')? + 1;
     // The value can contain backticks too.
-    let mut ends = line[start..].rmatch_indices('`').take(MAX_ENDS);
+    let mut ends = line[start..]
+        .rmatch_indices('`')
+        .take(MAX_CLOSING_BACKTICKS);
     ends.find_map(|(length, _)| masked(start..start + length))
 }
 
@@ -212,7 +213,7 @@ enum Kind {
 }
 
 /// Masks everything after the first word that may name a secret.
-fn guessed(text: &str, kind: Kind) -> String {
+fn mask_heuristically(text: &str, kind: Kind) -> String {
     match value_start(text, kind).map(|start| text.split_at(start)) {
         Some((before, value)) if value.trim() != "= (redacted)" => {
             mask_urls(before) + &stars(value)
@@ -255,7 +256,7 @@ fn value_start(text: &str, kind: Kind) -> Option<usize> {
     None
 }
 
-/// Blanks stay, so that an error can point to a word.
+/// Replaces each byte with `*`, except whitespace, so that an error can still point to a word.
 fn stars(value: &str) -> String {
     let hidden = |letter: char| {
         if letter.is_whitespace() {

@@ -46,9 +46,7 @@ impl<T: fmt::Display> fmt::Display for Spanned<T> {
 /// Line and column, both counted from 1, as an editor shows them. The column counts characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Place {
-    /// Line, from 1.
     pub line: usize,
-    /// Character in the line, from 1.
     pub column: usize,
 }
 

@@ -13,13 +13,11 @@ use determinism::is_hidden;
 /// One word of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Token {
-    /// A word or a quoted text.
     pub kind: TokenKind,
     /// Position in the scenario's text.
     pub span: Span,
 }
 
-/// The type of a token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum TokenKind {
     /// A word without quotes.
@@ -41,16 +39,16 @@ pub(crate) struct LineTokens {
 /// Splits one line into words. `start` is the position of the line in the text.
 pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> {
     let mut input = LocatingSlice::new(line);
-    let mut cut = LineTokens::default();
+    let mut lexed = LineTokens::default();
     loop {
         blanks(&mut input).expect("blanks may be none");
         let here = start + line.len() - input.len();
         if input.is_empty() {
-            return Ok(cut);
+            return Ok(lexed);
         }
         if let Some(comment) = input.strip_prefix('#') {
-            cut.comment = Some(comment.trim_end().to_owned());
-            return Ok(cut);
+            lexed.comment = Some(comment.trim_end().to_owned());
+            return Ok(lexed);
         }
         let Ok((kind, span)) = alt((text, escaped_text, bar, word))
             .with_span()
@@ -64,23 +62,23 @@ pub(crate) fn tokenize(line: &str, start: usize) -> Result<LineTokens, Problem> 
             return Err(Problem::new(here..end, "this text is not closed")
                 .suggesting("close it with \" on the same line"));
         };
-        cut.tokens.push(Token {
+        lexed.tokens.push(Token {
             kind,
             span: start + span.start..start + span.end,
         });
     }
 }
 
-type ScenarioLine<'a> = LocatingSlice<&'a str>;
-type Cut<T> = Result<T, ErrMode<ContextError>>;
+type Input<'a> = LocatingSlice<&'a str>;
+type LexResult<T> = Result<T, ErrMode<ContextError>>;
 
-fn blanks(input: &mut ScenarioLine<'_>) -> Cut<()> {
+fn blanks(input: &mut Input<'_>) -> LexResult<()> {
     take_while(0.., char::is_whitespace)
         .void()
         .parse_next(input)
 }
 
-fn text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
+fn text(input: &mut Input<'_>) -> LexResult<TokenKind> {
     let letter = alt((
         ('\\', any).map(|(_, escaped)| escaped),
         none_of(['"', '\\']),
@@ -90,8 +88,9 @@ fn text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
         .parse_next(input)
 }
 
-/// `$"a\nb"`. It needs its own mark, because `"a\nb"` has always meant `anb`.
-fn escaped_text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
+/// Parses a string with escapes, such as `$"a\nb"`. The `$` is needed for compatibility: in a plain string, `\n` means
+/// `n`.
+fn escaped_text(input: &mut Input<'_>) -> LexResult<TokenKind> {
     let code = delimited(
         "u{",
         take_while(1..=6, |c: char| c.is_ascii_hexdigit()),
@@ -112,17 +111,17 @@ fn escaped_text(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
         .parse_next(input)
 }
 
-fn bar(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
+fn bar(input: &mut Input<'_>) -> LexResult<TokenKind> {
     '|'.value(TokenKind::Bar).parse_next(input)
 }
 
-fn word(input: &mut ScenarioLine<'_>) -> Cut<TokenKind> {
+fn word(input: &mut Input<'_>) -> LexResult<TokenKind> {
     take_while(1.., |c: char| !c.is_whitespace() && c != '"' && c != '|')
         .map(|word: &str| TokenKind::Word(word.to_owned()))
         .parse_next(input)
 }
 
-/// Whether a character ends a line, or is one that the output of a command or a browser does not pass on unchanged.
+/// Whether a character is a line break, or an invisible character that a terminal or a browser could alter.
 fn needs_escape(c: char) -> bool {
     c != '\t' && is_hidden(c)
 }
@@ -160,8 +159,9 @@ mod tests {
     use super::{TokenKind, tokenize};
 
     fn words(line: &str) -> Vec<String> {
-        let cut = tokenize(line, 0).expect(line);
-        cut.tokens
+        let lexed = tokenize(line, 0).expect(line);
+        lexed
+            .tokens
             .iter()
             .map(|token| match &token.kind {
                 TokenKind::Word(word) => word.clone(),

@@ -1,6 +1,6 @@
 //! Credentials in URLs. Kafka does not declare `sasl.oauthbearer.token.endpoint.url` a password, but it can hold one.
 
-/// Other schemes are names of listeners, as in the voters `1@CONTROLLER://a:9093,2@CONTROLLER://b:9093`.
+/// The URL schemes to mask. Any other scheme is taken to be a listener name, as in `1@CONTROLLER://a:9093`.
 const SCHEMES: [&str; 5] = ["http", "https", "ftp", "ldap", "ldaps"];
 
 /// Replaces each byte of the user information and of the query of every URL by `*`.
@@ -17,7 +17,7 @@ pub fn mask_urls(text: &str) -> String {
         let rest = text[start..].split(char::is_whitespace).next();
         let rest = rest.unwrap_or_default().trim_end_matches('"');
         scanned = start + rest.len();
-        // Passwords are often not percent-encoded, so the last `@` counts, even behind a `/`.
+        // Passwords are often not percent-encoded, so the last `@` counts, even after a `/`.
         let user = rest.rfind('@').map(|end| start..start + end);
         let query = rest.find('?').map(|mark| start + mark + 1..scanned);
         for range in user.into_iter().chain(query) {

@@ -59,7 +59,8 @@ impl Scenario {
         self.has_default(VersionDefault::Effects)
     }
 
-    /// Its text with this declaration in place of one of the same kind, or else above the first command.
+    /// Adds a declaration to the scenario's `text`. It replaces a declaration of the same kind, or else goes above the
+    /// first command.
     pub fn with_declaration(&self, text: &str, new: &Declaration) -> String {
         let same = self.statements().find(|statement| {
             matches!(&statement.command.value, Command::Declaration(old)

@@ -53,10 +53,10 @@ pub enum ClientAction {
     },
     /// `broker-heartbeat ID`: registers a broker, or sends its heartbeat if it is registered.
     BrokerHeartbeat(NodeId),
-    /// `start-broker ID [on RELEASE]`: simulates a broker that has no node from its registration. Without a release it has the
-    /// registered features, and if it is unfenced, it continues as the registered process.
+    /// `start-broker ID [on RELEASE]`: simulates a registered broker that is not a node of the scenario. Without a
+    /// release, the broker keeps its registered features and, if it is unfenced, its incarnation id.
     StartBroker(NodeId, Option<Release>),
-    /// `stop-broker ID`: the controlled shutdown of such a broker.
+    /// `stop-broker ID`: the controlled shutdown of a broker that `start-broker` started.
     StopBroker(NodeId),
     /// `describe-features NODE`: the finalized features according to any node.
     DescribeFeatures(Spanned<NodeSelector>),

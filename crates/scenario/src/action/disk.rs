@@ -12,7 +12,7 @@ pub enum DiskAction {
     /// `load 1 from PATH [into DIRECTORY]`: loads a real directory, or a tar archive of one.
     Load {
         node: Spanned<NodeId>,
-        /// The written path. It is relative to the scenario file.
+        /// The path as written, relative to the scenario file.
         path: Spanned<String>,
         /// The directory of the node below which the files are written. The other files of the node stay. Without it,
         /// the node gets an empty disk, and the files go to its metadata log directory.
@@ -20,26 +20,18 @@ pub enum DiskAction {
     },
     /// `copy 1:FILE as NAME`: keeps the content of a file for `put`.
     Copy {
-        /// The file to copy.
         file: Spanned<FileRef>,
-        /// The name for the content.
         name: Spanned<String>,
     },
     /// `put NAME at 2:FILE`: writes the kept content to a file.
     Put {
-        /// The name of the content.
         name: Spanned<String>,
-        /// The file to write.
         file: Spanned<FileRef>,
     },
     /// `remove 1:FILE`: removes a file, or a directory with its content.
     Remove(Spanned<FileRef>),
     /// `truncate 1:FILE to …`
-    Truncate {
-        file: Spanned<FileRef>,
-        /// The part of the file that stays.
-        keep: Keep,
-    },
+    Truncate { file: Spanned<FileRef>, keep: Keep },
     /// `corrupt 1:FILE at byte 61`: inverts all bits of one byte.
     Corrupt {
         file: Spanned<FileRef>,
@@ -55,16 +47,14 @@ pub enum DiskAction {
         node: Spanned<NodeId>,
         name: Spanned<String>,
     },
-    /// `restore old to 2`: the kept disk replaces the one of the node.
+    /// `restore old to 2`: replaces the node's disk with the backup.
     Restore {
         name: Spanned<String>,
         node: Spanned<NodeId>,
     },
     /// `clone 1 to 2`: copies the disk of the first node to the second.
     Clone {
-        /// The node whose disk is copied.
         from: Spanned<NodeId>,
-        /// The node whose disk is replaced.
         to: Spanned<NodeId>,
     },
 }

@@ -76,9 +76,9 @@ pub enum MetadataRequest {
         wish: RequestedBrokerState,
         /// Whether the broker has read no metadata.
         is_behind: bool,
-        /// Whether it names an earlier registration.
+        /// Whether the heartbeat has a stale broker epoch.
         is_stale: bool,
-        /// The number of a log directory in its registration, from 1.
+        /// The offline log directory, as a 1-based index into the broker's registration.
         offline: Option<u32>,
         cordoned: Option<Vec<u32>>,
     },
@@ -107,11 +107,11 @@ pub enum MetadataRequest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Incarnation {
-    /// A new one, whose predecessor may have lost data.
+    /// A new process, whose predecessor may have lost data.
     AfterCrash,
-    /// `clean`: a new one, whose predecessor has shut down.
+    /// `clean`: a new process, whose predecessor has shut down.
     AfterShutdown,
-    /// `amend`: the registered one.
+    /// `amend`: the process that is already registered.
     Same,
 }
 

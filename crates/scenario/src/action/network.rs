@@ -29,13 +29,13 @@ pub enum NetworkAction {
     /// `resolve 2 to nothing|3|2 [on NODES]`: from now on, these nodes get another address for the name of node 2. Without `on`, all
     /// nodes do.
     Resolve {
-        /// The node with this name.
+        /// The node whose host name is looked up.
         name: Spanned<NodeSelector>,
-        /// The machine with the address; `None` if there is none.
+        /// The node to which the name resolves; `None` if the lookup fails.
         to: Option<Spanned<NodeSelector>>,
         on: Option<Nodes>,
     },
-    /// `limit 1 to 3 to 20000 bytes per second`: messages wait until those before them have left.
+    /// `limit 1 to 3 to 20000 bytes per second`: limits the bandwidth, so that messages queue up.
     Limit(LinkEnds, u64),
     /// `drop KIND [A to B] [next N [after K]|number K]`, `delay KIND [A to B] by TIME [next N [after K]|number K]`,
     /// `strand KIND [A to B] for TIME [next N [after K]|number K]`
@@ -44,7 +44,6 @@ pub enum NetworkAction {
         kind: MessageKind,
         /// The link; `None` for all links.
         link: Option<LinkEnds>,
-        /// The messages that it concerns.
         which: Which,
     },
 }
@@ -53,7 +52,6 @@ pub enum NetworkAction {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkEnds {
     pub from: Spanned<NodeSelector>,
-    /// The receiver of the messages.
     pub to: Spanned<NodeSelector>,
 }
 

@@ -5,7 +5,7 @@ use crate::Spanned;
 /// One node, or the nodes with a certain role at the time of the command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeSelector {
-    /// `3`
+    /// A node id, such as `3`.
     Number(NodeId),
     /// `leader`: the replica that leads in the highest epoch.
     Leader,

@@ -56,7 +56,7 @@ impl ProcessAction {
     }
 }
 
-/// The time of a power loss, and what it leaves.
+/// When a power loss happens, and which unsynced data survives.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PowerLoss {
     /// `at …`: just before this operation; `None` for now.

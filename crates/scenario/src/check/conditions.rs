@@ -5,7 +5,7 @@ use crate::condition::{Condition, Fact};
 use crate::{Command, Span, group, known};
 
 impl Checker {
-    /// Refuses a condition on a group that can be read in two ways, if the version of the scenario says so.
+    /// Rejects an ambiguous condition on a group of nodes, if the scenario version requires quantifiers.
     pub(super) fn quantifiers(&self, command: &Command, span: &Span) -> Checked {
         if self.needs_quantifiers && self.members.len() > 1 {
             return group::missing_quantifier(command, span).map_or(Ok(()), Err);

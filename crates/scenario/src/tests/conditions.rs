@@ -6,13 +6,13 @@ use proptest::prelude::*;
 use proptest::sample::select;
 use raft_log::SourceKind;
 
-use super::words::{Made, among, any_text, feature, file, id, node, nodes, version};
+use super::words::{Gen, among, any_text, feature, file, id, node, nodes, version};
 use crate::condition::{
     Clause, Condition, Count, Entity, Fact, On, PartitionState, Quantifier, Sense,
 };
 use crate::{group, known};
 
-fn count() -> Made<Count> {
+fn count() -> Gen<Count> {
     prop_oneof![
         any::<i64>().prop_map(Count::Exactly),
         any::<i64>().prop_map(Count::AtLeast),
@@ -21,11 +21,11 @@ fn count() -> Made<Count> {
     .boxed()
 }
 
-fn on() -> Made<On> {
+fn on() -> Gen<On> {
     option::of(node()).boxed()
 }
 
-fn entity() -> Made<Entity> {
+fn entity() -> Gen<Entity> {
     let brokers = |ids: std::ops::Range<i32>| ids.prop_map(records::NodeId);
     let topic = (any_text(), option::of(count()))
         .prop_map(|(name, partitions)| Entity::Topic { name, partitions });
@@ -51,7 +51,7 @@ fn entity() -> Made<Entity> {
     prop_oneof![topic, partition, user].boxed()
 }
 
-pub(super) fn condition() -> Made<Condition> {
+pub(super) fn condition() -> Gen<Condition> {
     let source = select(SourceKind::NAMES.map(|(_, source)| source).to_vec());
     let fact = prop_oneof![
         on().prop_map(Fact::Active),

@@ -5,7 +5,7 @@ use crate::parse;
 
 proptest! {
     #[test]
-    fn what_is_printed_reads_back_the_same(scenario in scenario()) {
+    fn print_and_parse_round_trip(scenario in scenario()) {
         let text = scenario.to_string();
         let read = parse(&text).map_err(|p| TestCaseError::fail(p.render("printed", &text)))?;
         prop_assert_eq!(&read, &scenario, "{}", text);
@@ -44,19 +44,8 @@ log 1
 #[test]
 fn blessing_replaces_output_and_nothing_else() {
     let scenario = parse(WRITTEN).expect("reads");
-    let lines = |words: &[&str]| {
-        words
-            .iter()
-            .map(|word| (*word).to_owned())
-            .collect::<Vec<_>>()
-    };
-    let printed = [
-        lines(&[]),
-        lines(&[]),
-        lines(&["new"]),
-        lines(&["started", ""]),
-        lines(&[]),
-    ];
+    let printed = [vec![], vec![], vec!["new"], vec!["started", ""], vec![]]
+        .map(|lines| lines.into_iter().map(str::to_owned).collect::<Vec<_>>());
     let blessed = scenario.bless(WRITTEN, &printed);
     let expected = WRITTEN
         .replace("| old\n| older\n", "| new\n")

@@ -7,7 +7,7 @@ use proptest::sample::select;
 use protocol::controller::Execution;
 
 use super::conditions::condition;
-use super::words::{Made, any_text, feature, file, id, node, nodes, release, time, version, word};
+use super::words::{Gen, any_text, feature, file, id, node, nodes, release, time, version, word};
 use crate::Action;
 use crate::action::{
     Change, ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters,
@@ -23,8 +23,8 @@ use crate::{Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
 use disk::DiskState;
 use protocol::delivery::Wire;
 
-fn declaration() -> Made<Declaration> {
-    let made = |text: Made<String>| text.prop_map(Spanned::made).boxed();
+fn declaration() -> Gen<Declaration> {
+    let made = |text: Gen<String>| text.prop_map(Spanned::made).boxed();
     prop_oneof![
         any_text().prop_map(Declaration::Title),
         vec(any_text(), 1..4).prop_map(Declaration::Shows),
@@ -50,7 +50,7 @@ fn declaration() -> Made<Declaration> {
     .boxed()
 }
 
-fn format() -> Made<Format> {
+fn format() -> Gen<Format> {
     let voters = select(vec![
         FormatVoters::Standalone,
         FormatVoters::InitialControllers,
@@ -84,7 +84,7 @@ fn format() -> Made<Format> {
         .boxed()
 }
 
-fn disk() -> Made<DiskAction> {
+fn disk() -> Gen<DiskAction> {
     let name = || any_text().prop_map(Spanned::made);
     let keep = prop_oneof![
         any::<u64>().prop_map(Keep::Bytes),
@@ -114,7 +114,7 @@ fn disk() -> Made<DiskAction> {
     .boxed()
 }
 
-fn process() -> Made<ProcessAction> {
+fn process() -> Gen<ProcessAction> {
     let point = || {
         let operation = select(OPERATIONS.map(|(_, operation)| operation).to_vec());
         let what = option::of((operation, any_text()));
@@ -143,7 +143,7 @@ fn process() -> Made<ProcessAction> {
     .boxed()
 }
 
-fn network() -> Made<NetworkAction> {
+fn network() -> Gen<NetworkAction> {
     let link = || (node(), node()).prop_map(|(from, to)| LinkEnds { from, to });
     let which = prop_oneof![
         Just(Which::All),
@@ -180,7 +180,7 @@ fn network() -> Made<NetworkAction> {
     .boxed()
 }
 
-fn machine() -> Made<MachineAction> {
+fn machine() -> Gen<MachineAction> {
     let change = prop_oneof![
         time().prop_map(ClockChange::Forward),
         time().prop_map(ClockChange::Back),
@@ -201,7 +201,7 @@ fn machine() -> Made<MachineAction> {
     .boxed()
 }
 
-fn client() -> Made<ClientAction> {
+fn client() -> Gen<ClientAction> {
     let change = select(vec![
         Change::Upgrade,
         Change::Downgrade,
@@ -245,7 +245,7 @@ fn client() -> Made<ClientAction> {
     .boxed()
 }
 
-fn looking() -> Made<Looking> {
+fn looking() -> Gen<Looking> {
     prop_oneof![
         nodes().prop_map(Looking::Files),
         (nodes(), option::of(any::<i64>())).prop_map(|(nodes, from)| Looking::Log(nodes, from)),
@@ -260,13 +260,13 @@ fn looking() -> Made<Looking> {
     .boxed()
 }
 
-fn otherwise() -> Made<Else> {
+fn otherwise() -> Gen<Else> {
     option::of(word().prop_map(Spanned::made)).boxed()
 }
 
-fn judging() -> Made<Judging> {
+fn judging() -> Gen<Judging> {
     prop_oneof![
-        (condition(), otherwise()).prop_map(|(c, broken)| Judging::Expect(c, broken)),
+        (condition(), otherwise()).prop_map(|(c, invariant)| Judging::Expect(c, invariant)),
         condition().prop_map(Judging::Never),
         Just(Judging::Audit),
         any_text().prop_map(|id| Judging::Violation(Spanned::made(id))),
@@ -274,7 +274,7 @@ fn judging() -> Made<Judging> {
     .boxed()
 }
 
-fn action() -> Made<Action> {
+fn action() -> Gen<Action> {
     prop_oneof![
         disk().prop_map(Action::Disk),
         process().prop_map(Action::Process),
@@ -285,7 +285,7 @@ fn action() -> Made<Action> {
     .boxed()
 }
 
-fn simple() -> Made<Command> {
+fn simple() -> Gen<Command> {
     prop_oneof![
         declaration().prop_map(Command::Declaration),
         action().prop_map(Command::Action),
@@ -295,14 +295,14 @@ fn simple() -> Made<Command> {
     .boxed()
 }
 
-fn timing() -> Made<Timing> {
+fn timing() -> Gen<Timing> {
     let boxed = || simple().prop_map(Box::new);
     prop_oneof![
         time().prop_map(Timing::RunFor),
         (condition(), time(), otherwise())
-            .prop_map(|(until, within, broken)| Timing::RunUntil(until, within, broken)),
+            .prop_map(|(until, within, invariant)| Timing::RunUntil(until, within, invariant)),
         (condition(), time(), otherwise())
-            .prop_map(|(all, length, broken)| Timing::RunWhile(all, length, broken)),
+            .prop_map(|(all, length, invariant)| Timing::RunWhile(all, length, invariant)),
         (nodes(), option::of(release())).prop_map(|(nodes, on)| Timing::Restart(nodes, on)),
         (nodes(), release()).prop_map(|(nodes, release)| Timing::Upgrade(nodes, release)),
         (nodes(), option::of(release())).prop_map(|(nodes, to)| Timing::Roll(nodes, to)),
@@ -338,15 +338,15 @@ fn timing() -> Made<Timing> {
     .boxed()
 }
 
-fn comment() -> Made<String> {
+fn comment() -> Gen<String> {
     "( [a-z|\"#]{1,8}){0,3}".boxed()
 }
 
-fn output() -> Made<Vec<String>> {
+fn output() -> Gen<Vec<String>> {
     vec("([ ]{0,3}[a-z|#\"]{1,8}){0,3}", 0..3).boxed()
 }
 
-fn line(command: Made<Command>, output: Made<Vec<String>>) -> Made<ScenarioLine> {
+fn line(command: Gen<Command>, output: Gen<Vec<String>>) -> Gen<ScenarioLine> {
     let demand = select(vec![Demand::Effect, Demand::Any, Demand::Refusal]);
     let statement = (demand, command, option::of(comment()), output).prop_map(
         |(demand, command, comment, expected)| {
@@ -363,7 +363,7 @@ fn line(command: Made<Command>, output: Made<Vec<String>>) -> Made<ScenarioLine>
 }
 
 /// A scenario with random commands.
-pub(super) fn scenario() -> Made<Scenario> {
+pub(super) fn scenario() -> Gen<Scenario> {
     let plain = || prop_oneof![4 => simple(), 1 => timing().prop_map(Command::Timing)].boxed();
     let body = vec(line(plain(), Just(Vec::new()).boxed()), 0..3);
     let repeat =

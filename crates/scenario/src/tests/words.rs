@@ -11,14 +11,14 @@ use crate::Spanned;
 use crate::action::{FileRef, NodeSelector, Nodes};
 use crate::known;
 
-pub(super) type Made<T> = BoxedStrategy<T>;
+pub(super) type Gen<T> = BoxedStrategy<T>;
 
-pub(super) fn id() -> Made<Spanned<NodeId>> {
+pub(super) fn id() -> Gen<Spanned<NodeId>> {
     (0..2000).prop_map(|id| Spanned::made(NodeId(id))).boxed()
 }
 
-pub(super) fn node() -> Made<Spanned<NodeSelector>> {
-    let part = select(vec![
+pub(super) fn node() -> Gen<Spanned<NodeSelector>> {
+    let role = select(vec![
         NodeSelector::Leader,
         NodeSelector::OldLeader,
         NodeSelector::Followers,
@@ -28,16 +28,16 @@ pub(super) fn node() -> Made<Spanned<NodeSelector>> {
         NodeSelector::Active,
         NodeSelector::All,
     ]);
-    prop_oneof![id().prop_map(|id| NodeSelector::Number(id.value)), part]
+    prop_oneof![id().prop_map(|id| NodeSelector::Number(id.value)), role]
         .prop_map(Spanned::made)
         .boxed()
 }
 
-pub(super) fn nodes() -> Made<Nodes> {
+pub(super) fn nodes() -> Gen<Nodes> {
     vec(node(), 1..4).prop_map(Nodes).boxed()
 }
 
-pub(super) fn time() -> Made<Time> {
+pub(super) fn time() -> Gen<Time> {
     prop_oneof![
         0..10u64,
         (0..5000u64).prop_map(|ms| ms * 1000),
@@ -47,20 +47,20 @@ pub(super) fn time() -> Made<Time> {
     .boxed()
 }
 
-pub(super) fn word() -> Made<String> {
+pub(super) fn word() -> Gen<String> {
     "[A-Za-z][A-Za-z0-9._-]{0,12}".boxed()
 }
 
 /// Random text, which may need quotes or escapes.
-pub(super) fn any_text() -> Made<String> {
+pub(super) fn any_text() -> Gen<String> {
     r#"[a-zé0-9 "\\#|:=,$\n\r\t\u{2028}]{0,16}"#.boxed()
 }
 
-pub(super) fn release() -> Made<Release> {
+pub(super) fn release() -> Gen<Release> {
     select(Release::ALL.to_vec()).boxed()
 }
 
-pub(super) fn file() -> Made<Spanned<FileRef>> {
+pub(super) fn file() -> Gen<Spanned<FileRef>> {
     let node = prop_oneof![
         (0..99).prop_map(|id| NodeSelector::Number(NodeId(id))),
         Just(NodeSelector::Leader),
@@ -75,15 +75,15 @@ pub(super) fn file() -> Made<Spanned<FileRef>> {
         .boxed()
 }
 
-pub(super) fn among(words: impl Iterator<Item = &'static str>) -> Made<String> {
+pub(super) fn among(words: impl Iterator<Item = &'static str>) -> Gen<String> {
     let words: Vec<String> = words.map(str::to_owned).collect();
     select(words).boxed()
 }
 
-pub(super) fn version() -> Made<String> {
+pub(super) fn version() -> Gen<String> {
     among(known::metadata_versions())
 }
 
-pub(super) fn feature() -> Made<(String, i16)> {
+pub(super) fn feature() -> Gen<(String, i16)> {
     (among(known::features()), any::<i16>()).boxed()
 }

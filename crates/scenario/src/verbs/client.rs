@@ -14,7 +14,6 @@ use crate::grammar::{Input, Parsed, after, after_either, keyword, node_number, r
 use crate::nodes::node;
 use crate::token::word_or_quoted;
 
-/// Parses a command of this group.
 pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
     let level = || (text("a feature"), text("a level"));
     alt((
@@ -35,7 +34,7 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
         }),
         keyword("describe-quorum").value(ClientAction::DescribeQuorum),
         after("describe-features", node).map(ClientAction::DescribeFeatures),
-        others,
+        topics_and_brokers,
         after("upgrade-feature", (level(), execution)).map(|((feature, level), execution)| {
             ClientAction::UpdateFeature {
                 feature,
@@ -49,10 +48,10 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
             (level(), opt(keyword("unsafe")), execution),
         )
         .map(
-            |((feature, level), how, execution)| ClientAction::UpdateFeature {
+            |((feature, level), unsafe_flag, execution)| ClientAction::UpdateFeature {
                 feature,
                 level,
-                change: match how {
+                change: match unsafe_flag {
                     Some(_) => Change::UnsafeDowngrade,
                     None => Change::Downgrade,
                 },
@@ -64,7 +63,7 @@ pub(crate) fn client(input: &mut Input<'_>) -> Parsed<ClientAction> {
 }
 
 /// Parses a request of a broker or about topics.
-fn others(input: &mut Input<'_>) -> Parsed<ClientAction> {
+fn topics_and_brokers(input: &mut Input<'_>) -> Parsed<ClientAction> {
     let topic = || text("a topic");
     alt((
         request,
@@ -131,14 +130,14 @@ impl fmt::Display for ClientAction {
                     Execution::Apply => "",
                     Execution::ValidateOnly => " dry-run",
                 };
-                let (verb, how) = match change {
+                let (verb, unsafe_flag) = match change {
                     Change::Upgrade => ("upgrade-feature", ""),
                     Change::Downgrade => ("downgrade-feature", ""),
                     Change::UnsafeDowngrade => ("downgrade-feature", " unsafe"),
                 };
                 let (feature, level) =
                     (word_or_quoted(&feature.value), word_or_quoted(&level.value));
-                write!(f, "{verb} {feature} {level}{how}{dry_run}")
+                write!(f, "{verb} {feature} {level}{unsafe_flag}{dry_run}")
             }
         }
     }

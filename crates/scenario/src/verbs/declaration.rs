@@ -22,12 +22,11 @@ const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
 
 const WIRES: [(&str, Wire); 2] = [("on", Wire::On), ("off", Wire::Off)];
 
-/// Parses a command of this group.
 pub(crate) fn declaration(input: &mut Input<'_>) -> Parsed<Declaration> {
-    alt((headline, members, rules)).parse_next(input)
+    alt((header, cluster, settings)).parse_next(input)
 }
 
-fn headline(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn header(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("version", number("the version of the format")).map(Declaration::Version),
         after("title", text("a title in quotes")).map(|title| Declaration::Title(title.value)),
@@ -37,7 +36,7 @@ fn headline(input: &mut Input<'_>) -> Parsed<Declaration> {
     .parse_next(input)
 }
 
-fn members(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn cluster(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("seed", number("a whole number")).map(Declaration::Seed),
         after("controllers", node_numbers).map(Declaration::Controllers),
@@ -52,7 +51,7 @@ fn members(input: &mut Input<'_>) -> Parsed<Declaration> {
     .parse_next(input)
 }
 
-fn rules(input: &mut Input<'_>) -> Parsed<Declaration> {
+fn settings(input: &mut Input<'_>) -> Parsed<Declaration> {
     alt((
         after("connection", keyword("errors")).map(|_| Declaration::ConnectionErrors),
         after("format-seed", number("a whole number")).map(Declaration::FormatSeed),
@@ -109,9 +108,9 @@ impl fmt::Display for Declaration {
             }
             Declaration::FormatSeed(seed) => write!(f, "format-seed {seed}"),
             Declaration::Seed(seed) => write!(f, "seed {seed}"),
-            Declaration::Controllers(nodes) => numbers(f, "controllers", nodes),
-            Declaration::Observers(nodes) => numbers(f, "observers", nodes),
-            Declaration::Brokers(nodes) => numbers(f, "brokers", nodes),
+            Declaration::Controllers(nodes) => write_ids(f, "controllers", nodes),
+            Declaration::Observers(nodes) => write_ids(f, "observers", nodes),
+            Declaration::Brokers(nodes) => write_ids(f, "brokers", nodes),
             Declaration::Release(release) => write!(f, "release {release}"),
             Declaration::Quorum(QuorumKind::Static) => f.write_str("quorum static"),
             Declaration::Quorum(QuorumKind::Dynamic) => f.write_str("quorum dynamic"),
@@ -135,8 +134,8 @@ impl fmt::Display for Declaration {
                 f.write_str(&word_or_quoted(&key.value))
             }
             Declaration::Clock(ms) => write!(f, "clock {}", moment::shown(*ms)),
-            Declaration::With(quirk) => write!(f, "with {}", word_or_quoted(&quirk.value)),
-            Declaration::Without(quirk) => write!(f, "without {}", word_or_quoted(&quirk.value)),
+            Declaration::With(bug) => write!(f, "with {}", word_or_quoted(&bug.value)),
+            Declaration::Without(bug) => write!(f, "without {}", word_or_quoted(&bug.value)),
             Declaration::Version(version) => write!(f, "version {version}"),
             Declaration::ConnectionErrors => f.write_str("connection errors"),
             Declaration::Strict => f.write_str("strict"),
@@ -149,7 +148,7 @@ impl fmt::Display for Declaration {
     }
 }
 
-fn numbers(f: &mut fmt::Formatter<'_>, verb: &str, nodes: &[Spanned<NodeId>]) -> fmt::Result {
+fn write_ids(f: &mut fmt::Formatter<'_>, verb: &str, nodes: &[Spanned<NodeId>]) -> fmt::Result {
     f.write_str(verb)?;
     nodes.iter().try_for_each(|node| write!(f, " {node}"))
 }

@@ -16,7 +16,6 @@ use crate::nodes::nodes;
 use crate::token::word_or_quoted;
 use crate::{Problem, Spanned};
 
-/// Parses a command of this group.
 pub(crate) fn disk(input: &mut Input<'_>) -> Parsed<DiskAction> {
     alt((whole_disks, files)).parse_next(input)
 }
@@ -127,16 +126,11 @@ fn format(input: &mut Input<'_>) -> Parsed<Format> {
         .parse_next(input)?;
     let mut format = Format {
         nodes,
-        release,
-        voters,
-        cluster_id: None,
-        metadata_version: None,
-        features: Vec::new(),
-        scram: Vec::new(),
         formatted,
+        ..Format::plain([], release, voters)
     };
     for option in options {
-        let (place, what, given) = match option {
+        let (field, what, given) = match option {
             FormatOption::ClusterId(id) => (&mut format.cluster_id, "cluster id", id),
             FormatOption::MetadataVersion(version) => {
                 (&mut format.metadata_version, "metadata.version", version)
@@ -150,7 +144,7 @@ fn format(input: &mut Input<'_>) -> Parsed<Format> {
                 continue;
             }
         };
-        if place.replace(given.value).is_some() {
+        if field.replace(given.value).is_some() {
             let problem = Problem::new(given.span, format!("the {what} is given twice"));
             return refuse(input, problem.suggesting("keep one of them"));
         }

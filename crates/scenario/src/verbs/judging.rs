@@ -23,7 +23,6 @@ pub enum Judging {
     Audit,
 }
 
-/// Parses a command of this group.
 pub(crate) fn judging(input: &mut Input<'_>) -> Parsed<Judging> {
     let violation = after("violation", text("an invariant, or a KAFKA id"));
     alt((
@@ -31,8 +30,8 @@ pub(crate) fn judging(input: &mut Input<'_>) -> Parsed<Judging> {
             "expect",
             alt((
                 violation.map(Judging::Violation),
-                (condition, otherwise)
-                    .map(|(condition, broken)| Judging::Expect(condition, broken)),
+                (condition, else_clause)
+                    .map(|(condition, invariant)| Judging::Expect(condition, invariant)),
             )),
         ),
         after("never", condition).map(Judging::Never),
@@ -44,8 +43,8 @@ pub(crate) fn judging(input: &mut Input<'_>) -> Parsed<Judging> {
 impl fmt::Display for Judging {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Judging::Expect(condition, broken) => {
-                write!(f, "expect {condition}{}", Otherwise(broken))
+            Judging::Expect(condition, invariant) => {
+                write!(f, "expect {condition}{}", ElseClause(invariant))
             }
             Judging::Audit => f.write_str("audit"),
             Judging::Never(condition) => write!(f, "never {condition}"),
@@ -57,14 +56,14 @@ impl fmt::Display for Judging {
 /// `else ID`: the invariant that counts as violated if the condition does not hold. Without it, the scenario fails.
 pub type Else = Option<Spanned<String>>;
 
-pub(super) fn otherwise(input: &mut Input<'_>) -> Parsed<Else> {
+pub(super) fn else_clause(input: &mut Input<'_>) -> Parsed<Else> {
     opt(after("else", text("an invariant"))).parse_next(input)
 }
 
 /// Prints ` else ID` if an invariant is given.
-pub(super) struct Otherwise<'a>(pub(super) &'a Else);
+pub(super) struct ElseClause<'a>(pub(super) &'a Else);
 
-impl fmt::Display for Otherwise<'_> {
+impl fmt::Display for ElseClause<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.0 {
             Some(id) => write!(f, " else {}", word_or_quoted(&id.value)),

@@ -33,7 +33,6 @@ pub enum Looking {
     Versions(Nodes),
 }
 
-/// Parses a command of this group.
 pub(crate) fn looking(input: &mut Input<'_>) -> Parsed<Looking> {
     alt((
         after("files", nodes).map(Looking::Files),

@@ -11,7 +11,6 @@ use crate::grammar::{Input, Parsed, after, keyword, time};
 use crate::nodes::nodes;
 use disk::DiskState;
 
-/// Parses a command of this group.
 pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {
     alt((
         after("clock", (nodes, clock_change))

@@ -26,23 +26,21 @@ pub(super) const WRONG_EPOCHS: &[(&str, WrongEpoch)] = &[
     ("old-broker-epoch", WrongEpoch::OldBroker),
     ("old-replica-epoch", WrongEpoch::OldReplica),
 ];
+const DEFAULT_SCRAM_ITERATIONS: i32 = 4096;
 const MAX_DIRECTORIES: u32 = 1000;
 
 pub(super) fn request(input: &mut Input<'_>) -> Parsed<ClientAction> {
     alt((
         after("create-topic", new_topic),
         after("broker-heartbeat", heartbeat),
-        alt((of_topics, of_acls, of_users, of_brokers)).map(ClientAction::Metadata),
+        alt((topic_request, acl_request, user_request, broker_request)).map(ClientAction::Metadata),
     ))
     .parse_next(input)
 }
 
 pub(super) fn execution(input: &mut Input<'_>) -> Parsed<Execution> {
     let dry_run = opt(keyword("dry-run")).parse_next(input)?;
-    Ok(match dry_run {
-        Some(_) => Execution::ValidateOnly,
-        None => Execution::Apply,
-    })
+    Ok(dry_run.map_or(Execution::Apply, |_| Execution::ValidateOnly))
 }
 
 fn brokers(input: &mut Input<'_>) -> Parsed<Vec<NodeId>> {
@@ -114,54 +112,18 @@ fn heartbeat(input: &mut Input<'_>) -> Parsed<ClientAction> {
     }))
 }
 
-fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
-    let factor = flag("same-factor").map(|same| {
-        if same {
-            FactorChange::Refused
-        } else {
-            FactorChange::Allowed
-        }
-    });
+fn topic_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let factor = opt(keyword("same-factor"))
+        .map(|same| same.map_or(FactorChange::Allowed, |_| FactorChange::Refused));
     let target = alt((
         after("to", (brokers, factor)).map(Some),
         keyword("cancel").value(None),
     ));
-    let kind = flag("unclean").map(|unclean| {
-        if unclean {
-            ElectionKind::Unclean
-        } else {
-            ElectionKind::Preferred
-        }
-    });
+    let kind = opt(keyword("unclean"))
+        .map(|unclean| unclean.map_or(ElectionKind::Preferred, |_| ElectionKind::Unclean));
     alt((
-        after(
-            "create-partitions",
-            (
-                word("a topic"),
-                number("a number of partitions"),
-                assignments,
-                execution,
-            ),
-        )
-        .map(
-            |(topic, count, assignments, execution)| MetadataRequest::CreatePartitions {
-                topic,
-                count,
-                assignments,
-                execution,
-            },
-        ),
-        after(
-            "alter-config",
-            (config_resource, repeat(1.., config_change), execution),
-        )
-        .map(
-            |(resource, changes, execution)| MetadataRequest::AlterConfig {
-                resource,
-                changes,
-                execution,
-            },
-        ),
+        after("create-partitions", create_partitions),
+        after("alter-config", alter_config),
         after("reassign", (partition, target)).map(|((topic, partition), target)| {
             MetadataRequest::Reassign {
                 topic,
@@ -180,6 +142,23 @@ fn of_topics(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     .parse_next(input)
 }
 
+fn create_partitions(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    Ok(MetadataRequest::CreatePartitions {
+        topic: word("a topic").parse_next(input)?,
+        count: number("a number of partitions").parse_next(input)?,
+        assignments: assignments(input)?,
+        execution: execution(input)?,
+    })
+}
+
+fn alter_config(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    Ok(MetadataRequest::AlterConfig {
+        resource: config_resource(input)?,
+        changes: repeat(1.., config_change).parse_next(input)?,
+        execution: execution(input)?,
+    })
+}
+
 fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
     let change = |name, operation| {
         after(name, (word("a key"), word("a value")))
@@ -195,7 +174,7 @@ fn config_change(input: &mut Input<'_>) -> Parsed<ConfigChange> {
     .parse_next(input)
 }
 
-fn of_acls(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn acl_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     let filter = (
         opt(permission),
         opt(after("principal", word("a principal"))),
@@ -221,7 +200,7 @@ fn of_acls(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     .parse_next(input)
 }
 
-fn of_users(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn user_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     let value = |input: &mut Input<'_>| {
         let value = word_of_kind(input, "a number", |word| {
             word.parse().ok().filter(|value: &f64| value.is_finite())
@@ -230,7 +209,7 @@ fn of_users(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     };
     let user = || (word("a user"), mechanism);
     let iterations = opt(after("iterations", number("a number of iterations")))
-        .map(|count| count.or(Some(4096)));
+        .map(|count| count.or(Some(DEFAULT_SCRAM_ITERATIONS)));
     alt((
         after("set-quota", (word("a quota"), value, entity, execution)).map(
             |(key, value, entity, execution)| MetadataRequest::AlterQuota {
@@ -267,7 +246,7 @@ fn of_users(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
 }
 
 fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
-    let of = |kind: &'static str, default| {
+    let component = |kind: &'static str, default| {
         alt((
             after(kind, word("a name")).map(Some),
             keyword(default).value(None),
@@ -275,9 +254,9 @@ fn entity(input: &mut Input<'_>) -> Parsed<QuotaEntity> {
         .map(move |name| (kind, name))
     };
     let part = spanned(alt((
-        of("user", "default-user"),
-        of("client-id", "default-client-id"),
-        of("ip", "default-ip"),
+        component("user", "default-user"),
+        component("client-id", "default-client-id"),
+        component("ip", "default-ip"),
     )));
     let parts: Vec<_> = after("for", repeat(1.., part)).parse_next(input)?;
     let mut entity = QuotaEntity::new();
@@ -307,15 +286,35 @@ fn directories(input: &mut Input<'_>) -> Parsed<u32> {
     )
 }
 
-fn of_brokers(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+fn alter_partition(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let (topic, partition) = partition(input)?;
+    let wrong_epoch = one_of("an epoch such as old-leader-epoch", WRONG_EPOCHS);
+    Ok(MetadataRequest::AlterPartition {
+        topic,
+        partition,
+        isr: after("isr", brokers).parse_next(input)?,
+        is_recovering: flag("recovering").parse_next(input)?,
+        sender: opt(after("from", broker)).parse_next(input)?,
+        wrong_epoch: opt(after("with", wrong_epoch)).parse_next(input)?,
+    })
+}
+
+fn assign_directory(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
+    let (topic, partition) = partition(input)?;
+    Ok(MetadataRequest::AssignDirectory {
+        topic,
+        partition,
+        broker: after("broker", broker).parse_next(input)?,
+        directory: after("directory", ordinal).parse_next(input)?,
+    })
+}
+
+fn broker_request(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
     let incarnation = opt(alt((
         keyword("clean").value(Incarnation::AfterShutdown),
         keyword("amend").value(Incarnation::Same),
     )));
-    let wrong_epoch = opt(after(
-        "with",
-        one_of("an epoch such as old-leader-epoch", WRONG_EPOCHS),
-    ));
+
     alt((
         after(
             "register-broker",
@@ -329,44 +328,8 @@ fn of_brokers(input: &mut Input<'_>) -> Parsed<MetadataRequest> {
             },
         ),
         after("unregister-broker", broker).map(MetadataRequest::UnregisterBroker),
-        after(
-            "alter-partition",
-            (
-                partition,
-                after("isr", brokers),
-                flag("recovering"),
-                opt(after("from", broker)),
-                wrong_epoch,
-            ),
-        )
-        .map(
-            |((topic, partition), isr, is_recovering, sender, wrong_epoch)| {
-                MetadataRequest::AlterPartition {
-                    topic,
-                    partition,
-                    isr,
-                    is_recovering,
-                    sender,
-                    wrong_epoch,
-                }
-            },
-        ),
-        after(
-            "assign-directory",
-            (
-                partition,
-                after("broker", broker),
-                after("directory", ordinal),
-            ),
-        )
-        .map(
-            |((topic, partition), broker, directory)| MetadataRequest::AssignDirectory {
-                topic,
-                partition,
-                broker,
-                directory,
-            },
-        ),
+        after("alter-partition", alter_partition),
+        after("assign-directory", assign_directory),
         after("allocate-producer-ids", broker).map(MetadataRequest::AllocateProducerIds),
     ))
     .parse_next(input)

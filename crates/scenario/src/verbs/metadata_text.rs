@@ -76,12 +76,10 @@ impl Line {
                 ConfigOperation::Subtract => "subtract",
                 _ => "delete",
             };
-            change
-                .value
-                .iter()
-                .fold(self.word(verb).text(&change.name), |line, value| {
-                    line.text(value)
-                });
+            self.word(verb).text(&change.name);
+            if let Some(value) = &change.value {
+                self.text(value);
+            }
         }
         self
     }
@@ -185,11 +183,11 @@ impl Line {
                 .text(topic)
                 .word(partition)
                 .flag("unclean", *kind == ElectionKind::Unclean),
-            _ => self.request_of_security(request),
+            _ => self.security_request(request),
         }
     }
 
-    fn request_of_security(&mut self, request: &MetadataRequest) -> &mut Self {
+    fn security_request(&mut self, request: &MetadataRequest) -> &mut Self {
         match request {
             MetadataRequest::CreateAcl(acl) => self.word("create-acl").acl(acl),
             MetadataRequest::DeleteAcls(filter) => self.word("delete-acls").filter(filter),
@@ -219,11 +217,11 @@ impl Line {
                     .word(name_of(MECHANISMS, mechanism))
                     .option("iterations", *iterations)
             }
-            _ => self.request_of_broker(request),
+            _ => self.broker_request(request),
         }
     }
 
-    fn request_of_broker(&mut self, request: &MetadataRequest) -> &mut Self {
+    fn broker_request(&mut self, request: &MetadataRequest) -> &mut Self {
         match request {
             MetadataRequest::RegisterBroker {
                 broker,
@@ -246,22 +244,12 @@ impl Line {
                 offline,
                 cordoned,
             } => {
-                self.word("broker-heartbeat").word(broker);
-                self.flag(
-                    "fence",
-                    matches!(
-                        wish,
-                        RequestedBrokerState::Fence | RequestedBrokerState::FenceAndShutDown
-                    ),
-                );
-                self.flag(
-                    "shutdown",
-                    matches!(
-                        wish,
-                        RequestedBrokerState::ShutDown | RequestedBrokerState::FenceAndShutDown
-                    ),
-                );
-                self.flag("behind", *is_behind)
+                use RequestedBrokerState::{Fence, FenceAndShutDown, ShutDown};
+                self.word("broker-heartbeat")
+                    .word(broker)
+                    .flag("fence", matches!(wish, Fence | FenceAndShutDown))
+                    .flag("shutdown", matches!(wish, ShutDown | FenceAndShutDown))
+                    .flag("behind", *is_behind)
                     .flag("stale", *is_stale)
                     .option("offline", *offline);
                 cordoned

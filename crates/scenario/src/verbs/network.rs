@@ -72,7 +72,6 @@ pub const MESSAGE_KINDS: [(&str, MessageKind); 22] = [
     ("any", MessageKind::Any),
 ];
 
-/// Parses a command of this group.
 pub(crate) fn network(input: &mut Input<'_>) -> Parsed<NetworkAction> {
     alt((links, messages)).parse_next(input)
 }
@@ -94,9 +93,9 @@ fn links(input: &mut Input<'_>) -> Parsed<NetworkAction> {
 
 fn messages(input: &mut Input<'_>) -> Parsed<NetworkAction> {
     alt((
-        after("delay", alt((delay_of_link, single(delayed)))),
-        after("drop", single(|_| Ok(MessageFate::Dropped))),
-        after("strand", single(stranded)),
+        after("delay", alt((delay_of_link, message_rule(delayed)))),
+        after("drop", message_rule(|_| Ok(MessageFate::Dropped))),
+        after("strand", message_rule(stranded)),
     ))
     .parse_next(input)
 }
@@ -147,7 +146,7 @@ fn stranded(input: &mut Input<'_>) -> Parsed<MessageFate> {
 }
 
 /// The messages of `delay`, `drop` and `strand`, and what happens to them.
-fn single<'i>(
+fn message_rule<'i>(
     mut fate: impl FnMut(&mut Input<'i>) -> Parsed<MessageFate>,
 ) -> impl FnMut(&mut Input<'i>) -> Parsed<NetworkAction> {
     move |input| {
@@ -174,7 +173,7 @@ fn message_kind(input: &mut Input<'_>) -> Parsed<MessageKind> {
 }
 
 fn which(input: &mut Input<'_>) -> Parsed<Which> {
-    let some = alt((
+    let range = alt((
         after(
             "next",
             (number("a number"), opt(after("after", number("a number")))),
@@ -188,7 +187,7 @@ fn which(input: &mut Input<'_>) -> Parsed<Which> {
             after: number - 1,
         }),
     ));
-    opt(some)
+    opt(range)
         .map(|which| which.unwrap_or(Which::All))
         .parse_next(input)
 }

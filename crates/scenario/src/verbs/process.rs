@@ -30,7 +30,6 @@ pub(crate) const OPERATIONS: [(&str, Operation); 11] = [
     ("set-read-only", Operation::SetReadOnly),
 ];
 
-/// Parses a command of this group.
 pub(crate) fn process(input: &mut Input<'_>) -> Parsed<ProcessAction> {
     alt((lifecycle, faults)).parse_next(input)
 }
@@ -62,7 +61,7 @@ fn faults(input: &mut Input<'_>) -> Parsed<ProcessAction> {
         after("flip", flip),
         after("disarm", nodes).map(ProcessAction::Disarm),
         after("lose-unsynced", (nodes, power_loss))
-            .map(|(nodes, how)| ProcessAction::LoseUnsynced(nodes, how)),
+            .map(|(nodes, loss)| ProcessAction::LoseUnsynced(nodes, loss)),
     ))
     .parse_next(input)
 }

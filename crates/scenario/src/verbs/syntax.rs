@@ -17,8 +17,9 @@ pub enum Command {
     Action(Action),
     /// Takes time, or waits for a moment.
     Timing(Timing),
+    /// Prints state.
     Looking(Looking),
-    /// Can make the scenario fail.
+    /// An assertion.
     Judging(Judging),
 }
 
@@ -54,7 +55,7 @@ pub enum Timing {
     Roll(Nodes, Option<Release>),
     /// `roll [NODES] [to RELEASE] until CONDITION`: after each node, it waits for the condition instead of the ISRs.
     RollUntil(Nodes, Option<Release>, Condition),
-    /// `mark-leader`: the moment from which `leader-unchanged` counts.
+    /// `mark-leader`: records the leader and the epoch that `leader-unchanged` compares with.
     MarkLeader,
 }
 
@@ -66,7 +67,7 @@ pub enum WriteUntil {
     Logged,
 }
 
-/// A line with everything that belongs to it.
+/// A line of a scenario. A statement includes its output lines, and the body of a `repeat`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[expect(clippy::large_enum_variant, reason = "most lines are statements")]
 pub enum ScenarioLine {
@@ -87,7 +88,7 @@ pub struct Statement {
     /// The lines that begin with `|`, without this character. The span is their position, or the position where they
     /// would be.
     pub expected: Spanned<Vec<String>>,
-    /// The word before the command. The span ends where the command begins.
+    /// The `try` or `refused` prefix. Its span ends where the command begins.
     pub demand: Spanned<Demand>,
 }
 

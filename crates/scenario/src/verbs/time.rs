@@ -8,14 +8,14 @@ use determinism::Time;
 use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
-use super::judging::{Otherwise, otherwise};
+use super::judging::{ElseClause, else_clause};
 use super::process::{on, on_release};
 use crate::Problem;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
 use crate::duration;
 use crate::grammar::{
-    Input, Parsed, after, after_either, deeper, keyword, number, refuse, release, text, time,
+    Input, Parsed, after, after_either, keyword, nested, number, refuse, release, text, time,
 };
 use crate::nodes::nodes;
 use crate::token::word_or_quoted;
@@ -31,14 +31,14 @@ pub(crate) fn timing(
 ) -> Parsed<Timing> {
     alt((
         after("run", run),
-        after("at", (time, deeper(command)))
+        after("at", (time, nested(command)))
             .map(|(time, command)| Timing::At(time, Box::new(command))),
         after(
             "after",
-            (after("step", number("a number")), deeper(command)),
+            (after("step", number("a number")), nested(command)),
         )
         .map(|(step, command)| Timing::After(step, Box::new(command))),
-        after("when", (condition, deeper(command)))
+        after("when", (condition, nested(command)))
             .map(|(condition, command)| Timing::When(condition, Box::new(command))),
         after("repeat", number("a number of times")).map(|times| Timing::Repeat(times, Vec::new())),
         after("restart", (nodes, on)).map(|(nodes, on)| Timing::Restart(nodes, on)),
@@ -48,14 +48,9 @@ pub(crate) fn timing(
             after("roll", roll),
             keyword("mark-leader").value(Timing::MarkLeader),
         )),
-        after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, how)| {
-            Timing::Write {
-                path,
-                until: match how {
-                    Some(_) => WriteUntil::Logged,
-                    None => WriteUntil::Committed,
-                },
-            }
+        after("write", (text("a path"), opt(keyword("uncommitted")))).map(|(path, flag)| {
+            let until = flag.map_or(WriteUntil::Committed, |_| WriteUntil::Logged);
+            Timing::Write { path, until }
         }),
     ))
     .parse_next(input)
@@ -63,10 +58,10 @@ pub(crate) fn timing(
 
 fn run(input: &mut Input<'_>) -> Parsed<Timing> {
     alt((
-        (after("until", condition), within, otherwise)
-            .map(|(condition, within, broken)| Timing::RunUntil(condition, within, broken)),
-        (after("while", condition), after("for", time), otherwise)
-            .map(|(condition, length, broken)| Timing::RunWhile(condition, length, broken)),
+        (after("until", condition), within, else_clause)
+            .map(|(condition, within, invariant)| Timing::RunUntil(condition, within, invariant)),
+        (after("while", condition), after("for", time), else_clause)
+            .map(|(condition, length, invariant)| Timing::RunWhile(condition, length, invariant)),
         time.map(Timing::RunFor),
     ))
     .parse_next(input)
@@ -107,17 +102,21 @@ impl fmt::Display for Timing {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Timing::RunFor(time) => write!(f, "run {}", duration::print(*time)),
-            Timing::RunUntil(condition, within, broken) => {
+            Timing::RunUntil(condition, within, invariant) => {
                 let within = duration::print(*within);
                 write!(
                     f,
                     "run until {condition} within {within}{}",
-                    Otherwise(broken)
+                    ElseClause(invariant)
                 )
             }
-            Timing::RunWhile(condition, length, broken) => {
+            Timing::RunWhile(condition, length, invariant) => {
                 let length = duration::print(*length);
-                write!(f, "run while {condition} for {length}{}", Otherwise(broken))
+                write!(
+                    f,
+                    "run while {condition} for {length}{}",
+                    ElseClause(invariant)
+                )
             }
             Timing::At(time, command) => write!(f, "at {} {command}", duration::print(*time)),
             Timing::After(step, command) => write!(f, "after step {step} {command}"),
