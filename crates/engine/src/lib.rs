@@ -11,7 +11,7 @@ pub mod observer;
 pub mod playback;
 pub mod run;
 
-// The facades export `playback` whole, and these are not a part of the library.
+// These are internal. They are exported here because the facade crates re-export everything in `playback`.
 pub use playback::continued::{Continuation, OpenLines, run_continued};
 pub use playback::convert::{expecting, migrated};
 pub use playback::partial::{judge_attempt, trial_until};

@@ -22,16 +22,11 @@ pub fn batch_lines(batch: &Batch) -> Vec<RecordLine> {
         .map(|found| match found {
             Ok(view) => {
                 offset = view.offset;
-                RecordLine {
-                    offset,
-                    text: describe(batch, &view),
-                }
+                (offset, describe(batch, &view))
             }
-            Err(error) => RecordLine {
-                offset,
-                text: format!("unreadable: {error}"),
-            },
+            Err(error) => (offset, format!("unreadable: {error}")),
         })
+        .map(|(offset, text)| RecordLine { offset, text })
         .collect()
 }
 

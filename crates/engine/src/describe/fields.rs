@@ -48,11 +48,12 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
         start: view.value_position,
         ..Trace::default()
     };
-    let mut hides = true;
+    let mut redacts = true;
     if batch.is_control() {
         let key = view.key.as_deref().unwrap_or_default();
         let read = ControlRecord::decode_traced(key, value, &trace);
         let name = read.map_or("unknown", |record| record.type_name());
+        // The key ends where the sixth frame field, the value length, begins.
         let end = fields[5].bytes.start;
         fields.push(RecordField {
             name: "key".to_owned(),
@@ -61,25 +62,17 @@ fn fields_of(batch: &Batch, view: &RecordView) -> Vec<RecordField> {
             secrecy: Secrecy::Public,
         });
     } else if let Ok(read) = VersionedRecord::decode_traced(value, &trace) {
-        hides = !matches!(&read.record, MetadataRecord::Config(config)
+        redacts = !matches!(&read.record, MetadataRecord::Config(config)
             if !is_secret(&config.name, config.value.as_deref().unwrap_or_default()));
     }
-    fields.extend(
-        trace
-            .fields
-            .into_inner()
-            .into_iter()
-            .map(|field| match field.secrecy {
-                Secrecy::Secret if hides => RecordField {
-                    value: "(redacted)".to_owned(),
-                    ..field
-                },
-                _ => RecordField {
-                    secrecy: Secrecy::Public,
-                    ..field
-                },
-            }),
-    );
+    for mut field in trace.fields.into_inner() {
+        if redacts && field.is_hidden() {
+            "(redacted)".clone_into(&mut field.value);
+        } else {
+            field.secrecy = Secrecy::Public;
+        }
+        fields.push(field);
+    }
     fields.sort_by_key(|field| (field.bytes.start, Reverse(field.bytes.end)));
     fields
 }
@@ -134,7 +127,7 @@ mod tests {
 
     use super::*;
 
-    fn of(record: impl Into<MetadataRecord>) -> Vec<RecordField> {
+    fn encoded_fields(record: impl Into<MetadataRecord>) -> Vec<RecordField> {
         let mut value = Vec::new();
         let written = VersionedRecord::new(0, record).encode(&mut value);
         written.expect("the record can be written");
@@ -143,14 +136,14 @@ mod tests {
         record_fields(&builder.finish()).remove(0)
     }
 
-    fn shown(fields: &[RecordField], name: &str) -> String {
+    fn value_of(fields: &[RecordField], name: &str) -> String {
         let field = fields.iter().find(|field| field.name == name);
         field.map_or_else(String::new, |field| field.value.clone())
     }
 
     #[test]
     fn every_byte_of_a_record_has_a_name() {
-        let fields = of(UserScramCredentialRecord {
+        let fields = encoded_fields(UserScramCredentialRecord {
             name: "alice".to_owned(),
             salt: Bytes::from_static(b"salt"),
             ..Default::default()
@@ -160,9 +153,9 @@ mod tests {
             assert!(field.bytes.start <= end, "{} leaves a gap", field.name);
             end = end.max(field.bytes.end);
         }
-        assert_eq!(shown(&fields, "api key"), "11");
-        assert_eq!(shown(&fields, "name"), "alice");
-        assert_eq!(shown(&fields, "salt"), "(redacted)");
+        assert_eq!(value_of(&fields, "api key"), "11");
+        assert_eq!(value_of(&fields, "name"), "alice");
+        assert_eq!(value_of(&fields, "salt"), "(redacted)");
     }
 
     #[test]
@@ -173,7 +166,7 @@ mod tests {
                 value: Some("1".to_owned()),
                 ..Default::default()
             };
-            shown(&of(record), "value")
+            value_of(&encoded_fields(record), "value")
         };
         assert_eq!(config("min.insync.replicas"), "1");
         assert_eq!(config("ssl.key.password"), "(redacted)");
@@ -186,7 +179,7 @@ mod tests {
         let written = builder.append_control(&record);
         written.expect("the record can be written");
         let fields = record_fields(&builder.finish()).remove(0);
-        assert_eq!(shown(&fields, "key"), "KRaftVoters");
-        assert_eq!(shown(&fields, "version"), "0");
+        assert_eq!(value_of(&fields, "key"), "KRaftVoters");
+        assert_eq!(value_of(&fields, "version"), "0");
     }
 }

@@ -6,7 +6,7 @@ use super::batch::batch_lines;
 use determinism::visible;
 
 /// Maximum number of records that are described one by one.
-const NAMED_RECORDS: usize = 8;
+const MAX_LISTED_RECORDS: usize = 8;
 
 /// Describes the content of a file in a controller's directory on one line. `name` is the path of the file, or its
 /// last part.
@@ -56,7 +56,7 @@ fn snapshot(name: &str, content: &Bytes) -> String {
     let mut parts: Vec<String> = lines(true)
         .filter(|text| !text.starts_with("snapshot "))
         .collect();
-    parts.extend(lines(false).take(NAMED_RECORDS));
+    parts.extend(lines(false).take(MAX_LISTED_RECORDS));
     let count_lines = |batch: &Batch| {
         if batch.is_valid_data() {
             batch.count() as usize
@@ -69,10 +69,10 @@ fn snapshot(name: &str, content: &Bytes) -> String {
         .filter(|batch| !batch.is_control())
         .map(count_lines)
         .sum();
-    if count > NAMED_RECORDS {
+    if count > MAX_LISTED_RECORDS {
         parts.push(format!(
             "and {} more metadata records",
-            count - NAMED_RECORDS
+            count - MAX_LISTED_RECORDS
         ));
     }
     if count == 0 {
@@ -172,7 +172,7 @@ mod tests {
     }
 
     #[test]
-    fn a_snapshot_by_its_records_and_a_damaged_one_by_its_damage() {
+    fn snapshots_show_records_and_damage() {
         let mut builder = BatchBuilder::data(0, 0, 0);
         builder.append_value(&level(21));
         let whole = builder.finish().bytes().clone();
@@ -189,7 +189,7 @@ mod tests {
     }
 
     #[test]
-    fn a_segment_by_its_offsets() {
+    fn segments_show_their_offset_range() {
         let mut builder = BatchBuilder::data(3, 2, 0);
         builder.append_value(&level(21));
         builder.append_value(&level(25));
@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn epochs_by_their_first_offsets() {
+    fn epochs_show_their_start_offsets() {
         let content = Bytes::from_static(b"0\n2\n1 0\n3 12\n");
         let description = file("leader-epoch-checkpoint", &content);
         assert_eq!(description, "epoch 1 from offset 0, epoch 3 from offset 12");

@@ -6,7 +6,7 @@ use determinism::visible;
 use invariants::one_line::OneLine;
 use scenario::is_secret;
 
-/// `metadata.version 33 (4.4-IV2)`, `group.version 1`.
+/// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.
 pub fn feature_level(name: &str, level: i16) -> String {
     let known = |line: &Line| FeatureTable::of(*line).metadata_version(MetadataVersion(level));
     // Use the newest release line that knows the level, because older lines may have an outdated name for an unstable
@@ -49,12 +49,12 @@ fn describe(record: &VersionedRecord) -> String {
             format!("controller {} registers", controller.controller_id)
         }
         MetadataRecord::Config(config) => {
-            let whose = config_of(config.resource_type, &config.resource_name);
+            let resource = config_of(config.resource_type, &config.resource_name);
             let value = match &config.value {
                 None => "removed".to_owned(),
                 Some(value) => format!("= {}", config_value(&config.name, value)),
             };
-            format!("{whose}: {} {value}", config.name)
+            format!("{resource}: {} {value}", config.name)
         }
         MetadataRecord::UserScramCredential(user) => {
             format!(
@@ -74,7 +74,8 @@ fn describe(record: &VersionedRecord) -> String {
     }
 }
 
-/// `config of broker 1`
+/// Names a config resource, such as `config of broker 1`. In Kafka's `ConfigResource.Type`, 2 is a topic and 4 a
+/// broker.
 pub(crate) fn config_of(resource_type: i8, resource_name: &str) -> String {
     match (resource_type, resource_name) {
         (4, "") => "config of all brokers".to_owned(),

@@ -1,20 +1,20 @@
 use records::build::Build;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 
-/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that knows the level. Loaded jars name the levels that
-/// they add or make stable.
+/// The name of a metadata.version, such as `4.4-IV2`, from the newest release line that knows the level. A level that
+/// loaded Kafka jars add or promote to production takes its name from those jars.
 pub fn version_name(version: MetadataVersion) -> String {
-    let known = |line: &Line| FeatureTable::of(*line).metadata_version(version);
-    let of_build = |build: &Build| build.features.metadata_version(version);
+    let in_line = |line: &Line| FeatureTable::of(*line).metadata_version(version);
+    let in_build = |build: &Build| build.features.metadata_version(version);
     let is_promoted = |build: &&Build| {
         build.features.is_production(version)
             && !FeatureTable::of(build.features.line).is_production(version)
     };
     let info = Build::all()
         .filter(is_promoted)
-        .find_map(of_build)
-        .or_else(|| Line::ALL.iter().rev().find_map(known))
-        .or_else(|| Build::all().find_map(of_build));
+        .find_map(in_build)
+        .or_else(|| Line::ALL.iter().rev().find_map(in_line))
+        .or_else(|| Build::all().find_map(in_build));
     info.map_or_else(
         || format!("level {}", version.0),
         |info| info.name.to_owned(),

@@ -1,17 +1,17 @@
 /// Replaces each run of words that contain a digit with `#`. Messages about the same problem in different runs are then
 /// equal.
 pub fn without_numbers(text: &str) -> String {
-    let mut general = String::with_capacity(text.len());
-    let mut before = None;
+    let mut normalized = String::with_capacity(text.len());
+    let mut previous = None;
     for word in text.split_whitespace() {
         let has_digit = word.bytes().any(|byte| byte.is_ascii_digit());
         let word = if has_digit { "#" } else { word };
-        match before.replace(word) {
+        match previous.replace(word) {
             Some("#") if word == "#" => continue,
-            Some(_) => general.push(' '),
+            Some(_) => normalized.push(' '),
             None => {}
         }
-        general.push_str(word);
+        normalized.push_str(word);
     }
-    general
+    normalized
 }

@@ -60,7 +60,7 @@ impl fmt::Display for NotChecked {
 }
 
 impl Checks {
-    /// The checks of runs with these remarks, before their violations are added.
+    /// Records which invariants were checked or skipped. Violations are added with [`Self::add_violated`].
     pub fn of(remarks: &Remarks) -> Self {
         Checks {
             checked: remarks.checked.clone(),

@@ -8,7 +8,7 @@ use node::ExitReason;
 use records::NodeId;
 use scenario::Problem;
 
-/// How a violation became known, which decides under which [`Exits`](super::Exits) it fails.
+/// The source of a violation. The [`Exits`](super::Exits) policy selects the sources that fail a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
     /// An invariant has reported it, and the run's hash covers it.
@@ -62,7 +62,7 @@ impl Expected {
     }
 }
 
-/// A line of a scenario whose result is not the one that it asks for.
+/// A scenario line that did not have its required result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct FailedLine {
     pub(crate) problem: Problem,
@@ -75,6 +75,6 @@ pub(crate) struct FailedLine {
 pub(crate) struct UnmetDemand {
     pub(crate) expects_refusal: bool,
     pub(crate) is_request: bool,
-    /// Whether it was definitely granted or refused.
+    /// Whether the command definitely succeeded or was refused. After a timeout, for example, that is unknown.
     pub(crate) is_decided: bool,
 }

@@ -43,7 +43,7 @@ pub struct Judgement {
     /// The bugs that were added to the run.
     injected: Vec<String>,
     pub(crate) lines: Vec<FailedLine>,
-    /// The commands with other output, each with whether it has `|` lines.
+    /// The commands whose output differs from the transcript, each with whether it has expected output (`|` lines).
     pub(crate) output: Vec<(Problem, bool)>,
     pub(crate) warnings: Vec<Problem>,
 }
@@ -179,18 +179,18 @@ impl Judgement {
 
     /// The commands that fail the run because their output differs from the transcript.
     pub fn other_output(&self) -> impl Iterator<Item = &Problem> {
-        let failed = self
-            .output
-            .iter()
-            .filter(|(_, is_written)| match self.policy.transcript {
-                Transcript::Compared => true,
-                Transcript::WhereWritten => *is_written,
-                Transcript::Ignored => false,
-            });
+        let failed =
+            self.output
+                .iter()
+                .filter(|(_, has_expected_output)| match self.policy.transcript {
+                    Transcript::Compared => true,
+                    Transcript::WhereWritten => *has_expected_output,
+                    Transcript::Ignored => false,
+                });
         failed.map(|(problem, _)| problem)
     }
 
-    /// The lines that check less than they seem to, and in version 1 the commands without effect.
+    /// Warnings about weak assertions and, in version 1 scenarios, about commands without effect.
     pub fn warnings(&self) -> &[Problem] {
         &self.warnings
     }
@@ -208,8 +208,9 @@ impl Judgement {
         {
             return BTreeSet::new();
         }
-        let open = self.failures().chain(self.with_status(Status::Warning));
-        open.flat_map(|judged| judged.causes.iter().flatten().copied())
+        let selected = self.failures().chain(self.with_status(Status::Warning));
+        selected
+            .flat_map(|judged| judged.causes.iter().flatten().copied())
             .collect()
     }
 
@@ -230,7 +231,8 @@ impl Judgement {
         checks
     }
 
-    /// The policy for runs of the same scenario to which a search adds faults. These can move the exits that this run expects.
+    /// The policy for reruns with added faults. Faults change the timing, so this run's expected exits are permitted at
+    /// any time.
     pub fn policy_with(&self, added_faults: AddedFaults) -> Policy {
         let expected = self.with_status(Status::Expected);
         Policy {
@@ -252,19 +254,19 @@ impl Judgement {
         find: impl FnOnce(&[Violation]) -> Vec<Vec<&'static str>>,
     ) {
         injected.clone_into(&mut self.injected);
-        let (indexes, open): (Vec<usize>, Vec<Violation>) = (0..)
+        let (indexes, selected): (Vec<usize>, Vec<Violation>) = (0..)
             .zip(&self.violations)
             .filter(|(_, judged)| judged.causes.is_none() && self.status(judged) == status)
             .map(|(index, judged)| (index, judged.violation.clone()))
             .unzip();
-        if !open.is_empty() {
-            for (index, causes) in indexes.into_iter().zip(find(&open)) {
+        if !selected.is_empty() {
+            for (index, causes) in indexes.into_iter().zip(find(&selected)) {
                 self.violations[index].causes = Some(causes);
             }
         }
     }
 
-    /// Gives the failed lines their numbers in the text of the scenario.
+    /// Adds line numbers to all problems, given the source text of the scenario.
     pub fn locate(&mut self, text: &str) {
         let lines = self.lines.iter_mut().map(|line| &mut line.problem);
         for problem in lines

@@ -15,7 +15,7 @@ use super::evidence::{Expected, FailedLine, Origin, candidates, exit_of};
 #[non_exhaustive]
 pub struct Policy {
     pub exits: Exits,
-    /// The nodes that may exit for a reason at any time, because the scenario expects that in its run without added faults.
+    /// The exits that are permitted at any time, because the scenario expects them when it runs without added faults.
     pub(crate) permitted_exits: BTreeSet<(NodeId, ExitReason)>,
     pub accepted: Accepted,
     /// Whether a command fails if it is refused or has no effect.
@@ -30,11 +30,11 @@ pub struct Policy {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Exits {
-    /// The violations of EXIT-1 except the documented exits, as in version 1.
+    /// The violations of EXIT-1 except the documented exits, as in scenario version 1.
     Undocumented,
-    /// The violations of EXIT-1, as in version 2 and in random runs.
+    /// The violations of EXIT-1, as in scenario version 2 and in random runs.
     Violations,
-    /// Every exit that no line injects or expects, as in version 3.
+    /// Every exit that no line injects or expects, as in scenario version 3.
     Unexpected,
 }
 
@@ -140,7 +140,8 @@ impl Policy {
         }
     }
 
-    /// `is_usual` says whether [`Accepted::Usual`] includes the failure.
+    /// Whether a failure has known causes that are all accepted and not injected. `is_usual` says whether
+    /// [`Accepted::Usual`] covers the failure.
     pub(super) fn accepts(&self, causes: &[&str], injected: &[String], is_usual: bool) -> bool {
         let is_injected = |cause| injected.iter().any(|id| Rules::known_bug(id) == Ok(cause));
         let is_accepted = |cause: &str| match &self.accepted {
@@ -154,7 +155,7 @@ impl Policy {
                 .all(|cause| is_accepted(cause) && !is_injected(*cause))
     }
 
-    /// Whether this origin is a violation, expected or not.
+    /// Whether this policy treats entries with this origin as violations rather than as warnings.
     pub(super) fn reports(&self, origin: Origin) -> bool {
         match origin {
             Origin::Invariant => true,

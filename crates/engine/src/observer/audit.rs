@@ -28,7 +28,7 @@ impl<'a> Audit<'a> {
         }
     }
 
-    pub(super) fn machine(&mut self, machine: &Machine) {
+    pub(super) fn check_machine(&mut self, machine: &Machine) {
         let Some(node) = machine.process() else {
             return;
         };
@@ -41,8 +41,8 @@ impl<'a> Audit<'a> {
                 rules: node.rules(),
             };
             if self.images.insert((known.offset, known.hash)) {
-                let seen = Inspection::AuditedImage(known);
-                self.notes.inspect(self.now, node.id(), &seen);
+                let inspection = Inspection::AuditedImage(known);
+                self.notes.inspect(self.now, node.id(), &inspection);
             }
         }
         let snapshots: Vec<_> = match node.model() {
@@ -56,12 +56,12 @@ impl<'a> Audit<'a> {
                 continue;
             }
             let values: Vec<Vec<u8>> = data_values(&file).map(Vec::from).collect();
-            let seen = Inspection::AuditedSnapshot {
+            let inspection = Inspection::AuditedSnapshot {
                 end: id.offset,
                 values: &values,
                 readers: self.readers,
             };
-            self.notes.inspect(self.now, node.id(), &seen);
+            self.notes.inspect(self.now, node.id(), &inspection);
         }
     }
 }

@@ -88,7 +88,7 @@ fn differences(
 
 /// The users whose written credential comes from another format of the same node. Different nodes have different salts
 /// anyway.
-fn other_credentials(
+fn replaced_credentials(
     formatted: &[VersionedRecord],
     written: &[VersionedRecord],
 ) -> Vec<Difference> {
@@ -129,7 +129,7 @@ pub(crate) struct Bootstraps {
 }
 
 impl Bootstraps {
-    pub(crate) fn formatted(&mut self, node: NodeId, records: &[VersionedRecord]) {
+    pub(crate) fn on_format(&mut self, node: NodeId, records: &[VersionedRecord]) {
         self.formatted.insert(node, records.into());
         self.formatted_since.insert(node);
         if self.formatted_since.len() == self.formatted.len() {
@@ -149,7 +149,7 @@ impl Bootstraps {
         let Some(written) = &self.committed else {
             return;
         };
-        let begins_alike = |log: Vec<Batch>| {
+        let has_same_bootstrap = |log: Vec<Batch>| {
             let first = log
                 .iter()
                 .filter(|batch| !batch.is_control() && batch.last_offset() <= written.last_offset);
@@ -158,17 +158,17 @@ impl Bootstraps {
                 .collect();
             (!stored.is_empty()).then(|| {
                 items(&stored) == items(&written.records)
-                    && other_credentials(&written.records, &stored).is_empty()
+                    && replaced_credentials(&written.records, &stored).is_empty()
             })
         };
-        if logs.filter_map(begins_alike).min() != Some(true) {
+        if logs.filter_map(has_same_bootstrap).min() != Some(true) {
             (self.outcome.source, self.outcome.differences) = (None, Vec::new());
         }
     }
 
     /// Handles the start of a controller. If the format of its disk is unknown, `files` returns the records of the
     /// newer bootstrap file, or `None` if the disk has a log.
-    pub(super) fn started(
+    pub(super) fn on_start(
         &mut self,
         node: NodeId,
         files: impl FnOnce() -> Option<Vec<VersionedRecord>>,
@@ -188,14 +188,14 @@ impl Bootstraps {
             == 1
     }
 
-    pub(super) fn exited(&mut self, node: NodeId) {
+    pub(super) fn on_exit(&mut self, node: NodeId) {
         if let Err(at) = self.outcome.exited.binary_search(&node) {
             self.outcome.exited.insert(at, node);
         }
     }
 
     /// Handles an activation that writes bootstrap records or finds a log without metadata records.
-    pub(super) fn activated(
+    pub(super) fn on_activation(
         &mut self,
         (node, epoch, end_offset): (NodeId, i32, i64),
         source: SourceKind,
@@ -207,12 +207,9 @@ impl Bootstraps {
             .flat_map(|records| items(records))
             .collect();
         let mut differences = differences(&formatted, &items(records));
-        differences.extend(
-            self.formatted
-                .get(&node)
-                .into_iter()
-                .flat_map(|own| other_credentials(own, records)),
-        );
+        if let Some(own) = self.formatted.get(&node) {
+            differences.extend(replaced_credentials(own, records));
+        }
         if source == SourceKind::None {
             // The controller assumes that the records are committed, so no log will ever contain them.
             (self.outcome.source, self.outcome.differences) = (None, differences);
@@ -228,7 +225,11 @@ impl Bootstraps {
     }
 
     /// Handles a new high watermark on a node. `epoch_at` returns the epoch at an offset of its log.
-    pub(super) fn committed(&mut self, high_watermark: i64, epoch_at: impl Fn(i64) -> Option<i32>) {
+    pub(super) fn on_high_watermark(
+        &mut self,
+        high_watermark: i64,
+        epoch_at: impl Fn(i64) -> Option<i32>,
+    ) {
         let is_committed = |written: &Written| {
             written.last_offset < high_watermark
                 && epoch_at(written.last_offset) == Some(written.epoch)

@@ -23,7 +23,7 @@ impl Default for LastCallbacks {
     }
 }
 
-/// The observed pairs of consecutive callbacks, for each kind of listener.
+/// For each listener, a bit set of the observed pairs of consecutive callbacks, indexed by `previous * START + next`.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct CallbackOrders([u64; 3]);
 
@@ -46,7 +46,7 @@ impl CallbackOrders {
     }
 
     /// Each observed pair as the listener, a callback, and the callback that followed it.
-    pub(super) fn all(self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
+    pub(super) fn pairs(self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
         LISTENERS.into_iter().flat_map(move |listener| {
             let pairs = 0..(START + 1) * START;
             let observed = pairs.filter(move |pair| self.0[listener as usize] >> pair & 1 == 1);

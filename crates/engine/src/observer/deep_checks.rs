@@ -21,7 +21,7 @@ use invariants::{Comparison, Observed};
 
 impl MachineObserver<'_> {
     /// Compares the in-memory state of a running process with its files, if either changed.
-    pub(super) fn election_states(
+    pub(super) fn check_election_state(
         &mut self,
         seen: &mut Seen,
         node: NodeView<'_>,
@@ -32,14 +32,14 @@ impl MachineObserver<'_> {
         if self.machine.process().is_none() || self.machine.is_halting() {
             return;
         }
-        let remembers = match self.machine.started_rules().raft.vote_memory {
+        let remembers_vote = match self.machine.started_rules().raft.vote_memory {
             VoteMemory::KeptForEpoch => true,
             VoteMemory::ForgottenWithLeader => node.leader().is_none(),
         };
         let memory = ElectionState {
             epoch: node.epoch(),
             leader: node.leader(),
-            voted: node.voted_key().filter(|_| remembers),
+            voted: node.voted_key().filter(|_| remembers_vote),
             log_end: node.log_end_offset(),
         };
         let before = seen.deep.election_states.as_ref();
@@ -58,20 +58,21 @@ impl MachineObserver<'_> {
     }
 
     /// Periodically reports how long a leader has gone without fetches from a majority.
-    pub(super) fn leadership(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_leadership(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let machine = self.machine;
-        let works = !machine.is_paused() && !machine.is_halting() && !machine.is_busy(self.now);
-        if node.role() != raft::Role::Leader || !works || self.machine.process().is_none() {
+        let is_responsive =
+            !machine.is_paused() && !machine.is_halting() && !machine.is_busy(self.now);
+        if node.role() != raft::Role::Leader || !is_responsive || self.machine.process().is_none() {
             return;
         }
         let (now, epoch, voters) = (self.now, node.epoch(), seen.voters.offset());
         let before = seen.deep.leading;
-        let same = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
-        if same.is_some_and(|leading| now < leading.next_check) {
+        let unchanged = before.filter(|leading| leading.epoch == epoch && leading.voters == voters);
+        if unchanged.is_some_and(|leading| now < leading.next_check) {
             return;
         }
-        // Kafka's leader adds the fetches after a pause to those before it.
-        let since = same.map_or(now, |leading| leading.since.max(machine.resumed_at()));
+        // Kafka's leader counts fetches from before and after a pause together, so measure from the resume.
+        let since = unchanged.map_or(now, |leading| leading.since.max(machine.resumed_at()));
         seen.deep.leading = Some(Leading {
             epoch,
             voters,
@@ -85,7 +86,7 @@ impl MachineObserver<'_> {
             .map(|key| key.id)
             .collect();
         let is_voter = ids.contains(&node.id());
-        let own = usize::from(is_voter);
+        let own_vote = usize::from(is_voter);
         let others = ids.iter().filter(|id| **id != node.id());
         let mut fetch_times: Vec<Time> = others
             .map(|id| self.machine.last_fetch_of(*id).unwrap_or(Time::ZERO))
@@ -93,7 +94,7 @@ impl MachineObserver<'_> {
         fetch_times.sort_unstable_by(|a, b| b.cmp(a));
         // With a single voter, Kafka's leader never resigns for this reason, even if that voter is another node.
         let others_needed = if ids.len() > 1 {
-            ids.len() / 2 + 1 - own
+            ids.len() / 2 + 1 - own_vote
         } else {
             0
         };
@@ -116,7 +117,7 @@ impl MachineObserver<'_> {
     }
 
     /// Checks after a disk change whether the written data is durable, and detects new snapshots.
-    pub(super) fn files(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_files(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // A process that halts after a disk error acknowledges nothing any more.
         let alive = self.machine.process().is_some() && !self.machine.is_halting();
         let (log_is_durable, election_is_durable) = (
@@ -139,13 +140,13 @@ impl MachineObserver<'_> {
         let alignment = self.machine.started_rules().raft.snapshot_alignment;
         for id in seen.listing.take_new_snapshots() {
             self.check(Observed::Checkpoint { id, alignment });
-            self.snapshot_content(id);
+            self.check_snapshot(id);
         }
-        self.log_begin(seen, node);
+        self.check_log_start(seen, node);
     }
 
     /// Reports the log start offset and the latest durable snapshot, if either changed.
-    pub(super) fn log_begin(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_log_start(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let begins = LogBegin {
             start: node.log_start_offset().max(seen.deep.first_segment),
             latest: seen.deep.durable_snapshot,
@@ -158,7 +159,7 @@ impl MachineObserver<'_> {
 
     /// Tracks the position of a listener. When it is notified of its own leadership, it must have reached the start of
     /// the epoch.
-    pub(super) fn listener(
+    pub(super) fn check_listener(
         &mut self,
         seen: &mut Seen,
         listener: Listener,
@@ -173,15 +174,17 @@ impl MachineObserver<'_> {
             Callback::LeaderChange(_) if promise == LeaderPromise::UnlessResigned => {}
             Callback::LeaderChange(change) if change.is_leader(self.machine.id()) => {
                 let log = self.notes.invariants.logs().of(self.machine.id())?;
-                let passed = log
+                let reached_epoch = log
                     .batch_at(*position - 1)
                     .map_or(*snapshot_epoch, |stored| stored.batch.leader_epoch());
                 self.notes.invariants.compared(Comparison::ListenerPosition);
-                return (passed < change.epoch).then_some(ContractViolation::LedBeforeCaughtUp {
-                    epoch: change.epoch,
-                    epoch_start_offset: None,
-                    position: *position,
-                });
+                return (reached_epoch < change.epoch).then_some(
+                    ContractViolation::LedBeforeCaughtUp {
+                        epoch: change.epoch,
+                        epoch_start_offset: None,
+                        position: *position,
+                    },
+                );
             }
             _ => {}
         }
@@ -189,7 +192,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports each request version the first time that it is received.
-    pub(super) fn request_versions(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_request_versions(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         while let Some(&(api, version)) = node.request_versions().get(seen.deep.request_versions) {
             seen.deep.request_versions += 1;
             let receiver = self.machine.started_rules();
@@ -201,7 +204,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    fn snapshot_content(&mut self, id: OffsetAndEpoch) {
+    fn check_snapshot(&mut self, id: OffsetAndEpoch) {
         let values = activation::data_values(&activation::snapshot_file(self.machine, id));
         let (voters, records) = if self
             .notes
@@ -220,7 +223,7 @@ impl MachineObserver<'_> {
     }
 
     /// Checks whether the high watermark of a leader moved, and which nodes have the committed records.
-    pub(super) fn commits(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_commit(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let Some(offset) = node
             .high_watermark()
             .filter(|_| node.role() == raft::Role::Leader)
@@ -229,18 +232,19 @@ impl MachineObserver<'_> {
         };
         // A leader uses a new voter set before it is synced, so a power loss at that moment can remove the set that
         // formed the majority.
-        let has_lost_its_end =
+        let has_lost_tail =
             self.machine.process().is_none() && seen.log.end_offset() < node.log_end_offset();
-        if seen.deep.committed == Some(offset) || has_lost_its_end {
+        if seen.deep.committed == Some(offset) || has_lost_tail {
             return;
         }
         seen.deep.committed = Some(offset);
         let voters = seen.voters.current(self.machine);
+        // The voters whose disks still have the directory id that the voter set records.
         let at_home: Vec<NodeId> = voters
             .iter()
             .filter(|key| {
-                let home = self.notes.directories.get(&key.id).copied();
-                key.directory_id.is_none() || home.is_none() || key.directory_id == home
+                let on_disk = self.notes.directories.get(&key.id).copied();
+                key.directory_id.is_none() || on_disk.is_none() || key.directory_id == on_disk
             })
             .map(|key| key.id)
             .collect();
@@ -261,7 +265,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports changes to the metadata of the loader and of the controller.
-    pub(super) fn metadata(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_metadata(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // A broker's loader skips a record that its release cannot apply, and the broker logs a warning.
         if let Some(loader) = node.loader().filter(|loader| loader.is_complete) {
             let image = loader.offset;
@@ -293,7 +297,7 @@ impl MachineObserver<'_> {
     }
 
     /// Reports the process, the state and the metadata of a broker.
-    pub(super) fn broker(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn observe_broker(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let Some(broker) = node.broker() else { return };
         if seen.broker_state.is_none() {
             self.check(Observed::BrokerStarted {

@@ -56,7 +56,7 @@ pub(super) fn differences(old: &SimDisk, new: &SimDisk) -> BTreeSet<Damage> {
 }
 
 impl DiskChanges {
-    /// Records that a command has turned the disk `before` into that of `machine`.
+    /// Records a command's change to the disk of `machine`. `before` is the disk before the command.
     pub(super) fn record(&mut self, machine: &world::Machine, before: SimDisk, change: DiskChange) {
         let (node, disk) = (machine.id(), machine.disk());
         let damage = self.damage.entry(node).or_default();
@@ -84,7 +84,7 @@ impl DiskChanges {
         }
     }
 
-    /// Records a change of which nothing else is known.
+    /// Records an unspecified change, which may have damaged any file.
     pub(super) fn record_unknown(&mut self, node: NodeId) {
         self.originals.remove(&node);
         self.damage.insert(
@@ -109,17 +109,10 @@ impl DiskChanges {
 
     /// Whether another cluster id is at least as common as that of this node.
     pub(super) fn is_of_other_cluster(&self, node: NodeId) -> bool {
-        let count = |id: &String| {
-            self.cluster_ids
-                .values()
-                .filter(|other| *other == id)
-                .count()
-        };
-        self.cluster_ids.get(&node).is_some_and(|own| {
-            self.cluster_ids
-                .values()
-                .any(|other| other != own && count(other) >= count(own))
-        })
+        let ids = || self.cluster_ids.values();
+        let count = |id: &String| ids().filter(|other| *other == id).count();
+        let own = self.cluster_ids.get(&node);
+        own.is_some_and(|own| ids().any(|other| other != own && count(other) >= count(own)))
     }
 
     pub(super) fn damage_of(&self, node: NodeId) -> BTreeSet<Damage> {

@@ -1,4 +1,4 @@
-//! The evidence about an exit: what can excuse it, and the circumstances of known failures.
+//! Collects the context of a process exit: injected faults that justify it, and preconditions of known bugs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,10 +25,10 @@ use super::seen::Seen;
 use super::stored_voters::voters_in;
 
 /// How long a broker may need to register after an outage: an election, a request that times out, and a backoff.
-const RECOVERY: Time = Time::from_secs(20);
+const MAX_RECOVERY_TIME: Time = Time::from_secs(20);
 
 /// How long a process may need from the arrival of a fatal response to its exit, also on a slow disk.
-const HANDLING: Time = Time::from_secs(5);
+const MAX_EXIT_DELAY: Time = Time::from_secs(5);
 
 /// Feature levels in the order in which they were set.
 type Levels = Vec<(String, i16)>;
@@ -48,7 +48,7 @@ fn committed_levels(logs: &Logs) -> Levels {
     records.filter_map(level_in).collect()
 }
 
-fn has_too_new(levels: &Levels, rules: &Rules) -> bool {
+fn has_unsupported_level(levels: &Levels, rules: &Rules) -> bool {
     let supported = rules
         .features
         .supported_features(UnstableFeatureVersions::Disabled);
@@ -58,10 +58,12 @@ fn has_too_new(levels: &Levels, rules: &Rules) -> bool {
     })
 }
 
+/// Whether a level was once too new for the release, but all final levels are supported.
 fn was_lowered(levels: &Levels, rules: &Rules) -> bool {
     let mut last = BTreeMap::new();
     last.extend(levels.iter().cloned());
-    has_too_new(levels, rules) && !has_too_new(&last.into_iter().collect(), rules)
+    has_unsupported_level(levels, rules)
+        && !has_unsupported_level(&last.into_iter().collect(), rules)
 }
 
 fn last_committed_voters(logs: &Logs) -> Option<Vec<ReplicaKey>> {
@@ -76,7 +78,7 @@ impl Notes {
         self.history
             .outages
             .get(&broker)
-            .is_some_and(|until| now.since(*until) <= RECOVERY)
+            .is_some_and(|until| now.since(*until) <= MAX_RECOVERY_TIME)
     }
 
     /// The exit of a broker without a machine, whose release may be unknown.
@@ -94,7 +96,7 @@ impl Notes {
             damage: BTreeSet::new(),
             has_too_new_level: broker
                 .rules()
-                .is_some_and(|rules| has_too_new(&levels, rules)),
+                .is_some_and(|rules| has_unsupported_level(&levels, rules)),
             had_outage: self.had_outage(now, broker.id()),
             circumstances: BTreeSet::new(),
         }
@@ -103,10 +105,10 @@ impl Notes {
 
 impl MachineObserver<'_> {
     /// Handles a process that has ended or failed to start.
-    pub(super) fn exit(&mut self, seen: &mut Seen) {
+    pub(super) fn on_exit(&mut self, seen: &mut Seen) {
         let (machine, rules) = (self.machine, self.machine.started_rules());
         let has_io_error = self.has_io_error();
-        let causes = self.causes();
+        let causes = self.injected_faults();
         (causes.earlier_errors, causes.was_error_injected) = (machine.disk().errors(), false);
         let (Some(reason), Some(down)) = (machine.exit_reason(), machine.down()) else {
             return;
@@ -143,14 +145,16 @@ impl MachineObserver<'_> {
             description: down.to_string(),
             is_refused_start: matches!(down, Down::Refused(_)),
             damage,
-            has_too_new_level: levels.iter().any(|levels| has_too_new(levels, rules)),
+            has_too_new_level: levels
+                .iter()
+                .any(|levels| has_unsupported_level(levels, rules)),
             had_outage: self.notes.had_outage(self.now, self.id),
             circumstances: self.circumstances(seen, &levels),
         };
         self.notes.exited(self.now, self.id, &exit);
     }
 
-    /// The levels in the latest snapshot, which come first in it, and in the log.
+    /// The feature levels at the start of the latest snapshot, followed by the feature levels in the log.
     fn stored_levels(&self) -> Levels {
         let snapshot = latest_snapshot(self.machine).filter(|id| id.offset > 0);
         let file = snapshot
@@ -196,7 +200,7 @@ impl MachineObserver<'_> {
                 .led
                 .get(&self.id)
                 .is_some_and(|(_, since)| at >= since)
-                && self.now.since(machine.resumed_at().max(*at)) <= HANDLING
+                && self.now.since(machine.resumed_at().max(*at)) <= MAX_EXIT_DELAY
                 && is_removed(responder)
         });
         let is_too_old = |(feature, level): &(String, i16)| {
@@ -240,12 +244,8 @@ impl MachineObserver<'_> {
     }
 
     /// Records the circumstances that begin when a process starts.
-    pub(super) fn follow_start(&mut self) {
-        let Notes {
-            history,
-            invariants,
-            ..
-        } = self.notes;
+    pub(super) fn track_start(&mut self) {
+        let (history, invariants) = (&mut self.notes.history, &mut self.notes.invariants);
         if self.machine.has_lost_unsynced_tail() {
             invariants.circumstance_begins(self.now, Circumstance::LostUnsyncedTail);
         }
@@ -256,7 +256,7 @@ impl MachineObserver<'_> {
     }
 
     /// Follows the voter sets that are appended to the log.
-    pub(super) fn follow_voters(&mut self, batch: &Batch) {
+    pub(super) fn track_voters(&mut self, batch: &Batch) {
         let Some(voters) = voters_in(batch) else {
             return;
         };
@@ -273,12 +273,8 @@ impl MachineObserver<'_> {
     }
 
     /// Detects when the voters with lost directories have been removed.
-    pub(super) fn follow_lost_voters(&mut self) {
-        let Notes {
-            history,
-            invariants,
-            ..
-        } = self.notes;
+    pub(super) fn track_lost_voters(&mut self) {
+        let (history, invariants) = (&mut self.notes.history, &mut self.notes.invariants);
         if !history.lost_voters.is_empty()
             && let Some(voters) = last_committed_voters(invariants.logs())
         {

@@ -38,7 +38,7 @@ pub(super) fn latest_snapshot(machine: &Machine) -> Option<OffsetAndEpoch> {
     snapshots(machine).max()
 }
 
-/// The records of the newer bootstrap file of a disk. `None` if the node has run before.
+/// The records of the zero checkpoint, or else of `bootstrap.checkpoint`. `None` if the node has run before.
 pub(super) fn formatted(machine: &Machine) -> Option<Vec<VersionedRecord>> {
     let mut files = machine.disk().files_in(machine.partition_dir());
     let has_log = files.any(|file| {
@@ -47,11 +47,11 @@ pub(super) fn formatted(machine: &Machine) -> Option<Vec<VersionedRecord>> {
     if has_log || latest_snapshot(machine) > Some(BOOTSTRAP_SNAPSHOT_ID) {
         return None;
     }
-    let zero = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
-    Some(if zero.is_empty() {
+    let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
+    Some(if zero_checkpoint_records.is_empty() {
         legacy_records(machine)
     } else {
-        zero
+        zero_checkpoint_records
     })
 }
 
@@ -84,43 +84,44 @@ pub(super) fn observed(
 /// The allowed sources with their records, the usual one first.
 fn expected(machine: &Machine) -> Vec<ExpectedBootstrap> {
     let rules = machine.started_rules();
-    let zero = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
+    let zero_checkpoint_records = checkpoint_content(machine, BOOTSTRAP_SNAPSHOT_ID).1;
     let legacy_file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     let has_legacy = machine.disk().look(&legacy_file).is_some();
-    // A custom rule must not drop the only formatted records. A rule set may do so, and its outcome then reports the
-    // loss.
-    let may_win = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
-    let takes_zero = !zero.is_empty()
-        && may_win
-        && (reads_zero(rules) || !has_legacy && reads_zero(&rules.release.rules()));
+    // If the zero checkpoint has the only formatted records, overriding a single rule does not permit ignoring them. A
+    // whole rule set may ignore them, and the bootstrap outcome then reports the loss.
+    let has_precedence = !has_legacy || rules.bootstrap.both_files != BothFiles::LegacyFile;
+    let uses_zero_checkpoint = !zero_checkpoint_records.is_empty()
+        && has_precedence
+        && (reads_zero_checkpoint(rules)
+            || !has_legacy && reads_zero_checkpoint(&rules.release.rules()));
     let mut sources = Vec::new();
-    if takes_zero {
-        sources.push((SourceKind::ZeroCheckpoint, zero));
+    if uses_zero_checkpoint {
+        sources.push((SourceKind::ZeroCheckpoint, zero_checkpoint_records));
     }
     // A listener receives only the latest snapshot, and one that supersedes the zero checkpoint may predate this
     // process.
-    if !takes_zero || latest_snapshot(machine) != Some(BOOTSTRAP_SNAPSHOT_ID) {
+    if !uses_zero_checkpoint || latest_snapshot(machine) != Some(BOOTSTRAP_SNAPSHOT_ID) {
         sources.push(if has_legacy {
             (SourceKind::LegacyFile, legacy_records(machine))
         } else {
-            without_file(machine)
+            default_bootstrap(machine)
         });
     }
     let complete = |(source, mut records): (SourceKind, Vec<VersionedRecord>)| {
-        records.extend(added(machine, &records));
+        records.extend(extra_records(machine, &records));
         ExpectedBootstrap::new(source, records)
     };
     sources.into_iter().map(complete).collect()
 }
 
-fn reads_zero(rules: &Rules) -> bool {
+fn reads_zero_checkpoint(rules: &Rules) -> bool {
     matches!(
         rules.bootstrap.zero_checkpoint,
         ZeroCheckpointUse::ReplacesSource | ZeroCheckpointUse::IsBootstrap
     )
 }
 
-fn without_file(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
+fn default_bootstrap(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
     let features = machine.started_rules().features;
     let (source, version) = match machine.started_rules().bootstrap.default_source {
         DefaultSource::NewestProduction => (SourceKind::Default, features.latest_production),
@@ -142,7 +143,7 @@ fn without_file(machine: &Machine) -> (SourceKind, Vec<VersionedRecord>) {
 }
 
 /// The records that the release appends to those of the source.
-fn added(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
+fn extra_records(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord> {
     let level = |name: &str| {
         let levels = records
             .iter()
@@ -158,7 +159,7 @@ fn added(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord>
     let rules = machine.started_rules();
     let config = machine.started_config().server();
     let version = MetadataVersion(level(METADATA_VERSION));
-    let mut added = Vec::new();
+    let mut extra_records = Vec::new();
     if rules.controller.zk_state_record == ZkStateRecord::InTransaction
         && rules
             .features
@@ -172,7 +173,7 @@ fn added(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord>
             zk_migration_state,
             ..Default::default()
         };
-        added.push(VersionedRecord::new(0, record));
+        extra_records.push(VersionedRecord::new(0, record));
     }
     if rules.controller.elr_config_record == ElrConfigRecord::WhenElrEnabled
         && level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0
@@ -183,7 +184,7 @@ fn added(machine: &Machine, records: &[VersionedRecord]) -> Vec<VersionedRecord>
             value: Some(config.min_insync_replicas.to_string()),
             ..Default::default()
         };
-        added.push(VersionedRecord::new(0, record));
+        extra_records.push(VersionedRecord::new(0, record));
     }
-    added
+    extra_records
 }

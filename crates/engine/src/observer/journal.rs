@@ -147,9 +147,7 @@ impl JournalEvent {
             | JournalEvent::Saw(_) => Weight::Detail,
         }
     }
-}
 
-impl JournalEvent {
     /// Whether the event only reports the progress of a log or a listener. An idle cluster has dozens of these per
     /// second.
     pub(super) fn is_progress(&self) -> bool {

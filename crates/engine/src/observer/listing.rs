@@ -32,18 +32,18 @@ impl Listing {
 
     /// `since` is the number of disk operations at the last update; `None` before the first one.
     pub(super) fn update(&mut self, machine: &Machine, since: Option<u64>) {
-        let (disk, folder) = (machine.disk(), machine.partition_dir());
+        let (disk, dir) = (machine.disk(), machine.partition_dir());
         // The paths of the disk are normalized, and a configured one may not be.
-        let is_plain = !folder.contains('.') && !folder.contains("//");
+        let is_normalized = !dir.contains('.') && !dir.contains("//");
         let Some(paths) = since
-            .filter(|_| is_plain && machine.process().is_some())
+            .filter(|_| is_normalized && machine.process().is_some())
             .and_then(|since| disk.changed_paths(since))
         else {
             let before = std::mem::replace(self, Listing::of(machine));
             let new = self
                 .snapshots
                 .keys()
-                .filter(|at| since.is_some() && !before.snapshots.contains_key(at));
+                .filter(|key| since.is_some() && !before.snapshots.contains_key(key));
             self.new = before
                 .new
                 .into_iter()
@@ -53,7 +53,7 @@ impl Listing {
         };
         for path in paths {
             if let Some(name) = path
-                .strip_prefix(folder)
+                .strip_prefix(dir)
                 .and_then(|rest| rest.strip_prefix('/'))
             {
                 self.set(name, disk.file(path));
@@ -75,15 +75,14 @@ impl Listing {
         } else if let Ok(Some(found)) = parse_name(name)
             && found.state == SnapshotState::Frozen
         {
-            let at = (found.id, name.to_owned());
+            let key = (found.id, name.to_owned());
             match file {
-                Some(file) => self.new.extend(
-                    self.snapshots
-                        .insert(at, file.is_kept())
-                        .is_none()
-                        .then_some(found.id),
-                ),
-                None => drop(self.snapshots.remove(&at)),
+                Some(file) => {
+                    if self.snapshots.insert(key, file.is_kept()).is_none() {
+                        self.new.push(found.id);
+                    }
+                }
+                None => drop(self.snapshots.remove(&key)),
             }
         }
     }
@@ -116,7 +115,7 @@ impl Listing {
     }
 
     pub(super) fn is_log_durable(&self) -> bool {
-        self.segments.values().all(|(.., is_kept)| *is_kept)
+        self.segments.values().all(|(.., is_durable)| *is_durable)
     }
 
     pub(super) fn is_election_durable(&self) -> bool {
@@ -127,7 +126,7 @@ impl Listing {
         self.snapshots
             .iter()
             .rev()
-            .find(|(_, is_kept)| **is_kept)
+            .find(|(_, is_durable)| **is_durable)
             .map(|((id, _), _)| *id)
     }
 
@@ -147,7 +146,7 @@ mod tests {
     use crate::run::{Run, Setting};
 
     #[test]
-    fn the_reported_changes_give_the_listing_of_the_directory() {
+    fn incremental_updates_match_a_full_listing() {
         let text = "controllers 1 2 3\nset metadata.log.max.record.bytes.between.snapshots 300\nset metadata.max.retention.bytes 1000\n\
             set metadata.log.segment.ms 3000\nformat all\nstart all\nisolate 1\nheal\ncrash 1\nstart 1\nheal";
         let commands: Vec<Command> = text

@@ -127,7 +127,7 @@ impl LogBatches {
         self.parts.is_empty()
     }
 
-    /// Indexes count batches from the start of the first segment.
+    /// The batch at `index`, counted from the start of the first segment.
     pub fn get(&self, index: usize) -> Option<&Batch> {
         self.locate(index).map(|(_, batch)| batch)
     }
@@ -178,7 +178,7 @@ impl LogBatches {
         })
     }
 
-    /// At least the control batches and the batches that set metadata.version.
+    /// The control batches and the batches that set metadata.version. Other batches may be included.
     pub fn quorum_changes(&self) -> impl Iterator<Item = &Batch> {
         self.parts.iter().flat_map(|(_, part)| {
             let shared = part
@@ -216,10 +216,10 @@ impl LogBatches {
         {
             let offset = batch.base_offset();
             let shared = part.shared().zip(other_part.shared());
-            let row = shared.and_then(|(own, other)| {
+            let shared_count = shared.and_then(|(own, other)| {
                 Some(own.index_at(own.common_end(other, offset)?) - own.index_at(offset))
             });
-            count += row.unwrap_or(1);
+            count += shared_count.unwrap_or(1);
         }
         count
     }

@@ -21,7 +21,7 @@ pub struct LogReader {
     last_path: String,
     /// The number of the known batches.
     batches: usize,
-    /// See [`Self::join_before`].
+    /// The offset before which the entries of `known` are merged, one per segment.
     joined_before: i64,
     /// The sum of the hashes of the known batches.
     sum: u64,
@@ -84,22 +84,22 @@ impl LogReader {
     /// The changes since the last call, in order.
     pub(super) fn read(&mut self, machine: &Machine, listing: &Listing) -> Vec<LogChange> {
         let mut changes = Vec::new();
-        let (disk, folder) = (machine.disk(), machine.partition_dir());
+        let (disk, dir) = (machine.disk(), machine.partition_dir());
         let segments = listing.segments();
         let (Some((first, _)), Some((last, _))) = (segments.first(), segments.last()) else {
             return changes;
         };
-        (self.last_segment, self.last_path) = (*last, segment_path(folder, *last));
+        (self.last_segment, self.last_path) = (*last, segment_path(dir, *last));
         let was_truncated = self.remove_missing(&segments);
-        let begins_elsewhere = self.known.is_empty() && *first != self.start;
-        if begins_elsewhere {
+        let start_changed = self.known.is_empty() && *first != self.start;
+        if start_changed {
             // The log was reset to a snapshot, which covers all earlier records.
             self.start = *first;
         }
         if was_truncated {
             changes.push(LogChange::Truncated(self.end_offset()));
         }
-        if begins_elsewhere {
+        if start_changed {
             changes.push(LogChange::Start(*first));
         }
         let (mut from, mut position) = match self.known.last() {
@@ -114,7 +114,7 @@ impl LogReader {
                 (from, position) = (*base, 0);
             }
             if position < *size
-                && let Some(file) = disk.file(&segment_path(folder, *base))
+                && let Some(file) = disk.file(&segment_path(dir, *base))
             {
                 self.append(&file, (*base, position), &mut changes);
             }
@@ -122,8 +122,8 @@ impl LogReader {
         changes
     }
 
-    /// Reads only the end of the last segment, if nothing else has changed `since` the disk had this many operations, and the
-    /// segment is durable. The time for this does not depend on the number of files.
+    /// A fast path that reads only the tail of the last segment. `None` unless the only changes after disk operation
+    /// number `since` are durable appends to that segment.
     pub(super) fn read_appended(&mut self, disk: &SimDisk, since: u64) -> Option<Vec<LogChange>> {
         let last = self
             .known
@@ -178,16 +178,16 @@ impl LogReader {
             }
         }
         if let Some((first, _)) = segments.first() {
-            let gone = self
+            let deleted = self
                 .known
                 .iter()
                 .take_while(|known| known.segment < *first)
                 .count();
-            for known in self.known.drain(..gone) {
+            for known in self.known.drain(..deleted) {
                 self.batches -= known.batches;
                 self.sum = self.sum.wrapping_sub(known.identity);
             }
-            if gone > 0 {
+            if deleted > 0 {
                 self.start = *first;
             }
         }
@@ -202,14 +202,8 @@ impl LogReader {
     ) {
         for part in read_parts(file, "", position, segment).map_while(Result::ok) {
             // A server does not start if a batch does not continue the previous one.
-            if check_offsets(
-                "",
-                position,
-                (segment, self.end_of_batches()),
-                part.batch(0),
-            )
-            .is_err()
-            {
+            let expected = (segment, self.end_of_batches());
+            if check_offsets("", position, expected, part.batch(0)).is_err() {
                 return;
             }
             position = self.push(segment, position, &part);
@@ -221,10 +215,10 @@ impl LogReader {
     fn push(&mut self, segment: i64, start: u64, part: &LogPart) -> u64 {
         let (size, identity, shared) = match part {
             LogPart::Single(batch) => (batch.size() as u64, identity(batch), None),
-            LogPart::Shared(all) => (
-                all.size(),
-                all.sum(all.count()),
-                Some(Box::new(all.clone())),
+            LogPart::Shared(range) => (
+                range.size(),
+                range.sum(range.count()),
+                Some(Box::new(range.clone())),
             ),
         };
         self.sum = self.sum.wrapping_add(identity);
@@ -241,8 +235,8 @@ impl LogReader {
     }
 }
 
-fn segment_path(folder: &str, base: i64) -> String {
-    [folder, "/", &raft_log::log::segment_file_name(base)].concat()
+fn segment_path(dir: &str, base: i64) -> String {
+    [dir, "/", &raft_log::log::segment_file_name(base)].concat()
 }
 
 /// The current content of a machine's metadata log.

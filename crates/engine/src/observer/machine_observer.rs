@@ -27,7 +27,7 @@ pub(super) struct MachineObserver<'a> {
     pub(super) machine: &'a Machine,
     pub(super) id: NodeId,
     /// The only thread that has run since the last observation, if that is known.
-    pub(super) ran: Option<Thread>,
+    pub(super) only_thread: Option<Thread>,
 }
 
 impl MachineObserver<'_> {
@@ -41,7 +41,7 @@ impl MachineObserver<'_> {
 
     fn note_exit(&mut self, what: JournalEvent) {
         if self.machine.down().is_some_and(world::Down::by_itself) {
-            self.notes.bootstraps.exited(self.id);
+            self.notes.bootstraps.on_exit(self.id);
         }
         let at_disk = world::Down::Ended(node::Ended::CrashedAtDisk);
         self.notes.crashes_at_disk += u64::from(self.machine.down() == Some(&at_disk));
@@ -55,14 +55,14 @@ impl MachineObserver<'_> {
         self.notes.check(self.now, self.id, what);
     }
 
-    pub(super) fn process(&mut self, seen: &mut Seen) {
+    pub(super) fn observe_process(&mut self, seen: &mut Seen) {
         if self.machine.starts() != seen.starts {
             *seen = Seen {
                 starts: self.machine.starts(),
                 ..Seen::default()
             };
             self.check(Observed::Started);
-            self.follow_start();
+            self.track_start();
             if node::external::ExternalNode::is_needed(
                 self.machine.started_config(),
                 self.machine.started_rules(),
@@ -72,7 +72,7 @@ impl MachineObserver<'_> {
             if self.machine.has_role(config::ProcessRole::Controller) {
                 self.notes
                     .bootstraps
-                    .started(self.id, || expected_bootstrap::formatted(self.machine));
+                    .on_start(self.id, || expected_bootstrap::formatted(self.machine));
             }
             if self.machine.process().is_some() {
                 self.notes.disks.opened(self.id);
@@ -83,15 +83,15 @@ impl MachineObserver<'_> {
                 );
             } else if let Some(down) = self.machine.down() {
                 self.note_exit(JournalEvent::Refused(down.to_string()));
-                self.log(seen);
-                self.exit(seen);
+                self.observe_log(seen);
+                self.on_exit(seen);
             }
         }
         // The last actions of a process are still visible after it has exited.
         if (seen.up || self.machine.process().is_some())
             && let Some(node) = self.machine.last_process()
         {
-            self.node(seen, node);
+            self.observe_node(seen, node);
         }
         let up = self.machine.process().is_some();
         if seen.up
@@ -100,12 +100,12 @@ impl MachineObserver<'_> {
         {
             self.note_exit(JournalEvent::Ended(down.to_string()));
             seen.claimed = None;
-            self.exit(seen);
+            self.on_exit(seen);
         }
         seen.up = up;
     }
 
-    fn node(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    fn observe_node(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         // Most events change no file. After a process exits, the disk may have more or fewer files than it wrote.
         let operations = Some(self.machine.disk().operations());
         let disk_changed = operations != seen.operations || self.machine.process().is_none();
@@ -115,28 +115,28 @@ impl MachineObserver<'_> {
             .filter(|_| disk_changed && seen.deep.is_durable && self.machine.process().is_some())
             .and_then(|since| seen.log.read_appended(self.machine.disk(), since));
         if disk_changed && appended.is_none() {
-            self.election(seen);
+            self.observe_quorum_state(seen);
         }
         if seen.role.is_none() {
-            // The log of a new process existed before the process took up a role.
-            self.log(seen);
+            // Read the existing log of a new process before reporting its first role.
+            self.observe_log(seen);
             let directory = node.directory_id();
             self.notes.directories.insert(self.id, directory);
         }
         if self.notes.is_strict {
-            self.raft_request(seen, node);
+            self.check_raft_request(seen, node);
         }
-        self.raft(seen, node);
+        self.observe_role(seen, node);
         if let Some(changes) = appended {
             self.log_changed(seen, seen.log.end_offset(), changes);
-            self.log_begin(seen, node);
+            self.check_log_start(seen, node);
         } else if disk_changed {
-            self.log(seen);
-            self.files(seen, node);
+            self.observe_log(seen);
+            self.check_files(seen, node);
         }
         let fetched = node.fetched_snapshot();
-        if let Some(id) =
-            fetched.filter(|_| std::mem::replace(&mut seen.fetched_snapshot, fetched) != fetched)
+        if let Some(id) = fetched
+            && seen.fetched_snapshot.replace(id) != fetched
         {
             self.note(JournalEvent::SnapshotLoaded(id));
         }
@@ -148,28 +148,28 @@ impl MachineObserver<'_> {
         {
             self.note(JournalEvent::LegacyFileDeleted);
         }
-        self.election_states(seen, node, disk_changed);
-        self.high_watermark(seen, node);
-        self.leadership(seen, node);
-        self.commits(seen, node);
-        self.callbacks(seen, node);
+        self.check_election_state(seen, node, disk_changed);
+        self.observe_high_watermark(seen, node);
+        self.check_leadership(seen, node);
+        self.check_commit(seen, node);
+        self.observe_callbacks(seen, node);
         if self.notes.is_strict {
-            self.strict(seen, node);
+            self.check_strict(seen, node);
         }
         // Most events run on the raft thread, which only enqueues work for its listeners.
-        if self.ran != Some(Thread::Raft) || !seen.up {
-            self.controller(seen, node);
-            self.metadata(seen, node);
+        if self.only_thread != Some(Thread::Raft) || !seen.up {
+            self.observe_controller(seen, node);
+            self.check_metadata(seen, node);
         }
-        self.broker(seen, node);
-        self.request_versions(seen, node);
-        self.bootstrap(seen);
+        self.observe_broker(seen, node);
+        self.check_request_versions(seen, node);
+        self.observe_bootstrap(seen);
     }
 
-    fn callbacks(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    fn observe_callbacks(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let mut broken = None;
         for (listener, callback) in node.callbacks() {
-            broken = broken.or(self.listener(seen, *listener, *callback));
+            broken = broken.or(self.check_listener(seen, *listener, *callback));
             if node.model().is_some() {
                 self.notes.invariants.compared(Comparison::ListenerPosition);
                 if seen.claimed.is_some() {
@@ -210,7 +210,7 @@ impl MachineObserver<'_> {
         }
     }
 
-    fn election(&mut self, seen: &mut Seen) {
+    fn observe_quorum_state(&mut self, seen: &mut Seen) {
         let path = path::join(self.machine.partition_dir(), quorum_state::FILE_NAME);
         // No message can depend on a file whose name or content is not durable yet: see DUR-1.
         let Some(file) = self.machine.disk().look_durable(&path) else {
@@ -229,7 +229,7 @@ impl MachineObserver<'_> {
         seen.election = file;
     }
 
-    fn log(&mut self, seen: &mut Seen) {
+    fn observe_log(&mut self, seen: &mut Seen) {
         let before = seen.log.end_offset();
         let since = seen.listed.replace(self.machine.disk().operations());
         seen.listing.update(self.machine, since);
@@ -259,7 +259,7 @@ impl MachineObserver<'_> {
                 }
                 LogChange::Appended(LogPart::Shared(batches)) => {
                     for batch in batches.quorum_changes() {
-                        self.follow_voters(batch);
+                        self.track_voters(batch);
                         seen.voters.append(batch);
                     }
                     self.notes.appended_shared(self.now, self.id, batches);
@@ -267,20 +267,20 @@ impl MachineObserver<'_> {
                 LogChange::Appended(LogPart::Single(batch)) => {
                     self.note(JournalEvent::Appended(batch.clone()));
                     seen.voters.append(batch);
-                    self.follow_voters(batch);
+                    self.track_voters(batch);
                     self.check(Observed::Appended(batch));
                 }
             }
         }
     }
 
-    fn raft(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    fn observe_role(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let (epoch, role) = (node.epoch(), node.role());
         let changed = seen.epoch != Some(epoch) || seen.role != Some(role);
         if seen.epoch != Some(epoch) {
             self.check(Observed::Epoch(epoch));
         }
-        // A process can die while it becomes the leader. Then only the next one shows that, by resigning.
+        // If a process crashes while becoming leader, the only evidence is that the node restarts as `Resigned`.
         if changed && matches!(role, raft::Role::Leader | raft::Role::Resigned) {
             self.notes.history.led.insert(self.id, (epoch, self.now));
         }
@@ -302,7 +302,7 @@ impl MachineObserver<'_> {
         (seen.epoch, seen.role) = (Some(epoch), Some(role));
     }
 
-    fn controller(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    fn observe_controller(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let claimed = node.claim_epoch();
         if claimed != seen.claimed {
             match (seen.claimed, claimed) {
@@ -313,28 +313,28 @@ impl MachineObserver<'_> {
             seen.claimed = claimed;
         }
         let activations = node.activations();
-        for done in activations.get(seen.activations..).unwrap_or_default() {
+        for completed in activations.get(seen.activations..).unwrap_or_default() {
             // If the leadership was lost or a fatal fault occurred before raft accepted the records, they will never
             // be committed.
             let end_offset = node.next_write_offset();
             let end_offset = end_offset.filter(|_| !self.machine.is_halting());
             let end_offset = end_offset.unwrap_or(i64::MAX);
-            let decision = activation::decision(done);
+            let decision = activation::decision(completed);
             let (text, source) = (decision.to_string(), decision.source);
             self.note_data(
-                JournalEvent::Active(done.epoch, text.clone()),
+                JournalEvent::Active(completed.epoch, text.clone()),
                 EventData::Activation(Box::new(decision)),
             );
             self.notes.activations.push(ActivationRow {
                 node: self.id,
                 release: node.rules().release,
-                epoch: done.epoch,
+                epoch: completed.epoch,
                 log_rule: node.rules().controller.empty_log_test.behaviour().sentence,
                 source,
-                bootstrap_records: done.bootstrap_records,
+                bootstrap_records: completed.bootstrap_records,
                 text,
             });
-            seen.bootstrap_end = (done.bootstrap_records > 0).then_some(end_offset);
+            seen.bootstrap_end = (completed.bootstrap_records > 0).then_some(end_offset);
             let log = self.notes.invariants.logs().of(self.id);
             let is_empty = || {
                 log.is_none_or(|log| {
@@ -342,13 +342,13 @@ impl MachineObserver<'_> {
                 })
             };
             if source != invariants::SourceKind::None || is_empty() {
-                self.notes.bootstraps.activated(
-                    (self.id, done.epoch, end_offset),
+                self.notes.bootstraps.on_activation(
+                    (self.id, completed.epoch, end_offset),
                     source,
-                    &done.records,
+                    &completed.records,
                 );
             }
-            let observed = expected_bootstrap::observed(done, self.machine, end_offset);
+            let observed = expected_bootstrap::observed(completed, self.machine, end_offset);
             self.check(Observed::Activated(&observed));
         }
         seen.activations = activations.len();
@@ -359,7 +359,7 @@ impl MachineObserver<'_> {
         seen.warnings = warnings.len();
     }
 
-    fn high_watermark(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    fn observe_high_watermark(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         let high_watermark = node.high_watermark();
         if high_watermark == seen.high_watermark {
             return;
@@ -368,15 +368,15 @@ impl MachineObserver<'_> {
         let Some(offset) = high_watermark else { return };
         self.note(JournalEvent::HighWatermark(offset));
         self.check(Observed::HighWatermark(offset));
-        self.follow_lost_voters();
+        self.track_lost_voters();
         let logs = self.notes.invariants.logs();
-        self.notes.bootstraps.committed(offset, |at| {
+        self.notes.bootstraps.on_high_watermark(offset, |at| {
             Some(logs.of(self.id)?.batch_at(at)?.batch.leader_epoch())
         });
     }
 
     /// Reports when the bootstrap records of the last activation are committed.
-    fn bootstrap(&mut self, seen: &mut Seen) {
+    fn observe_bootstrap(&mut self, seen: &mut Seen) {
         let (Some(end), Some(offset)) = (seen.bootstrap_end, seen.high_watermark) else {
             return;
         };

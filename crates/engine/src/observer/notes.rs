@@ -75,29 +75,26 @@ impl Notes {
 
     /// Reports a change on a node to the invariants, and records any violation.
     pub(super) fn check(&mut self, now: Time, node: NodeId, what: Observed<'_>) {
-        let new = self.invariants.observe(now, &Observation { node, what });
-        self.note_violations(now, new);
+        let new_count = self.invariants.observe(now, &Observation { node, what });
+        self.note_violations(now, new_count);
     }
 
     /// Records and checks shared batches that were appended to a log.
     pub(super) fn appended_shared(&mut self, now: Time, node: NodeId, batches: &SharedBatches) {
         for index in batches.count().saturating_sub(MAX_JOURNALED_BATCHES)..batches.count() {
-            self.note(
-                now,
-                Some(node),
-                JournalEvent::Appended(batches.batch(index).clone()),
-            );
+            let batch = batches.batch(index).clone();
+            self.note(now, Some(node), JournalEvent::Appended(batch));
         }
-        let new = self.invariants.observe_shared(now, node, batches);
-        self.note_violations(now, new);
+        let new_count = self.invariants.observe_shared(now, node, batches);
+        self.note_violations(now, new_count);
     }
 
     #[inline]
-    pub(super) fn inspect(&mut self, now: Time, node: NodeId, seen: &Inspection<'_>) {
+    pub(super) fn inspect(&mut self, now: Time, node: NodeId, inspection: &Inspection<'_>) {
         let exits = self.invariants.all_violations().count();
-        let new = self.invariants.inspect(now, node, seen);
-        self.note_violations(now, new);
-        if self.reports_all_exits && new == 0 {
+        let new_count = self.invariants.inspect(now, node, inspection);
+        self.note_violations(now, new_count);
+        if self.reports_all_exits && new_count == 0 {
             let exit = self.invariants.all_violations().nth(exits).cloned();
             exit.inspect(|exit| self.note_violation(now, exit));
         }
@@ -113,9 +110,9 @@ impl Notes {
     }
 
     #[inline]
-    fn note_violations(&mut self, now: Time, new: usize) {
+    fn note_violations(&mut self, now: Time, new_count: usize) {
         let count = self.invariants.violations().len();
-        for at in count - new..count {
+        for at in count - new_count..count {
             self.note_violation(now, &self.invariants.violations()[at].clone());
         }
     }
@@ -126,7 +123,7 @@ impl Notes {
         self.note_data(now, violation.node, what, data);
     }
 
-    /// Records the violation of an invariant that is checked by waiting.
+    /// Records the violation of a liveness property.
     pub(super) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
         let is_new = self.invariants.judge_as(now, id, breach);
         self.note_violations(now, usize::from(is_new));

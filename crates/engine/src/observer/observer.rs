@@ -50,11 +50,8 @@ impl Observer {
 
     /// Records that an unexpected error was injected into the process of a node.
     pub(crate) fn error_injected(&mut self, node: NodeId) {
-        self.notes
-            .causes
-            .entry(node)
-            .or_default()
-            .was_error_injected = true;
+        let faults = self.notes.causes.entry(node).or_default();
+        faults.was_error_injected = true;
     }
 
     pub(crate) fn inspect(&mut self, now: Time, node: NodeId, seen: &Inspection<'_>) {
@@ -222,7 +219,7 @@ impl Observer {
 
     /// The observed pairs of consecutive callbacks: the listener, a callback, and the callback that followed it.
     pub fn callback_orders(&self) -> impl Iterator<Item = (Listener, &'static str, &'static str)> {
-        self.notes.callback_orders.all()
+        self.notes.callback_orders.pairs()
     }
 
     /// The leaders in order. A node that leads several times in a row appears once.
@@ -247,7 +244,7 @@ impl Observer {
         self.forget_disk(now, node);
     }
 
-    /// Records that a command has turned the disk `before` into that of `machine`, which may be the same.
+    /// Records a command that may have changed the disk of `machine`. `before` is the disk before the command.
     pub(crate) fn disk_changed(
         &mut self,
         now: Time,
@@ -291,7 +288,7 @@ impl Observer {
     }
 
     fn forget_disk(&mut self, now: Time, node: NodeId) {
-        // The disk changed, but the process that ran on it is still the last one.
+        // Keep the start count, or the next observation would report a new process.
         let seen = self.seen.entry(node).or_default();
         *seen = Seen {
             starts: seen.starts,
@@ -309,7 +306,7 @@ impl Observer {
         readers: &[Rules],
     ) {
         let mut audit = Audit::new(&mut self.notes, now, readers);
-        machines.for_each(|machine| audit.machine(machine));
+        machines.for_each(|machine| audit.check_machine(machine));
     }
 
     /// Adds an event that the state of the machine does not show.
@@ -324,12 +321,8 @@ impl Observer {
 
     /// Writes a command of the scenario to the journal.
     pub(crate) fn note_action(&mut self, at: Time, command: String, kind: CommandKind) {
-        self.notes.note_data(
-            at,
-            None,
-            JournalEvent::Acted(command),
-            EventData::Command(kind),
-        );
+        let (what, data) = (JournalEvent::Acted(command), EventData::Command(kind));
+        self.notes.note_data(at, None, what, data);
     }
 
     /// Writes the response to a request to the journal.
@@ -355,12 +348,12 @@ impl Observer {
         self.observe_after(now, machine, None);
     }
 
-    /// Like [`Self::look`]. `ran` is the only thread that has run, if that is known.
+    /// Like [`Self::look`]. `only_thread` is the only thread that has run, if that is known.
     pub(crate) fn observe_after(
         &mut self,
         now: Time,
         machine: &Machine,
-        ran: Option<node::Thread>,
+        only_thread: Option<node::Thread>,
     ) {
         let id = machine.id();
         let seen = self.seen.entry(id).or_default();
@@ -370,12 +363,12 @@ impl Observer {
             now,
             machine,
             id,
-            ran,
+            only_thread,
         };
-        observer.process(seen);
+        observer.observe_process(seen);
     }
 
-    /// Records the violation of an invariant that is checked by waiting.
+    /// Records the violation of a liveness property.
     pub(crate) fn report_breach(&mut self, now: Time, id: &str, breach: Breach) {
         self.notes.report_breach(now, id, breach);
     }

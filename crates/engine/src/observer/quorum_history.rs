@@ -1,4 +1,4 @@
-//! The past leaders and voters of a run, from which the circumstances of its failures follow.
+//! The past leaders and voters of a run, used to recognize the preconditions of known bugs.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +11,7 @@ pub(super) struct QuorumHistory {
     pub(super) led: BTreeMap<NodeId, (i32, Time)>,
     /// The release line of the first process.
     pub(super) first_line: Option<records::feature::Line>,
-    /// The nodes that any voter set in any log has had.
+    /// Every node that has ever been in a voter set.
     pub(super) voters: BTreeSet<NodeId>,
     /// The voters that an upgrade of kraft.version has recorded with the id of a lost directory, until they are removed.
     pub(super) lost_voters: Vec<ReplicaKey>,

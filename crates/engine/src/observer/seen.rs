@@ -18,11 +18,13 @@ pub(super) struct Seen {
     pub(super) up: bool,
     pub(super) epoch: Option<i32>,
     pub(super) role: Option<raft::Role>,
+    /// Whether a violation of the listener contract was already reported.
     pub(super) broken: bool,
     pub(super) claimed: Option<i32>,
     pub(super) activations: usize,
     pub(super) warnings: usize,
     pub(super) high_watermark: Option<i64>,
+    /// The raw content of `quorum-state`.
     pub(super) election: Bytes,
     /// The parsed content of `quorum-state`.
     pub(super) stored: Option<QuorumStateFile>,
@@ -66,7 +68,9 @@ pub(super) struct SeenDeep {
     pub(super) leading: Option<Leading>,
     /// For each listener: its next offset, and the epoch of the last snapshot that it loaded.
     pub(super) listeners: [(i64, i32); 3],
+    /// The last checked offset of the loader's image.
     pub(super) image: i64,
+    /// The last checked stable offset of the controller.
     pub(super) stable: i64,
     /// The id of the last snapshot that the controller loaded.
     pub(super) loaded: Option<OffsetAndEpoch>,

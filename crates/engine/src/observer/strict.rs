@@ -19,12 +19,12 @@ impl MachineObserver<'_> {
     }
 
     /// What was injected into this process.
-    pub(super) fn causes(&mut self) -> &mut Causes {
+    pub(super) fn injected_faults(&mut self) -> &mut Causes {
         self.notes.causes.entry(self.id).or_default()
     }
 
     pub(super) fn has_io_error(&mut self) -> bool {
-        self.causes().earlier_errors != self.machine.disk().errors()
+        self.injected_faults().earlier_errors != self.machine.disk().errors()
     }
 
     fn has_disk_fault(&mut self) -> bool {
@@ -36,9 +36,9 @@ impl MachineObserver<'_> {
     }
 
     /// Inspects a handled raft request. This must run before `seen` is updated with the new epoch and role.
-    pub(super) fn raft_request(&mut self, seen: &Seen, node: NodeView<'_>) {
+    pub(super) fn check_raft_request(&mut self, seen: &Seen, node: NodeView<'_>) {
         if let Some(epoch) = seen.epoch
-            && self.ran == Some(node::Thread::Raft)
+            && self.only_thread == Some(node::Thread::Raft)
             && node.handled_request().is_some()
             && self.machine.process().is_some()
             && !self.machine.is_halting()
@@ -56,13 +56,13 @@ impl MachineObserver<'_> {
         }
     }
 
-    pub(super) fn strict(&mut self, seen: &mut Seen, node: NodeView<'_>) {
+    pub(super) fn check_strict(&mut self, seen: &mut Seen, node: NodeView<'_>) {
         if self.machine.process().is_none() || self.machine.is_halting() {
             return;
         }
         let has_renounced = seen.claimed.is_some() && !node.is_active();
         let has_injected_error =
-            has_renounced && (self.has_disk_fault() || self.causes().was_error_injected);
+            has_renounced && (self.has_disk_fault() || self.injected_faults().was_error_injected);
         self.inspect(&Inspection::Event {
             now: self.now,
             node,

@@ -16,7 +16,8 @@ impl JournalEntry {
         }
     }
 
-    /// Its line in a transcript of version 2, or else of version 1. `None` if that version has no such line.
+    /// The entry's transcript line in scenario version 2 and later, or in version 1 if `is_version_2` is false. `None`
+    /// if that version omits the entry.
     pub fn worded(&self, is_version_2: bool) -> Option<String> {
         if is_version_2 {
             return Some(Current(self).to_string());
@@ -127,13 +128,13 @@ impl fmt::Display for Current<'_> {
             JournalEvent::LegacyFileDeleted => {
                 write!(f, "node {node} deletes bootstrap.checkpoint")
             }
-            JournalEvent::Saw(event) => traced(f, node, event),
+            JournalEvent::Saw(event) => write_trace_event(f, node, event),
             JournalEvent::Violation(text) => write!(f, "VIOLATION {text}"),
         }
     }
 }
 
-fn traced(f: &mut fmt::Formatter<'_>, node: NodeId, event: &TraceEvent) -> fmt::Result {
+fn write_trace_event(f: &mut fmt::Formatter<'_>, node: NodeId, event: &TraceEvent) -> fmt::Result {
     match event {
         TraceEvent::Sent { to, kind, .. } => write!(f, "node {node} sends {kind} to {to}"),
         TraceEvent::Lost { to, kind } => write!(f, "node {node}'s {kind} to {to} is lost"),

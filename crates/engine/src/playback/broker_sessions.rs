@@ -22,11 +22,11 @@ pub(super) fn without_sessions(scenario: &Scenario, run: &Run) -> Option<Problem
         .find(|known| {
             !known.fenced && run.brokers().all(|broker| broker.id().0 != known.broker_id)
         })?;
-    let what = format!(
+    let message = format!(
         "sessions expire only in a cluster with `brokers`: broker {} stays unfenced without heartbeats, and keeps its partitions",
         silent.broker_id
     );
-    Some(Problem::new(first.command.span.clone(), what))
+    Some(Problem::new(first.command.span.clone(), message))
 }
 
 fn is_about_partitions(command: &Command) -> bool {

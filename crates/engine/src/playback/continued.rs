@@ -32,18 +32,18 @@ impl Continuation<'_, '_, '_> {
     /// Executes a command, and records it.
     pub fn execute(&mut self, command: Command) -> Result<(), Problem> {
         self.commands.push(command.clone());
-        self.executor.statement(&Statement::made(command))
+        self.executor.execute(&Statement::made(command))
     }
 
-    /// Ends the `never` lines at these positions.
+    /// Stops checking the `never` assertions at these source positions.
     pub fn stop_watching(&mut self, lines: &[Span]) {
         let Executor { run, agent, .. } = &mut *self.executor;
-        agent.finish_some_never(run, |span| lines.contains(span));
+        agent.finish_never_where(run, |span| lines.contains(span));
     }
 }
 
 /// Runs a scenario under a policy, and calls `add` after its first `count` statements. Also returns the commands that it added.
-/// `overlaps` is set even if a command is impossible.
+/// `overlaps` receives the run's overlapping crashes, even on error.
 pub fn run_continued(
     scenario: &Scenario,
     (options, policy): (&Options, &Policy),
@@ -55,13 +55,13 @@ pub fn run_continued(
     check(scenario)?;
     let mut executor = Executor::new(scenario, options, load)?;
     executor.agent.policy = policy.clone();
-    let (mut began, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
+    let (mut journal_starts, mut printed, mut added) = (Vec::new(), Vec::new(), Vec::new());
     for statement in scenario.statements() {
-        began.push(executor.run.observer().journal().len());
-        let done = executor.statement(statement);
+        journal_starts.push(executor.run.observer().journal().len());
+        let result = executor.execute(statement);
         overlaps.clone_from(&executor.run.effects.overlaps);
-        done?;
-        if began.len() == count {
+        result?;
+        if journal_starts.len() == count {
             let mut continuation = Continuation {
                 executor: &mut executor,
                 commands: Vec::new(),
@@ -71,10 +71,14 @@ pub fn run_continued(
         }
         printed.push(executor.agent.take_printed());
     }
-    Ok((executor.finish(scenario, options, began, printed), added))
+    Ok((
+        executor.finish(scenario, options, journal_starts, printed),
+        added,
+    ))
 }
 
-/// The lines of a scenario that are still open after its last command: `never`, requests without a response, and planned faults.
+/// The checks still pending after a scenario's last command: `never` assertions, unanswered requests and scheduled
+/// faults.
 #[derive(Clone, Debug)]
 pub struct OpenLines(pub(super) ScenarioAgent);
 
@@ -93,13 +97,13 @@ impl OpenLines {
         let mut executor = Executor::new(scenario, options, load)?;
         let mut ends = Vec::new();
         for statement in scenario.statements() {
-            executor.statement(statement)?;
+            executor.execute(statement)?;
             executor.agent.take_printed();
             ends.push((executor.run.now(), statement.command.span.clone()));
         }
         let Executor { run, mut agent, .. } = executor;
         // An invariant reports only its first violation, so even an expected one would hide all later ones. Exits hide nothing.
-        let hides = |violation: &Violation| {
+        let masks_later_violations = |violation: &Violation| {
             agent
                 .expected
                 .invariants
@@ -108,11 +112,11 @@ impl OpenLines {
         };
         let blocking = agent
             .violations(&run)
-            .find(|(violation, fails)| *fails || hides(violation));
+            .find(|(violation, fails)| *fails || masks_later_violations(violation));
         if let Some((violation, _)) = blocking {
             let line = ends.into_iter().find(|(end, _)| *end >= violation.at);
-            let what = format!("the scenario itself fails: {violation}");
-            return Err(Problem::new(line.map_or(0..0, |(_, span)| span), what)
+            let message = format!("the scenario itself fails: {violation}");
+            return Err(Problem::new(line.map_or(0..0, |(_, span)| span), message)
                 .suggesting("`kraftsim run` shows how; if a last line expects an exit, put `run 0s` after it"));
         }
         let waiting = agent

@@ -6,7 +6,7 @@ use scenario::action::Declaration;
 use scenario::verbs::time::Timing;
 use scenario::{Command, Demand, Problem, VERSION, VersionDefault, parse, respelled};
 
-use super::executor::{LoadFiles, Options, run, unreached_format};
+use super::executor::{LoadFiles, Options, format_release_warning, run};
 use super::outcome::ScenarioOutcome;
 use crate::run::Setting;
 
@@ -22,8 +22,8 @@ pub enum Refusals {
     OfRequestsFail,
 }
 
-/// The text with the current version, with its transcript, and with `try` before each command that has no effect. With the same
-/// options it has the same run, and fails only where an expectation or an invariant does.
+/// Converts a scenario to the current version, updates its transcript, and puts `try` before each command that has no
+/// effect. With the same options, the result runs identically and fails only on an expectation or an invariant.
 ///
 /// An exit that was only a warning becomes expected. The text gets version 2 if the checks of version 3 would change the hash or the
 /// failures of the run.
@@ -38,16 +38,11 @@ pub fn converted(
     load: &mut LoadFiles<'_>,
 ) -> Result<String, Problem> {
     if parse(text)?.version() == Some(VERSION) {
-        return Ok(in_version(text, VERSION, options, refusals, load)?.0);
+        return Ok(convert_to(text, VERSION, options, refusals, load)?.0);
     }
-    let (old_text, old) = in_version(text, 2, options, refusals, load)?;
-    let (text, new) = in_version(
-        &with_old_rolls(&old_text)?,
-        VERSION,
-        options,
-        refusals,
-        load,
-    )?;
+    let (old_text, old) = convert_to(text, 2, options, refusals, load)?;
+    let text = with_rolls_until_ready(&old_text)?;
+    let (text, new) = convert_to(&text, VERSION, options, refusals, load)?;
     let failed: Vec<_> = old.unexpected_violations().collect();
     let added = new
         .unexpected_violations()
@@ -81,21 +76,21 @@ fn failed_assertions(outcome: &ScenarioOutcome) -> usize {
 ///
 /// If the scenario is invalid, or a command is impossible.
 pub fn migrated(text: &str, version: u32, load: &mut LoadFiles<'_>) -> Result<String, Problem> {
-    Ok(in_version(text, version, &Options::default(), Refusals::Expected, load)?.0)
+    Ok(convert_to(text, version, &Options::default(), Refusals::Expected, load)?.0)
 }
 
 /// The text with a last line that expects the violation of each of these invariants.
 pub fn expecting(text: &str, invariants: &BTreeSet<&str>) -> String {
     let mut text = text.to_owned();
     for id in invariants {
-        let open_line = if text.ends_with('\n') { "" } else { "\n" };
-        text.extend([open_line, "expect violation ", id, "\n"]);
+        let separator = if text.ends_with('\n') { "" } else { "\n" };
+        text.extend([separator, "expect violation ", id, "\n"]);
     }
     text
 }
 
 /// Keeps each `roll` of a cluster with brokers from waiting for the ISRs.
-fn with_old_rolls(text: &str) -> Result<String, Problem> {
+fn with_rolls_until_ready(text: &str) -> Result<String, Problem> {
     let (scenario, mut text) = (parse(text)?, text.to_owned());
     let commands = scenario
         .all_statements()
@@ -113,7 +108,7 @@ fn with_old_rolls(text: &str) -> Result<String, Problem> {
 }
 
 /// The text in this version, and the outcome of its run.
-fn in_version(
+fn convert_to(
     text: &str,
     version: u32,
     options: &Options,
@@ -124,7 +119,7 @@ fn in_version(
     if version >= VersionDefault::Quantifiers.since() {
         text = respelled(&text)?;
     }
-    if unreached_format(&parse(&text)?, options).is_some() {
+    if format_release_warning(&parse(&text)?, options).is_some() {
         // In the current version, the release option would also select the storage tool, so pin the tool's release.
         text.insert_str(
             0,
@@ -135,6 +130,7 @@ fn in_version(
     with_demands(&text, options, refusals, load)
 }
 
+/// Runs the scenario, updates its transcript, and prefixes each ineffective command with `try` or `refused`.
 fn with_demands(
     text: &str,
     options: &Options,
@@ -148,50 +144,47 @@ fn with_demands(
         .all_statements()
         .into_iter()
         .filter(|statement| statement.command.value.is_request());
-    let kept: Vec<_> = requests
+    let unmarked: Vec<_> = requests
         .filter(|_| refusals == Refusals::OfRequestsFail)
         .map(|statement| &statement.command.span)
         .collect();
     for unmet in outcome
         .ineffective
         .iter()
-        .filter(|unmet| !kept.contains(&&unmet.problem.span))
+        .filter(|unmet| !unmarked.contains(&&unmet.problem.span))
     {
-        let is_expected = unmet.is_refusal() && refusals == Refusals::Expected;
-        demands.insert(
-            unmet.problem.span.start,
-            if is_expected {
-                Demand::Refusal
-            } else {
-                Demand::Any
-            },
-        );
+        let demand = match refusals {
+            Refusals::Expected if unmet.is_refusal() => Demand::Refusal,
+            _ => Demand::Any,
+        };
+        demands.insert(unmet.problem.span.start, demand);
     }
-    let marked = |text: &str, demands: &BTreeMap<usize, Demand>| -> Result<String, Problem> {
-        let mut text = text.to_owned();
-        for (statement, old) in parse(&text)?
-            .all_statements()
-            .into_iter()
-            .zip(scenario.all_statements())
-            .rev()
-        {
-            if let Some(demand) = demands.get(&old.command.span.start) {
-                text.replace_range(statement.demand.span.clone(), demand.prefix());
+    let with_prefixes =
+        |text: &str, demands: &BTreeMap<usize, Demand>| -> Result<String, Problem> {
+            let mut text = text.to_owned();
+            for (statement, old) in parse(&text)?
+                .all_statements()
+                .into_iter()
+                .zip(scenario.all_statements())
+                .rev()
+            {
+                if let Some(demand) = demands.get(&old.command.span.start) {
+                    text.replace_range(statement.demand.span.clone(), demand.prefix());
+                }
             }
-        }
-        Ok(text)
-    };
+            Ok(text)
+        };
     // A command for several nodes, or in a `repeat`, can be refused only in part.
-    let mut trial = scenario.clone();
+    let mut candidate = scenario.clone();
     if demands.values().any(|demand| *demand == Demand::Refusal) {
-        trial = parse(&marked(text, &demands)?)?;
+        candidate = parse(&with_prefixes(text, &demands)?)?;
     }
-    let failures = if trial == scenario {
+    let failures = if candidate == scenario {
         outcome.failures.clone()
     } else {
-        run(&trial, options, load)?.failures
+        run(&candidate, options, load)?.failures
     };
-    for (statement, old) in trial
+    for (statement, old) in candidate
         .all_statements()
         .into_iter()
         .zip(scenario.all_statements())
@@ -205,6 +198,6 @@ fn with_demands(
             demands.insert(old.command.span.start, Demand::Any);
         }
     }
-    let text = marked(&scenario.bless(text, &outcome.printed), &demands)?;
+    let text = with_prefixes(&scenario.bless(text, &outcome.printed), &demands)?;
     Ok((text, outcome))
 }

@@ -46,6 +46,7 @@ impl Ineffective {
     }
 }
 
+/// Tracks what each statement requires of its command: an effect, a refusal (`refused`), or nothing (`try`).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Demands {
     /// The non-default requirements, keyed by the position of the command.
@@ -108,7 +109,7 @@ impl Demands {
     }
 
     /// Returns a failure if the command had to be refused, and was not.
-    pub(super) fn take(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
+    pub(super) fn record_effect(&mut self, effect: Effect, problem: Problem) -> Option<Problem> {
         match (self.by_position.get(&problem.span.start), effect) {
             (
                 Some(Demand::Refusal),

@@ -8,7 +8,7 @@ use super::tests::{nothing_to_load, outcome, with_options};
 use super::{Options, Refusals, Verdict, converted};
 use crate::observer::JournalEvent;
 
-/// Lines 1 to 5. Node 1 leads.
+/// A five-line preamble that starts an idle quorum with node 1 as leader.
 const QUIET: &str =
     "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun until quiet within 10s\n";
 const NONE: [usize; 0] = [];
@@ -23,13 +23,13 @@ fn lines<'a>(text: &str, problems: impl IntoIterator<Item = &'a Problem>) -> Vec
 }
 
 /// The failing lines of commands that follow `QUIET`, counted from 1. `;` ends a line.
-fn failing(commands: &str) -> Vec<usize> {
+fn failing_lines(commands: &str) -> Vec<usize> {
     let text = format!("{QUIET}{}\n", commands.replace("; ", "\n"));
     let all = lines(&text, &outcome(&text).failures);
     all.into_iter().map(|line| line - 5).collect()
 }
 
-fn on(release: Release) -> Options {
+fn on_release(release: Release) -> Options {
     Options {
         release: Some(release),
         ..Options::default()
@@ -38,14 +38,14 @@ fn on(release: Release) -> Options {
 
 #[test]
 fn never_is_checked_from_its_own_line_on() {
-    assert_eq!(failing("never active; crash all; run 1s"), [1]);
-    assert_eq!(failing("crash all; never active; run 1s"), NONE);
+    assert_eq!(failing_lines("never active; crash all; run 1s"), [1]);
+    assert_eq!(failing_lines("crash all; never active; run 1s"), NONE);
 }
 
 #[test]
 fn never_sees_a_state_that_a_waiting_command_ends() {
     assert_eq!(
-        failing("crash 1; never claimed; when claimed crash leader; run 4s"),
+        failing_lines("crash 1; never claimed; when claimed crash leader; run 4s"),
         [2]
     );
 }
@@ -54,7 +54,7 @@ fn never_sees_a_state_that_a_waiting_command_ends() {
 fn an_unknown_condition_does_not_pass() {
     let offline = "partitions offline at-least 1";
     assert_eq!(
-        failing(&format!(
+        failing_lines(&format!(
             "crash all; expect no {offline}; never {offline}; run 1s"
         )),
         [2, 3]
@@ -68,7 +68,7 @@ fn an_unknown_condition_does_not_pass() {
 #[test]
 fn working_waits_for_the_activation() {
     assert_eq!(
-        failing("crash leader; run until working within 20s; expect active"),
+        failing_lines("crash leader; run until working within 20s; expect active"),
         NONE
     );
 }
@@ -91,20 +91,20 @@ fn commands_without_effect_fail_and_in_version_1_warn() {
 fn a_declaration_must_be_read_before_it_is_replaced() {
     let idle = "metadata.max.idle.interval.ms";
     assert_eq!(
-        failing("with KAFKA-19192; without KAFKA-19192; restart 2"),
+        failing_lines("with KAFKA-19192; without KAFKA-19192; restart 2"),
         [1]
     );
     assert_eq!(
-        failing(&format!("set {idle} 900; set 2 {idle} 400; restart 2")),
+        failing_lines(&format!("set {idle} 900; set 2 {idle} 400; restart 2")),
         [1]
     );
     assert_eq!(
-        failing(&format!("set {idle} 900; set 2 {idle} 400; restart 2 3")),
+        failing_lines(&format!("set {idle} 900; set 2 {idle} 400; restart 2 3")),
         NONE
     );
-    assert_eq!(failing("release 4.3.1; restart 2"), [1]);
+    assert_eq!(failing_lines("release 4.3.1; restart 2"), [1]);
     assert_eq!(
-        failing("release 4.2.1; release 4.3.1; crash 2; format 2 again"),
+        failing_lines("release 4.2.1; release 4.3.1; crash 2; format 2 again"),
         [1]
     );
 }
@@ -112,11 +112,11 @@ fn a_declaration_must_be_read_before_it_is_replaced() {
 #[test]
 fn one_node_of_a_group_is_enough() {
     assert_eq!(
-        failing("pause 2; pause all; pause all; pause 2; run 1ms"),
+        failing_lines("pause 2; pause all; pause all; pause 2; run 1ms"),
         [3, 4]
     );
     assert_eq!(
-        failing("clock 2 gains 5ms; run 1s; clock all steady; clock all steady"),
+        failing_lines("clock 2 gains 5ms; run 1s; clock all steady; clock all steady"),
         [4]
     );
 }
@@ -124,15 +124,15 @@ fn one_node_of_a_group_is_enough() {
 #[test]
 fn try_allows_anything_and_refused_demands_a_refusal() {
     assert_eq!(
-        failing("start 1; try start 1; try delete-topic t; try crash 2; run 1s"),
+        failing_lines("start 1; try start 1; try delete-topic t; try crash 2; run 1s"),
         [1]
     );
     assert_eq!(
-        failing("delete-topic t; refused delete-topic t; refused describe-quorum; run 1s"),
+        failing_lines("delete-topic t; refused delete-topic t; refused describe-quorum; run 1s"),
         [1, 3]
     );
     assert_eq!(
-        failing("refused start 1; crash 2; refused format 2; refused start 2"),
+        failing_lines("refused start 1; crash 2; refused format 2; refused start 2"),
         [1, 4]
     );
 }
@@ -140,19 +140,22 @@ fn try_allows_anything_and_refused_demands_a_refusal() {
 #[test]
 fn an_expectation_excuses_only_the_refusal_that_it_is_about() {
     let refused = "delete-topic a; delete-topic b; run 1s";
-    assert_eq!(failing(&format!("{refused}; expect answered")), [1, 2]);
     assert_eq!(
-        failing(&format!("{refused}; expect no response NONE")),
+        failing_lines(&format!("{refused}; expect answered")),
         [1, 2]
     );
     assert_eq!(
-        failing(&format!(
+        failing_lines(&format!("{refused}; expect no response NONE")),
+        [1, 2]
+    );
+    assert_eq!(
+        failing_lines(&format!(
             "{refused}; expect response UNKNOWN_TOPIC_OR_PARTITION"
         )),
         [1]
     );
     assert_eq!(
-        failing("crash 2 3; wipe 2 3; start 2; start 3; expect exited 3"),
+        failing_lines("crash 2 3; wipe 2 3; start 2; start 3; expect exited 3"),
         [3]
     );
 }
@@ -162,7 +165,7 @@ fn a_request_that_another_release_refuses_fails() {
     let text = "version 2\ncontrollers 1\nformat 1 metadata-version 4.0-IV3\nstart 1\nrun until quiet within 10s\n\
                 upgrade-feature metadata.version 4.3-IV0\nrun until answered within 10s\n";
     assert_eq!(outcome(text).verdict(), Verdict::Held);
-    let older = with_options(text, &on(Release::V4_1_2));
+    let older = with_options(text, &on_release(Release::V4_1_2));
     assert_eq!(lines(text, &older.failures), [6]);
     assert!(older.ineffective[0].is_refusal());
 }
@@ -171,7 +174,7 @@ fn a_request_that_another_release_refuses_fails() {
 fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
     let old = "controllers 1\nformat 1\nstart 1\nrun until active within 10s\n";
     let seen = |text: &str| {
-        let result = with_options(text, &on(Release::V4_3_1));
+        let result = with_options(text, &on_release(Release::V4_3_1));
         (result.activations[0].source, lines(text, &result.warnings))
     };
     assert_eq!(seen(old), (SourceKind::Default, vec![2]));
@@ -185,18 +188,18 @@ fn a_forced_release_formats_and_in_version_1_a_warning_says_that_it_does_not() {
 fn a_timeout_is_not_a_refusal() {
     let late = "isolate 1; refused create-topic t; run until answered within 60s";
     assert_eq!(
-        failing("refused create-topic t; run until answered within 60s"),
+        failing_lines("refused create-topic t; run until answered within 60s"),
         NONE
     );
     let late = late.replace(
         "create-topic t",
         "alter-config cluster set log.retention.ms 1",
     );
-    assert_eq!(failing(&late), [2]);
+    assert_eq!(failing_lines(&late), [2]);
     let plain = late.replace("refused ", "");
-    assert_eq!(failing(&plain), [2]);
+    assert_eq!(failing_lines(&plain), [2]);
     assert_eq!(
-        failing(&format!("{plain}; expect response NOT_CONTROLLER")),
+        failing_lines(&format!("{plain}; expect response NOT_CONTROLLER")),
         NONE
     );
 }
@@ -221,20 +224,20 @@ fn commands_that_change_nothing_fail() {
         ("disk 2 full; run 2s", &[]),
         ("crash 3; roll", &[2]),
     ] {
-        assert_eq!(failing(commands), lines, "{commands}");
+        assert_eq!(failing_lines(commands), lines, "{commands}");
     }
 }
 
 #[test]
 fn kraft_version_and_metadata_version_are_features() {
     let raised = "expect feature metadata.version=33; never feature kraft.version=1; run 10s; upgrade-feature kraft.version 1; run until feature kraft.version=1 within 5s; run 1s";
-    assert_eq!(failing(raised), [2]);
+    assert_eq!(failing_lines(raised), [2]);
 }
 
 #[test]
-fn a_directory_is_a_file() {
+fn the_file_condition_matches_directories() {
     assert_eq!(
-        failing(
+        failing_lines(
             "expect no file 1:__cluster_metadata-0; crash 1; wipe 1; expect no file 1:__cluster_metadata-0"
         ),
         [1]
@@ -291,7 +294,7 @@ fn a_roll_ends_at_a_node_that_does_not_come_back() {
 }
 
 #[test]
-fn a_transcript_is_optional_but_not_in_part() {
+fn a_transcript_is_absent_or_complete() {
     assert_eq!(outcome(QUIET).verdict(), Verdict::Held);
     assert_eq!(
         outcome(&QUIET.replace("version 2", "")).verdict(),

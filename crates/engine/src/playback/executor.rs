@@ -26,7 +26,7 @@ pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;
 
 /// Options that change a run.
 ///
-/// With any option except the wire, the printed output is not compared, because the run is a different one.
+/// If `release`, `quirks` or `variation` is set, the run differs from the transcript, so its output is not compared.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Options {
     /// A release for every process, which overrides the scenario.
@@ -102,17 +102,20 @@ pub(super) fn run_with(
     executor.agent.saver = saver;
     executor.run.shared = shared;
     executor.run.set_echo(echo);
-    let (mut began, mut printed) = (Vec::new(), Vec::new());
+    let (mut journal_starts, mut printed) = (Vec::new(), Vec::new());
     for (number, statement) in scenario.statements().enumerate() {
         if let Some(saver) = &mut executor.agent.saver {
             saver.statement = number;
         }
-        began.push(executor.run.observer().journal().len());
-        executor.statement(statement)?;
+        journal_starts.push(executor.run.observer().journal().len());
+        executor.execute(statement)?;
         printed.push(executor.agent.take_printed());
     }
     let saver = executor.agent.saver.take();
-    Ok((executor.finish(scenario, options, began, printed), saver))
+    Ok((
+        executor.finish(scenario, options, journal_starts, printed),
+        saver,
+    ))
 }
 
 /// A scenario that is being executed.
@@ -131,7 +134,7 @@ impl<'l, 's> Executor<'l, 's> {
         load: &'l mut LoadFiles<'s>,
     ) -> Result<Self, Problem> {
         let mut run = Run::new(setting(scenario, options))?;
-        let looks_back = |statement: &&Statement| {
+        let needs_progress = |statement: &&Statement| {
             let command = &statement.command.value;
             matches!(
                 command,
@@ -139,14 +142,15 @@ impl<'l, 's> Executor<'l, 's> {
             )
         };
         run.record_trace(Detail {
-            progress: options.detail.progress || scenario.all_statements().iter().any(looks_back),
+            progress: options.detail.progress
+                || scenario.all_statements().iter().any(needs_progress),
             ..options.detail
         });
         run.effects.is_tracked = true;
         let mut agent = ScenarioAgent::default();
-        agent.is_strict = scenario.demands_effects();
+        agent.is_version_2_or_later = scenario.demands_effects();
         agent.policy = crate::judge::Policy::of(scenario);
-        if agent.is_strict {
+        if agent.is_version_2_or_later {
             run.observer_mut().report_all_exits();
         }
         agent.recorder = (options.states == States::Recorded).then(Box::<Recorder>::default);
@@ -158,10 +162,10 @@ impl<'l, 's> Executor<'l, 's> {
         })
     }
 
-    pub(super) fn statement(&mut self, statement: &Statement) -> Result<(), Problem> {
+    pub(super) fn execute(&mut self, statement: &Statement) -> Result<(), Problem> {
         let span = &statement.command.span;
         self.agent.demands.begin(statement);
-        let done = self.top_level(&statement.command.value, span);
+        let result = self.dispatch(&statement.command.value, span);
         self.agent.take_effects(&mut self.run);
         let occasion = match &statement.command.value {
             Command::Declaration(_)
@@ -172,10 +176,10 @@ impl<'l, 's> Executor<'l, 's> {
             Command::Looking(_) | Command::Judging(_) => Occasion::Inspection,
             Command::Action(_) => Occasion::Action,
         };
-        self.agent.keep(&mut self.run, occasion);
+        self.agent.save_state(&mut self.run, occasion);
         self.run
             .check_drivers()
-            .and(done)
+            .and(result)
             .and_then(|()| self.agent.check_limits())
             .map_err(|problem| match problem.span.end {
                 0 => Problem {
@@ -187,10 +191,10 @@ impl<'l, 's> Executor<'l, 's> {
     }
 
     pub(super) fn body(&mut self, lines: &[ScenarioLine]) -> Result<(), Problem> {
-        statements(lines).try_for_each(|statement| self.statement(statement))
+        statements(lines).try_for_each(|statement| self.execute(statement))
     }
 
-    fn top_level(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
+    fn dispatch(&mut self, command: &Command, span: &Span) -> Result<(), Problem> {
         if let Command::Declaration(declaration) = command {
             return self.declaration(declaration, span);
         }
@@ -323,7 +327,7 @@ fn implied_quorum(scenario: &Scenario) -> QuorumKind {
 }
 
 /// Warns of the first `format` in a version 1 scenario that implicitly uses a different release than the processes.
-pub(super) fn unreached_format(scenario: &Scenario, options: &Options) -> Option<Problem> {
+pub(super) fn format_release_warning(scenario: &Scenario, options: &Options) -> Option<Problem> {
     let default = Setting::default().tool_release(None);
     let release = options
         .release

@@ -49,21 +49,21 @@ impl ScenarioAgent {
 
     /// Expects the violation of an invariant, or of one of the invariants that a bug violates.
     pub(super) fn expect_violation(&mut self, run: &Run, id: &str, span: &Span) {
-        let meant = Invariants::named(id);
+        let ids = Invariants::named(id);
         if !self
             .violations(run)
-            .any(|(violation, _)| meant.contains(&violation.id))
+            .any(|(violation, _)| ids.contains(&violation.id))
         {
             let what = format!("expected a violation of {id}; there was none");
             self.fail(run, span, &what);
         }
         for exit in run.observer().invariants().process_exits() {
-            if meant.contains(&exit.violation.id) {
+            if ids.contains(&exit.violation.id) {
                 self.expected.add_exit(&exit.violation);
             }
         }
         self.expected
             .invariants
-            .extend(meant.into_iter().map(str::to_owned));
+            .extend(ids.into_iter().map(str::to_owned));
     }
 }

@@ -9,15 +9,15 @@ use scenario::{Problem, Span};
 use world::Machine;
 
 use super::demands::Ineffective;
-use super::executor::{Executor, Options, unchecked, unreached_format};
+use super::executor::{Executor, Options, format_release_warning, unchecked};
 use super::outcome::{FinalNodeState, Mismatch, ScenarioOutcome};
-use super::real_output::{self, is_expected};
+use super::real_output::{self, matches_line_by_line};
 use super::scenario_agent::ScenarioAgent;
 use crate::judge::{Judgement, Status};
 use crate::run::{Echo, Effect, Run};
 
 impl ScenarioAgent {
-    /// Ends the lines that are still open, and returns the commands that were refused or had no effect.
+    /// Finishes all pending assertions and commands, and returns the commands that were refused or had no effect.
     pub(super) fn finish_lines(&mut self, run: &mut Run) -> Vec<Ineffective> {
         for fault in run.world().wire_faults() {
             let why = format!("a message was not the same after encoding and decoding: {fault}");
@@ -27,9 +27,11 @@ impl ScenarioAgent {
         run.settle_all();
         self.take_effects(run);
         for waiting in std::mem::take(&mut self.waiting) {
-            self.skip(&waiting.command, &waiting.span);
-            self.failures
-                .extend(self.demands.take(Effect::None, waiting.never_reached(run)));
+            self.warn_if_unevaluated(&waiting.command, &waiting.span);
+            self.failures.extend(
+                self.demands
+                    .record_effect(Effect::None, waiting.never_reached(run)),
+            );
         }
         let unmet = self.demands.take_unmet();
         if !self.policy.demands_effects {
@@ -87,8 +89,8 @@ impl Executor<'_, '_> {
     ) -> ScenarioOutcome {
         let ineffective = self.agent.finish_lines(&mut self.run);
         let is_compared =
-            options.is_plain() && (scenario.has_transcript() || !self.agent.is_strict);
-        // Only a transcript can expect such a loop.
+            options.is_plain() && (scenario.has_transcript() || !self.agent.is_version_2_or_later);
+        // An endless loop in Kafka's code fails the run, unless a compared transcript records it.
         let endless = self.run.observer().unchecked_endless_loops();
         if !(endless.is_empty() || is_compared && scenario.has_transcript()) {
             let why = format!(
@@ -108,14 +110,14 @@ impl Executor<'_, '_> {
             .iter()
             .map(|mismatch| {
                 (
-                    other_output(&mismatch.span, &mismatch.printed),
+                    output_mismatch(&mismatch.span, &mismatch.printed),
                     !mismatch.expected.is_empty(),
                 )
             })
             .collect();
         let exits = agent.exit_warnings(&judgement);
         let mut warnings = agent.warnings;
-        warnings.extend(unreached_format(scenario, options));
+        warnings.extend(format_release_warning(scenario, options));
         warnings.extend(unchecked(scenario, &run));
         warnings.extend(super::pitfalls::not_as_formatted(scenario, &run));
         judgement.warnings.clone_from(&warnings);
@@ -143,7 +145,7 @@ impl Executor<'_, '_> {
             bootstrap: observer.bootstrap_outcome().clone(),
             events: run.world().events(),
             simulated: run.now(),
-            left: left(&run),
+            left: final_states(&run),
             changes,
             steps,
             // The journal can be long, so it is moved and comes last.
@@ -152,8 +154,8 @@ impl Executor<'_, '_> {
     }
 }
 
-fn left(run: &Run) -> Vec<FinalNodeState> {
-    let of = |machine: &Machine| {
+fn final_states(run: &Run) -> Vec<FinalNodeState> {
+    let final_state = |machine: &Machine| {
         let mut disk = machine.disk().clone();
         disk.disarm();
         disk.recover();
@@ -164,11 +166,11 @@ fn left(run: &Run) -> Vec<FinalNodeState> {
             disk,
         }
     };
-    run.world().machines().map(of).collect()
+    run.world().machines().map(final_state).collect()
 }
 
 /// The failure of a command that has not printed the lines of its transcript.
-pub(super) fn other_output(span: &Span, printed: &[String]) -> Problem {
+pub(super) fn output_mismatch(span: &Span, printed: &[String]) -> Problem {
     let what = format!("the output differs; printed: {}", printed.join(" / "));
     Problem::new(span.clone(), what)
 }
@@ -177,7 +179,7 @@ pub(super) fn other_output(span: &Span, printed: &[String]) -> Problem {
 fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mismatch> {
     let echo = run.setting().echo;
     let is_real = run.has_used_jars();
-    let shown = |line: &String| {
+    let mask = |line: &String| {
         if echo == Echo::Verbatim {
             line.clone()
         } else {
@@ -186,11 +188,11 @@ fn mismatches(scenario: &Scenario, printed: &[Vec<String>], run: &Run) -> Vec<Mi
     };
     let differs = |(statement, printed): (&Statement, &Vec<String>)| {
         let expected = &statement.expected.value;
-        let is_same =
-            is_expected(expected, printed) || is_real && real_output::is_same(expected, printed);
+        let is_same = matches_line_by_line(expected, printed)
+            || is_real && real_output::matches_normalized(expected, printed);
         (!is_same).then(|| Mismatch {
             span: statement.command.span.clone(),
-            expected: expected.iter().map(shown).collect(),
+            expected: expected.iter().map(mask).collect(),
             printed: printed.clone(),
         })
     };

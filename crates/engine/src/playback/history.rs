@@ -4,7 +4,7 @@ use determinism::Time;
 
 use super::executor::{LoadFiles, Options, run_with};
 use super::outcome::ScenarioOutcome;
-use super::saver::{Kept, StateSaver, Stop};
+use super::saver::{SavedState, StateSaver, Stop};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Run};
 use scenario::document::Scenario;
@@ -28,7 +28,7 @@ use world::Detail;
 pub struct History {
     outcome: ScenarioOutcome,
     stops: Vec<Stop>,
-    kept: Vec<Kept<ScenarioAgent>>,
+    saved: Vec<SavedState<ScenarioAgent>>,
 }
 
 impl History {
@@ -64,19 +64,13 @@ impl History {
             ..Options::default()
         };
         let saver = Some(Box::new(StateSaver::new()));
-        let (outcome, saver) = run_with(
-            scenario,
-            &options,
-            load,
-            saver,
-            disk::SharedFiles::default(),
-            echo,
-        )?;
+        let shared = disk::SharedFiles::default();
+        let (outcome, saver) = run_with(scenario, &options, load, saver, shared, echo)?;
         let saver = saver.expect("the agent returns its state saver");
         Ok(History {
             outcome,
             stops: saver.stops,
-            kept: saver.kept,
+            saved: saver.saved,
         })
     }
 
@@ -111,17 +105,21 @@ impl History {
         run
     }
 
-    /// The next stop at which a condition holds and before which it did not hold.
+    /// The index of the first stop after `after` at which the condition becomes true, if any.
     pub fn next_where(&self, condition: &Condition, after: usize) -> Option<usize> {
         let mut was_true = self.state(after).holds(condition);
-        let mut kept = self.kept.partition_point(|kept| kept.next <= after);
+        let mut saved = self.saved.partition_point(|saved| saved.next <= after);
         let mut replay = self.nearest(after);
         for (number, stop) in self.stops.iter().enumerate().skip(after + 1) {
-            while self.kept.get(kept).is_some_and(|kept| kept.next <= number) {
-                if !self.kept[kept].is_within_loop() {
-                    replay = Replay::from(&self.kept[kept]);
+            while self
+                .saved
+                .get(saved)
+                .is_some_and(|saved| saved.next <= number)
+            {
+                if !self.saved[saved].is_turn {
+                    replay = Replay::from(&self.saved[saved]);
                 }
-                kept += 1;
+                saved += 1;
             }
             replay.go_to(stop);
             let is_true = replay.run.holds(condition);
@@ -133,10 +131,10 @@ impl History {
         None
     }
 
-    /// The last kept state from which the stop can be reached.
+    /// The last saved state from which the stop can be reached.
     fn nearest(&self, stop: usize) -> Replay {
-        let kept = self.kept.partition_point(|kept| kept.next <= stop);
-        Replay::from(&self.kept[kept - 1])
+        let saved = self.saved.partition_point(|saved| saved.next <= stop);
+        Replay::from(&self.saved[saved - 1])
     }
 }
 
@@ -147,10 +145,10 @@ struct Replay {
 }
 
 impl Replay {
-    fn from(kept: &Kept<ScenarioAgent>) -> Self {
+    fn from(saved: &SavedState<ScenarioAgent>) -> Self {
         Replay {
-            run: kept.run.clone(),
-            agent: kept.agent.clone(),
+            run: saved.run.clone(),
+            agent: saved.agent.clone(),
         }
     }
 

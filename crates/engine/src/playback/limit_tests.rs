@@ -14,45 +14,45 @@ fn problem_of(text: &str) -> Problem {
     refused.map(|_| ()).expect_err("beyond a limit")
 }
 
-fn names(text: &str, limit: &impl ToString) {
+fn assert_reports_limit(text: &str, limit: &impl ToString) {
     let problem = problem_of(text);
     assert!(problem.message.contains(&limit.to_string()), "{problem:?}");
 }
 
 #[test]
-fn commands_inside_each_other() {
+fn nesting_is_limited() {
     let whens = "when active ".repeat(5000);
-    names(&format!("controllers 1\n{whens}stop 1\n"), &MAX_DEPTH);
+    assert_reports_limit(&format!("controllers 1\n{whens}stop 1\n"), &MAX_DEPTH);
     let ats = "at 1s ".repeat(5000);
-    names(&format!("controllers 1\n{ats}stop 1\n"), &MAX_DEPTH);
+    assert_reports_limit(&format!("controllers 1\n{ats}stop 1\n"), &MAX_DEPTH);
     let repeats = "repeat 1\n".repeat(50_000);
-    names(&format!("controllers 1\n{repeats}"), &MAX_DEPTH);
+    assert_reports_limit(&format!("controllers 1\n{repeats}"), &MAX_DEPTH);
 }
 
 #[test]
-fn nodes() {
+fn node_count_is_limited() {
     let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
-    names(&format!("controllers {}\n", many.join(" ")), &MAX_NODES);
-    names(
+    assert_reports_limit(&format!("controllers {}\n", many.join(" ")), &MAX_NODES);
+    assert_reports_limit(
         &format!("controllers 1\nobservers {}\n", many[1..].join(" ")),
         &MAX_NODES,
     );
 }
 
 #[test]
-fn commands() {
+fn command_count_is_limited() {
     let text = "controllers 1\nrepeat 60000\nrepeat 60000\nquorum\nend\nend\n";
-    names(text, &MAX_COMMANDS);
-    names(
+    assert_reports_limit(text, &MAX_COMMANDS);
+    assert_reports_limit(
         "controllers 1\nrepeat 4294967295\nend\nrepeat 4294967295\nend\n",
         &MAX_COMMANDS,
     );
 }
 
 #[test]
-fn lines_and_time() {
+fn line_length_and_time_are_limited() {
     let long = "x".repeat(MAX_LINE_BYTES);
-    names(&format!("controllers 1\ntitle {long}\n"), &MAX_LINE_BYTES);
+    assert_reports_limit(&format!("controllers 1\ntitle {long}\n"), &MAX_LINE_BYTES);
     let max = duration::print(MAX_TIME);
     for text in [
         "run 9999h",
@@ -61,6 +61,6 @@ fn lines_and_time() {
         "at 400h quorum",
         "run 200h\nrun 200h",
     ] {
-        names(&format!("controllers 1\n{text}\n"), &max);
+        assert_reports_limit(&format!("controllers 1\n{text}\n"), &max);
     }
 }

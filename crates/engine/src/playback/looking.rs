@@ -21,16 +21,17 @@ pub fn look(run: &Run, looking: &Looking) -> Vec<String> {
         .collect()
 }
 
-/// The output of a command.
-pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<String> {
+/// The output of an inspection command. `uses_v2_wording` selects the transcript wording of scenario version 2 and
+/// later.
+pub(super) fn lines(run: &Run, looking: &Looking, uses_v2_wording: bool) -> Vec<String> {
     match looking {
         Looking::Files(nodes) => per_machine(run, nodes, show::files),
         Looking::Log(nodes, from) => {
             per_machine(run, nodes, |machine| show::log(machine, from.unwrap_or(0)))
         }
         Looking::Quorum => quorum(run),
-        Looking::Image(nodes) => each_node(run, nodes, show::image),
-        Looking::Registrations(nodes) => each_node(run, nodes, show::registrations),
+        Looking::Image(nodes) => per_process(run, nodes, show::image),
+        Looking::Registrations(nodes) => per_process(run, nodes, show::registrations),
         Looking::Diff(a, b) => {
             let first = |selector| run.select(selector).first().copied();
             let machine = |selector| first(selector).and_then(|id| run.world().machine(id));
@@ -44,8 +45,8 @@ pub(super) fn lines(run: &Run, looking: &Looking, is_version_2: bool) -> Vec<Str
             let lines = nodes.iter().flat_map(|id| callbacks(run, *id, nodes.len()));
             lines.collect()
         }
-        Looking::Timeline => timeline(run, is_version_2),
-        Looking::Versions(nodes) => each_node(run, nodes, versions),
+        Looking::Timeline => timeline(run, uses_v2_wording),
+        Looking::Versions(nodes) => per_process(run, nodes, versions),
     }
 }
 
@@ -62,7 +63,11 @@ fn per_machine(run: &Run, nodes: &Nodes, show: impl Fn(&Machine) -> Vec<String>)
     lines
 }
 
-fn each_node(run: &Run, nodes: &Nodes, show: impl Fn(NodeView<'_>) -> Vec<String>) -> Vec<String> {
+fn per_process(
+    run: &Run,
+    nodes: &Nodes,
+    show: impl Fn(NodeView<'_>) -> Vec<String>,
+) -> Vec<String> {
     per_machine(run, nodes, |machine| match machine.process() {
         Some(node) => show(node),
         None => vec!["it is down".to_owned()],
@@ -119,11 +124,7 @@ fn quorum(run: &Run) -> Vec<String> {
 
 /// The voters and observers according to the running nodes; a single line if all nodes agree.
 fn voters(run: &Run) -> Vec<String> {
-    let running: Vec<NodeView<'_>> = run
-        .world()
-        .machines()
-        .filter_map(Machine::process)
-        .collect();
+    let running: Vec<NodeView<'_>> = run.processes().collect();
     let mut known: Vec<(String, Vec<String>)> = Vec::new();
     for node in &running {
         let voters: Vec<NodeId> = node.voters().voter_ids().collect();
@@ -152,12 +153,12 @@ fn voters(run: &Run) -> Vec<String> {
     }
 }
 
-fn callbacks(run: &Run, id: NodeId, of: usize) -> Vec<String> {
+fn callbacks(run: &Run, id: NodeId, node_count: usize) -> Vec<String> {
     let mut lines = Vec::new();
-    if of > 1 {
+    if node_count > 1 {
         lines.push(format!("node {id}"));
     }
-    let mut table = Table::bare();
+    let mut table = Table::default();
     for entry in run
         .observer()
         .journal()
@@ -178,8 +179,8 @@ fn callbacks(run: &Run, id: NodeId, of: usize) -> Vec<String> {
     lines
 }
 
-fn timeline(run: &Run, is_version_2: bool) -> Vec<String> {
-    let mut table = Table::right_then_left();
+fn timeline(run: &Run, uses_v2_wording: bool) -> Vec<String> {
+    let mut table = Table::with_first_column_right_aligned();
     // A run for an HTML report has more entries, but must print the same output.
     let is_report_only =
         |entry: &&JournalEntry| matches!(entry.what, JournalEvent::Acted(_) | JournalEvent::Saw(_));
@@ -189,14 +190,14 @@ fn timeline(run: &Run, is_version_2: bool) -> Vec<String> {
         .iter()
         .filter(|entry| !is_report_only(entry))
     {
-        if let Some(line) = entry.worded(is_version_2) {
+        if let Some(line) = entry.worded(uses_v2_wording) {
             table.row([entry.at.to_string(), line]);
         }
     }
     table.lines()
 }
 
-/// `{1, 2}`
+/// Formats node ids as a set, such as `{1, 2}`.
 fn ids(nodes: &[NodeId]) -> String {
     let ids: Vec<String> = nodes.iter().map(ToString::to_string).collect();
     format!("{{{}}}", ids.join(", "))

@@ -11,7 +11,7 @@ use crate::run::{Run, Truth};
 #[derive(Clone, Debug)]
 pub(super) struct Never {
     condition: Condition,
-    /// The condition as messages repeat it; empty before the first evaluation.
+    /// The condition as quoted in messages; empty before the first evaluation.
     text: String,
     pub(super) span: Span,
     /// The time and the result of the last evaluation.
@@ -84,7 +84,8 @@ impl Never {
     }
 }
 
-/// Explains a `fenced` that holds for a starting broker, because the transcript shows no fencing then. Otherwise it is empty.
+/// A hint for a `fenced` condition that holds for a starting broker, where the transcript shows no fencing; otherwise
+/// empty.
 fn fencing_hint(run: &Run, condition: &Condition) -> &'static str {
     let is_starting = |id| {
         run.brokers()

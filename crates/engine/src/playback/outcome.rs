@@ -17,7 +17,6 @@ use world::SimDisk;
 #[derive(Clone, Debug)]
 #[must_use = "failed expectations and violations are in the outcome, and are no error"]
 pub struct ScenarioOutcome {
-    /// The title, if there is one.
     pub title: Option<String>,
     /// The output of each statement, in the order of `Scenario::statements`.
     pub printed: Vec<Vec<String>>,
@@ -35,7 +34,8 @@ pub struct ScenarioOutcome {
     pub violations: Vec<Violation>,
     /// Ids of the expected violations.
     pub expected_violations: Vec<String>,
-    /// The verdict, and the result of each check. Finding the known causes takes more runs, so it has none yet.
+    /// The verdict, and the result of each check. Violations are not yet attributed to known bugs, because that takes
+    /// reruns.
     pub judgement: Judgement,
     /// All activations in order.
     pub activations: Vec<ActivationRow>,
@@ -49,7 +49,7 @@ pub struct ScenarioOutcome {
     pub bootstrap: crate::observer::BootstrapOutcome,
     pub events: u64,
     pub simulated: Time,
-    /// The remaining data of every node, voters first.
+    /// The final state of every node, voters first.
     pub left: Vec<FinalNodeState>,
     /// The changes of files and metadata in order, if they were recorded.
     pub changes: Vec<StateChange>,
@@ -73,9 +73,8 @@ pub struct FinalNodeState {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Mismatch {
     pub span: Span,
-    /// The output in the text.
+    /// The command's `|` lines in the scenario.
     pub expected: Vec<String>,
-    /// The printed output.
     pub printed: Vec<String>,
 }
 

@@ -35,11 +35,11 @@ pub fn trial_until(
     let mut began = Vec::new();
     for statement in scenario.statements() {
         began.push(executor.run.now());
-        let done = executor.statement(statement);
+        let result = executor.execute(statement);
         if executor.agent.has_reached(end, &executor.run) {
             break;
         }
-        done?;
+        result?;
         executor.agent.take_printed();
     }
     Ok(Trial {

@@ -21,12 +21,12 @@ pub(super) fn conditions(command: &Command) -> impl Iterator<Item = &Condition> 
 /// The settings without `try` that made no difference.
 pub(super) fn ignored_settings(scenario: &Scenario, run: &Run) -> Vec<Problem> {
     let statements = scenario.all_statements();
-    let is_demanded = |problem: &Problem| {
+    let requires_effect = |problem: &Problem| {
         statements.iter().any(|statement| {
             statement.command.span == problem.span && statement.demand.value == Demand::Effect
         })
     };
-    run.tolerated_settings().filter(is_demanded).collect()
+    run.tolerated_settings().filter(requires_effect).collect()
 }
 
 /// The lines that version 3 refuses, because they lack a quantifier.
@@ -151,8 +151,8 @@ fn why_constant(fact: &Fact, run: &Run) -> Option<String> {
     }
 }
 
-/// Returns a warning if a condition passes but checks less than it appears to. Passing means that the facts of the clauses with the sense
-/// `excluded` are false, and all others are true.
+/// Returns a warning if a passing condition checks less than it appears to. The assertion requires the facts in clauses
+/// with the sense `excluded` to be false, and all other facts to be true.
 pub(super) fn misleading(
     run: &Run,
     condition: &Condition,
@@ -222,7 +222,7 @@ fn trimmed_log(run: &Run, fact: &Fact) -> Option<String> {
 /// invariant.
 pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem> {
     let mut activations = run.observer().activations().iter();
-    let is_proposed = activations.any(|activation| !activation.release.changes().is_empty())
+    let uses_rule_set = activations.any(|activation| !activation.release.changes().is_empty())
         || run
             .world()
             .machines()
@@ -242,7 +242,7 @@ pub(super) fn not_as_formatted(scenario: &Scenario, run: &Run) -> Option<Problem
         "under this rule set, the committed records are not the formatted ones; {}",
         parts.join("; ")
     );
-    (is_proposed && !parts.is_empty()).then(|| {
+    (uses_rule_set && !parts.is_empty()).then(|| {
         Problem::new(
             last.map_or(0..0, |statement| statement.command.span.clone()),
             what,

@@ -8,7 +8,7 @@ use scenario::secrets::is_same_output;
 const LOGGED: &str = " warns: Kafka logs ";
 const EXITS: &str = " exits with ";
 const EXITS_AT_STARTUP: &str = " exits at startup";
-/// A line with one of these describes an exception after its next colon.
+/// After each of these markers, the text that follows the next colon is an exception message.
 const BEFORE_DESCRIPTION: [&str; 7] = [
     " thread:",
     EXITS_AT_STARTUP,
@@ -19,9 +19,9 @@ const BEFORE_DESCRIPTION: [&str; 7] = [
     "without an injected cause",
 ];
 
-/// Whether real nodes have printed the lines of a transcript.
-pub(super) fn is_same(expected: &[String], printed: &[String]) -> bool {
-    is_expected(&comparable(expected), &comparable_to(expected, printed))
+/// Whether the output of real nodes matches a transcript after both are normalized with [`comparable`].
+pub(super) fn matches_normalized(expected: &[String], printed: &[String]) -> bool {
+    matches_line_by_line(&comparable(expected), &comparable_to(expected, printed))
 }
 
 /// The lines without descriptions of exceptions and of error codes, Kafka's log messages and the widths of columns. Neighbouring
@@ -33,7 +33,7 @@ pub(super) fn comparable(lines: &[String]) -> Vec<String> {
         .collect();
     if let Some(at) = lines
         .windows(2)
-        .position(|pair| is_void_claim(pair[0], pair[1]))
+        .position(|pair| is_aborted_claim(pair[0], pair[1]))
     {
         lines.drain(at..at + 2);
     }
@@ -54,7 +54,7 @@ pub(super) fn comparable(lines: &[String]) -> Vec<String> {
     lines.iter().map(words).collect()
 }
 
-/// Like [`comparable`], and an exit that the transcript describes in another way becomes the line of the transcript.
+/// Like [`comparable`], but first replaces each exit line with the transcript's equivalent.
 pub(super) fn comparable_to(expected: &[String], printed: &[String]) -> Vec<String> {
     let lines = printed.iter().map(|line| {
         expected
@@ -73,8 +73,9 @@ fn is_producer_snapshot(line: &str) -> bool {
         .is_some_and(|(_, suffix)| suffix == "snapshot")
 }
 
-/// Whether a controller has renounced an epoch before its activation ended. If raft resigns a moment earlier, it never claims it.
-fn is_void_claim(line: &str, next: &str) -> bool {
+/// Whether a controller renounced an epoch before its activation completed. This is a race: if raft resigns slightly
+/// earlier, the controller never claims the epoch.
+fn is_aborted_claim(line: &str, next: &str) -> bool {
     let renounced = line
         .split(',')
         .next()
@@ -86,7 +87,7 @@ fn is_void_claim(line: &str, next: &str) -> bool {
 
 fn is_same_exit(model: &str, real: &str, printed: &[String]) -> bool {
     if let Some((node, rest)) = model.split_once(EXITS_AT_STARTUP) {
-        // The model names no class if a fault stands for several.
+        // The model omits the exception class if Kafka could throw one of several.
         return rest.starts_with(':') && real.starts_with(&format!("{node}{EXITS_AT_STARTUP}"));
     }
     let Some((node, rest)) = model.split_once(EXITS) else {
@@ -114,7 +115,7 @@ fn without_description(line: &str) -> &str {
         let is_code = code
             .bytes()
             .all(|byte| byte.is_ascii_uppercase() || byte == b'_');
-        // What follows a success is its content, unless Kafka repeats the code as the message.
+        // The text after `NONE` is the response body and is kept, unless it only repeats the code.
         let has_message = is_code && (code != "NONE" || outcome == "NONE: NONE");
         return if has_message {
             up_to_colon(line.len() - outcome.len())
@@ -130,7 +131,7 @@ fn without_description(line: &str) -> &str {
 }
 
 /// Whether a command has printed the lines of its transcript.
-pub(super) fn is_expected(expected: &[String], printed: &[String]) -> bool {
+pub(super) fn matches_line_by_line(expected: &[String], printed: &[String]) -> bool {
     let mut pairs = expected.iter().zip(printed);
     expected.len() == printed.len()
         && pairs.all(|(line, other)| is_same_output(line.trim_end(), other.trim_end()))
@@ -142,11 +143,11 @@ mod tests {
 
     fn same(model: &str, real: &str) -> bool {
         let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
-        is_same(&lines(model), &lines(real))
+        matches_normalized(&lines(model), &lines(real))
     }
 
     #[test]
-    fn only_the_order_between_listeners_is_free() {
+    fn only_different_listeners_may_be_reordered() {
         let model = "loader      a\ncontroller  a\nloader      b";
         assert!(same(model, "controller  a\nloader      a\nloader      b"));
         assert!(!same(model, "loader      b\ncontroller  a\nloader      a"));

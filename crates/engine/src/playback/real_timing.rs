@@ -30,10 +30,11 @@ impl ScenarioOutcome {
         scenario: &Scenario,
         load: &mut LoadFiles<'_>,
     ) -> Vec<Mismatch> {
-        let mut open: Vec<Difference> = self.mismatches.iter().map(Difference::of).collect();
+        let mut unexplained: Vec<Difference> =
+            self.mismatches.iter().map(Difference::new).collect();
         let model = on_model(scenario);
         for seed in 1..=SCHEDULES {
-            if open.is_empty() {
+            if unexplained.is_empty() {
                 break;
             }
             let mut other = model.with_schedule(seed);
@@ -46,21 +47,25 @@ impl ScenarioOutcome {
                 continue;
             };
             for (statement, printed) in other.statements().zip(&outcome.printed) {
-                if let Some(difference) = open
+                if let Some(difference) = unexplained
                     .iter_mut()
-                    .find(|open| open.position == statement.command.span.end)
+                    .find(|unexplained| unexplained.position == statement.command.span.end)
                 {
                     difference.others.push(comparable(printed));
                 }
             }
-            open.retain(|difference| !difference.is_timing());
+            unexplained.retain(|difference| !difference.is_timing());
         }
-        let is_open = |position| open.iter().any(|open| open.position == position);
+        let is_unexplained = |position| {
+            unexplained
+                .iter()
+                .any(|unexplained| unexplained.position == position)
+        };
         self.judgement
             .output
-            .retain(|(problem, _)| is_open(problem.span.end));
+            .retain(|(problem, _)| is_unexplained(problem.span.end));
         self.mismatches
-            .extract_if(.., |mismatch| !is_open(mismatch.span.end))
+            .extract_if(.., |mismatch| !is_unexplained(mismatch.span.end))
             .collect()
     }
 }
@@ -85,7 +90,7 @@ fn on_model(scenario: &Scenario) -> Scenario {
 }
 
 impl Difference {
-    fn of(mismatch: &Mismatch) -> Self {
+    fn new(mismatch: &Mismatch) -> Self {
         Difference {
             position: mismatch.span.end,
             expected: comparable(&mismatch.expected),
@@ -94,7 +99,7 @@ impl Difference {
         }
     }
 
-    fn of_model(&self) -> impl Iterator<Item = &Vec<String>> + Clone {
+    fn model_outputs(&self) -> impl Iterator<Item = &Vec<String>> + Clone {
         self.others.iter().chain([&self.expected])
     }
 
@@ -104,12 +109,12 @@ impl Difference {
         let count =
             |lines: &[String], line: &String| lines.iter().filter(|other| *other == line).count();
         let may_lack = |line: &String| {
-            self.of_model()
+            self.model_outputs()
                 .any(|lines| count(lines, line) <= count(&self.printed, line))
         };
         let printed = shapes(&self.printed);
         self.others.iter().any(|lines| *lines != self.expected)
-            && self.of_model().any(|lines| shapes(lines) == printed)
+            && self.model_outputs().any(|lines| shapes(lines) == printed)
             && self.expected.iter().all(may_lack)
             && self
                 .printed
@@ -121,7 +126,7 @@ impl Difference {
     fn has_constant_numbers(&self, line: &str) -> bool {
         let own = shape(line);
         let similar: Vec<&String> = self
-            .of_model()
+            .model_outputs()
             .flatten()
             .filter(|other| shape(other) == own)
             .collect();

@@ -25,7 +25,7 @@ const MAX_IMAGE_ENTRIES: usize = 50;
 /// A change of a node's files or of the metadata that it knows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StateChange {
-    /// Number of journal entries until the one that belongs to the change, this one included.
+    /// The length of the journal up to and including the entry that caused the change.
     pub entries: usize,
     pub node: NodeId,
     pub what: Changed,
@@ -95,7 +95,7 @@ impl Recorder {
         let journal = run.observer().journal();
         let new = &journal[self.journal_len.min(journal.len())..];
         // Only commands cut links.
-        let acted = new
+        let has_command = new
             .iter()
             .any(|entry| matches!(entry.what, JournalEvent::Acted(_)));
         for machine in run.world().machines() {
@@ -111,12 +111,16 @@ impl Recorder {
             };
             let written = self.journal_len + new.iter().position(writes).unwrap_or(0) + 1;
             let written = written.min(journal.len());
-            let files = seen.files_of(machine, occasion).into_iter();
+            let files = seen.update_files(machine, occasion).into_iter();
             let files = files.map(|what| (written, what));
-            let others = seen.image_of(machine, run).into_iter();
-            let others = others.chain(seen.paused_of(machine));
-            let others = others.chain(seen.queue_of(machine));
-            let others = others.chain(acted.then(|| seen.unreachable_from(node, run)).flatten());
+            let others = seen.update_image(machine, run).into_iter();
+            let others = others.chain(seen.update_paused(machine));
+            let others = others.chain(seen.update_queue(machine));
+            let others = others.chain(
+                has_command
+                    .then(|| seen.update_unreachable(node, run))
+                    .flatten(),
+            );
             let others = others.map(|what| (journal.len(), what));
             self.changes
                 .extend(files.chain(others).map(|(entries, what)| StateChange {
@@ -141,7 +145,7 @@ impl Recorder {
 }
 
 impl Seen {
-    fn files_of(&mut self, machine: &Machine, occasion: Occasion) -> Vec<Changed> {
+    fn update_files(&mut self, machine: &Machine, occasion: Occasion) -> Vec<Changed> {
         let (disk, folder) = (machine.disk(), machine.metadata_dir());
         let by_process = occasion == Occasion::Turn;
         if by_process && disk.operations() == self.operations {
@@ -165,7 +169,7 @@ impl Seen {
                 mut skipped,
                 mut parts,
             } = known.unwrap_or_default();
-            let known_size = skipped + size_of(&parts);
+            let known_size = skipped + total_size(&parts);
             // A process only appends to a segment, or truncates it.
             let is_appended = by_process && kind == FileKind::Segment && size >= known_size;
             let recorded = if kind == FileKind::Segment {
@@ -189,11 +193,8 @@ impl Seen {
                 (skipped + common, content.slice(common as usize..))
             };
             if is_new || !rest.is_empty() || size != known_size {
-                changed.push(Changed::File {
-                    path: name.clone(),
-                    kept,
-                    rest: rest.clone(),
-                });
+                let (path, rest) = (name.clone(), rest.clone());
+                changed.push(Changed::File { path, kept, rest });
             }
             if !rest.is_empty() {
                 parts.push(rest);
@@ -205,7 +206,7 @@ impl Seen {
         changed
     }
 
-    fn unreachable_from(&mut self, from: NodeId, run: &Run) -> Option<Changed> {
+    fn update_unreachable(&mut self, from: NodeId, run: &Run) -> Option<Changed> {
         let network = run.world().network();
         let is_cut = |to: &NodeId| network.state(Direction { from, to: *to }) == LinkState::Cut;
         let cut = run.world().machines().map(Machine::id).filter(is_cut);
@@ -215,13 +216,13 @@ impl Seen {
         changed.then_some(Changed::Unreachable(cut))
     }
 
-    fn paused_of(&mut self, machine: &Machine) -> Option<Changed> {
+    fn update_paused(&mut self, machine: &Machine) -> Option<Changed> {
         let paused = machine.is_paused();
         let changed = paused != std::mem::replace(&mut self.paused, paused);
         changed.then_some(Changed::Paused(paused))
     }
 
-    fn queue_of(&mut self, machine: &Machine) -> Option<Changed> {
+    fn update_queue(&mut self, machine: &Machine) -> Option<Changed> {
         let controller = machine
             .process()
             .and_then(|node| node.model()?.controller());
@@ -234,7 +235,7 @@ impl Seen {
         Some(Changed::Queue(self.queue.0.clone(), self.queue.1.clone()))
     }
 
-    fn image_of(&mut self, machine: &Machine, run: &Run) -> Option<Changed> {
+    fn update_image(&mut self, machine: &Machine, run: &Run) -> Option<Changed> {
         let key = machine.process().map(|node| ImageKey {
             hash: node.image().hash(),
             kraft_version: node.kraft_version(),
@@ -257,7 +258,7 @@ fn is_topic_data(name: &str) -> bool {
     !name.starts_with(METADATA_LOG_DIR_NAME) && name.contains('/')
 }
 
-fn size_of(parts: &[Bytes]) -> u64 {
+fn total_size(parts: &[Bytes]) -> u64 {
     parts.iter().map(|part| part.len() as u64).sum()
 }
 

@@ -43,7 +43,7 @@ impl Executor<'_, '_> {
                 .map(|()| true)
         };
         let wait = |executor: &mut Self, id| {
-            executor.wait_in_roll(id, &executor.has_recovered(id, until), span)
+            executor.wait_in_roll(id, &executor.recovery_condition(id, until), span)
         };
         let roll = RollingRestart::leader_last(&self.run, ids).controllers_first(&self.run);
         roll.run(self, restart, wait).map(drop)
@@ -55,7 +55,8 @@ impl Executor<'_, '_> {
             .has_default(VersionDefault::RollWaitsForIsrs)
     }
 
-    /// Another broker can lag before the first restart too, or after an election. Versions 1 and 2 only warn of it.
+    /// Waits until the other brokers are in sync, and returns whether the roll may stop this node. Scenario versions 1
+    /// and 2 warn instead of waiting.
     fn may_stop(&mut self, id: NodeId, span: &Span) -> Result<bool, Problem> {
         let Some(in_sync) = RollingRestart::lagging_brokers(&self.run, id) else {
             return Ok(true);
@@ -73,7 +74,7 @@ impl Executor<'_, '_> {
         Ok(true)
     }
 
-    fn has_recovered(&self, id: NodeId, until: Option<&Condition>) -> Condition {
+    fn recovery_condition(&self, id: NodeId, until: Option<&Condition>) -> Condition {
         let mut facts = vec![Fact::CaughtUp(Nodes::one(id)), Fact::Working];
         facts.extend(RollingRestart::broker_is_back(&self.run, id));
         if until.is_some() || !self.waits_for_isrs() {

@@ -1,4 +1,4 @@
-//! [`Keeper`]: saves states of a run as it executes.
+//! [`StateSaver`]: saves states of a run as it executes.
 
 use std::ops::Range;
 
@@ -6,12 +6,12 @@ use determinism::Time;
 
 use crate::run::Run;
 
-/// Number of turns between two kept states while time advances.
+/// The number of turns (iterations of the event loop) between two saved states.
 const SAVE_INTERVAL: u64 = 1_000;
 /// Maximum number of states that are kept while time advances. If there are more, every second one is dropped.
 const MAX_TURN_STATES: usize = 100;
 
-/// Something that happened in a run: an event that changed something, or a command.
+/// A point at which the debugger can stop: a command, or an event that added journal entries.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Stop {
     pub at: Time,
@@ -42,41 +42,35 @@ pub(super) enum Occasion {
 
 /// A saved state from which the run can be replayed, up to the next change made outside the event loop.
 #[derive(Clone, Debug)]
-pub(super) struct Kept<S> {
+pub(super) struct SavedState<S> {
     /// The first stop that can be reached from this state.
     pub(super) next: usize,
     pub(super) run: Run,
     pub(super) agent: S,
-    is_turn: bool,
-}
-
-impl<S> Kept<S> {
     /// Whether the event loop alone leads to this state from the previous one.
-    pub(super) fn is_within_loop(&self) -> bool {
-        self.is_turn
-    }
+    pub(super) is_turn: bool,
 }
 
 /// `S` is the state of the agent, which is kept with that of the run.
 #[derive(Clone, Debug)]
 pub(super) struct StateSaver<S> {
     pub(super) stops: Vec<Stop>,
-    pub(super) kept: Vec<Kept<S>>,
+    pub(super) saved: Vec<SavedState<S>>,
     /// The number of the command that is being executed.
     pub(super) statement: usize,
     /// The length of the journal at the last stop.
     journal_len: usize,
-    turns_apart: u64,
+    save_interval: u64,
 }
 
 impl<S: Clone> StateSaver<S> {
     pub(super) fn new() -> Self {
         StateSaver {
             stops: Vec::new(),
-            kept: Vec::new(),
+            saved: Vec::new(),
             statement: 0,
             journal_len: 0,
-            turns_apart: SAVE_INTERVAL,
+            save_interval: SAVE_INTERVAL,
         }
     }
 
@@ -97,20 +91,21 @@ impl<S: Clone> StateSaver<S> {
             self.journal_len = journal_len;
         }
         let is_turn = occasion == Occasion::Turn;
-        let last = self.kept.last().map_or(0, |kept| kept.run.turns());
+        let last = self.saved.last().map_or(0, |saved| saved.run.turns());
         // A state that the event loop can reach from the last saved one is saved only to speed up replay.
         let is_needed = match occasion {
-            Occasion::Turn => run.turns() - last >= self.turns_apart,
-            Occasion::Wait | Occasion::Inspection => has_new_entries || self.kept.is_empty(),
+            Occasion::Turn => run.turns() - last >= self.save_interval,
+            Occasion::Wait | Occasion::Inspection => has_new_entries || self.saved.is_empty(),
             Occasion::Action | Occasion::PartOfAction => true,
         };
         if !is_needed {
             return;
         }
         // This state replaces the last one if both have the same next stop and the event loop did not run in between.
-        let is_replaced = |kept: &mut Kept<S>| kept.next == next && !is_turn && !kept.is_turn;
-        self.kept.pop_if(is_replaced);
-        self.kept.push(Kept {
+        let is_replaced =
+            |saved: &mut SavedState<S>| saved.next == next && !is_turn && !saved.is_turn;
+        self.saved.pop_if(is_replaced);
+        self.saved.push(SavedState {
             next,
             run: run.clone_without_journal(),
             agent: agent.clone(),
@@ -123,14 +118,14 @@ impl<S: Clone> StateSaver<S> {
 
     /// Bounds the memory of a long run.
     fn thin_out(&mut self) {
-        if self.kept.iter().filter(|kept| kept.is_turn).count() <= MAX_TURN_STATES {
+        if self.saved.iter().filter(|saved| saved.is_turn).count() <= MAX_TURN_STATES {
             return;
         }
         let mut number = 0_usize;
-        self.kept.retain(|kept| {
-            number += usize::from(kept.is_turn);
-            !kept.is_turn || number.is_multiple_of(2)
+        self.saved.retain(|saved| {
+            number += usize::from(saved.is_turn);
+            !saved.is_turn || number.is_multiple_of(2)
         });
-        self.turns_apart *= 2;
+        self.save_interval *= 2;
     }
 }

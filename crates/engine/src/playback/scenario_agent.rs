@@ -50,8 +50,7 @@ impl WaitingCommand {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ScenarioAgent {
     pub(super) title: Option<String>,
-    /// Whether the scenario has version 2 or later.
-    pub(super) is_strict: bool,
+    pub(super) is_version_2_or_later: bool,
     pub(super) demands: Demands,
     pub(super) waiting: Vec<WaitingCommand>,
     pub(super) failures: Vec<Problem>,
@@ -98,7 +97,7 @@ impl Agent for ScenarioAgent {
             self.command(run, &command, &span)?;
             self.end_step(run)?;
         }
-        self.keep(run, Occasion::Turn);
+        self.save_state(run, Occasion::Turn);
         Ok(())
     }
 
@@ -119,13 +118,13 @@ impl Agent for ScenarioAgent {
                 "a trace shows at most {MAX_TRACE_EVENTS} messages and disk operations"
             )));
         }
-        // A waiting command can end the state that this event has made.
+        // Check `never` first, because a deferred command may undo the state that this event produced.
         if !self.waiting.is_empty() {
             self.check_never(run);
         }
         self.end_step(run)?;
-        self.triggers(run)?;
-        self.keep(run, Occasion::Turn);
+        self.fire_triggers(run)?;
+        self.save_state(run, Occasion::Turn);
         Ok(())
     }
 }
@@ -163,7 +162,7 @@ impl ScenarioAgent {
     }
 
     /// Gives the state of the run to the recorder and to the state saver, if there are any.
-    pub(super) fn keep(&mut self, run: &mut Run, occasion: Occasion) {
+    pub(super) fn save_state(&mut self, run: &mut Run, occasion: Occasion) {
         if let Some(recorder) = &mut self.recorder {
             recorder.observe(run, occasion);
         }
@@ -175,7 +174,7 @@ impl ScenarioAgent {
     }
 
     /// Warns that an assertion was never evaluated. `try` allows that, but the run must still report it.
-    pub(super) fn skip(&mut self, command: &Command, span: &Span) {
+    pub(super) fn warn_if_unevaluated(&mut self, command: &Command, span: &Span) {
         if matches!(command, Command::Judging(_)) && self.demands.allows_anything(span) {
             self.warnings.push(Problem::new(
                 span.clone(),
@@ -184,7 +183,7 @@ impl ScenarioAgent {
         }
     }
 
-    pub(super) fn wait(&mut self, moment: Moment, command: &Command, span: &Span) {
+    pub(super) fn defer(&mut self, moment: Moment, command: &Command, span: &Span) {
         self.waiting.push(WaitingCommand {
             moment,
             command: command.clone(),
@@ -205,7 +204,7 @@ impl ScenarioAgent {
                 self.print_output(run);
             }
             Command::Looking(looking) => {
-                let lines = super::looking::lines(run, looking, self.is_strict);
+                let lines = super::looking::lines(run, looking, self.is_version_2_or_later);
                 self.print_all(run, lines);
             }
             Command::Judging(assertion) => self.check_assertion(run, assertion, span),
@@ -271,7 +270,7 @@ impl ScenarioAgent {
         }
     }
 
-    pub(super) fn triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
+    pub(super) fn fire_triggers(&mut self, run: &mut Run) -> Result<(), Problem> {
         let mut at = 0;
         while at < self.waiting.len() {
             let is_due = match &self.waiting[at].moment {
@@ -312,11 +311,11 @@ impl ScenarioAgent {
     }
 
     pub(super) fn finish_never(&mut self, run: &Run) {
-        self.finish_some_never(run, |_| true);
+        self.finish_never_where(run, |_| true);
     }
 
-    /// Ends the `never` lines at the selected positions, and reports those that were unknown.
-    pub(super) fn finish_some_never(&mut self, run: &Run, is_selected: impl Fn(&Span) -> bool) {
+    /// Stops checking the selected `never` assertions, and reports any that could not be evaluated.
+    pub(super) fn finish_never_where(&mut self, run: &Run, is_selected: impl Fn(&Span) -> bool) {
         self.check_never(run);
         let ended: Vec<Never> = self
             .never
@@ -331,7 +330,7 @@ impl ScenarioAgent {
         }
     }
 
-    pub(super) fn met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
+    pub(super) fn on_condition_met(&mut self, run: &mut Run, condition: &Condition, span: &Span) {
         let pitfall = misleading(run, condition, Sense::HoldsNot, span);
         self.warnings
             .extend(pitfall.filter(|warning| !self.warnings.contains(warning)));
@@ -350,12 +349,19 @@ impl ScenarioAgent {
                 self.expect_last_exit(run, id);
             }
             problem.message = run.roles().replace(&problem.message);
-            self.failures.extend(self.demands.take(effect, problem));
+            self.failures
+                .extend(self.demands.record_effect(effect, problem));
         }
     }
 
     /// Fails because a condition is not true.
-    pub(super) fn unmet(&mut self, run: &Run, condition: &Condition, span: &Span, what: &str) {
+    pub(super) fn fail_condition(
+        &mut self,
+        run: &Run,
+        condition: &Condition,
+        span: &Span,
+        what: &str,
+    ) {
         let what = match run.evaluate(condition) {
             Truth::Unknown(why) => format!("{what}; it cannot be evaluated, because {why}"),
             _ => what.to_owned(),
@@ -368,8 +374,8 @@ impl ScenarioAgent {
             Judging::Expect(condition, broken) => {
                 let id = broken.as_ref().map(|id| id.value.as_str());
                 match run.expect(condition, id) {
-                    Ok(()) => self.met(run, condition, span),
-                    Err(what) if id.is_none() => self.unmet(run, condition, span, &what),
+                    Ok(()) => self.on_condition_met(run, condition, span),
+                    Err(what) if id.is_none() => self.fail_condition(run, condition, span, &what),
                     Err(_) => {}
                 }
             }
@@ -415,7 +421,7 @@ impl ScenarioAgent {
         for output in run.take_output() {
             match output {
                 ActionOutput::Line(line) => self.print(run, &line),
-                ActionOutput::Warning(_) if self.is_strict => {}
+                ActionOutput::Warning(_) if self.is_version_2_or_later => {}
                 ActionOutput::Warning(problem) => {
                     self.print(run, &format!("warning: {}", problem.message));
                     if !self.warnings.contains(&problem) {
@@ -436,7 +442,7 @@ impl ScenarioAgent {
             .iter();
         let headlines = new.filter(|entry| entry.what.weight() == Weight::Headline);
         let lines = headlines
-            .filter_map(|entry| entry.worded(self.is_strict))
+            .filter_map(|entry| entry.worded(self.is_version_2_or_later))
             .collect();
         self.printed_entries = journal.len();
         self.print_all(run, lines);

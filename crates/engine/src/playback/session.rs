@@ -24,7 +24,7 @@ pub struct Session<'l, 's> {
     executor: Executor<'l, 's>,
     checker: Checker,
     text: String,
-    /// The number of ineffective commands before the last one, and its position.
+    /// The number of ineffective commands before the latest command, and that command's source position.
     last: (usize, scenario::Span),
 }
 
@@ -43,7 +43,7 @@ impl<'l, 's> Session<'l, 's> {
         };
         let mut executor = Executor::new(&scenario, &options, load)?;
         for statement in scenario.statements() {
-            executor.statement(statement)?;
+            executor.execute(statement)?;
         }
         let text = header.to_owned();
         Ok(Session {
@@ -62,27 +62,22 @@ impl<'l, 's> Session<'l, 's> {
         checker.part(&scenario)?;
         let mut all = Vec::new();
         for statement in scenario.statements() {
-            self.statement(statement)?;
+            self.execute_statement(statement)?;
             let printed = self.executor.agent.take_printed();
             let expected = &statement.expected.value;
-            if !expected.is_empty() && !super::real_output::is_expected(expected, &printed) {
-                let failure = super::finish::other_output(&statement.command.span, &printed);
+            if !expected.is_empty() && !super::real_output::matches_line_by_line(expected, &printed)
+            {
+                let failure = super::finish::output_mismatch(&statement.command.span, &printed);
                 self.executor.agent.failures.push(failure);
             }
-            self.keep(
-                Statement {
-                    comment: None,
-                    ..statement.clone()
-                },
-                &printed,
-            );
+            self.append_to_text(statement.clone(), &printed);
             all.extend(printed);
         }
         self.checker = checker;
         Ok(all)
     }
 
-    fn statement(&mut self, statement: &Statement) -> Result<(), Problem> {
+    fn execute_statement(&mut self, statement: &Statement) -> Result<(), Problem> {
         // The world was made from the header, so it would have neither these nodes nor these settings.
         if let Command::Declaration(
             Declaration::Observers(_)
@@ -113,7 +108,7 @@ impl<'l, 's> Session<'l, 's> {
             self.executor.agent.demands.unmet.len(),
             statement.command.span.clone(),
         );
-        self.executor.statement(statement)
+        self.executor.execute(statement)
     }
 
     /// Waits like `run until`, but a timeout is not a failure. Only the elapsed time is recorded in the scenario.
@@ -132,13 +127,14 @@ impl<'l, 's> Session<'l, 's> {
         } else {
             Statement::made(Timing::RunFor(within).into())
         };
-        self.keep(kept, &printed);
+        self.append_to_text(kept, &printed);
         Ok(is_met)
     }
 
-    fn keep(&mut self, statement: Statement, printed: &[String]) {
+    fn append_to_text(&mut self, statement: Statement, printed: &[String]) {
         let statement = Statement {
             expected: Spanned::made(printed.to_vec()),
+            comment: None,
             ..statement
         };
         let lines = vec![ScenarioLine::Statement(statement)];
@@ -185,7 +181,6 @@ impl<'l, 's> Session<'l, 's> {
         &self.text
     }
 
-    /// The current run.
     pub fn run(&self) -> &Run {
         &self.executor.run
     }
@@ -195,17 +190,13 @@ impl<'l, 's> Session<'l, 's> {
         &mut self.executor.run
     }
 
-    /// The current world.
     pub fn world(&self) -> &World {
         self.executor.run.world()
     }
 
     /// The internals of a node, if it is running and modelled. [`Machine::process`] also shows a real node.
     pub fn node(&self, id: NodeId) -> Option<&Node> {
-        self.world()
-            .machine(id)
-            .and_then(Machine::process)
-            .and_then(node::NodeView::model)
+        self.world().machine(id).and_then(Machine::process)?.model()
     }
 
     /// The leader of the highest epoch that has one.

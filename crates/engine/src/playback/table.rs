@@ -2,39 +2,34 @@
 #[derive(Clone, Debug, Default)]
 pub(super) struct Table {
     rows: Vec<Vec<String>>,
-    right: Vec<usize>,
+    right_aligned: Vec<usize>,
 }
 
 impl Table {
     /// A table with these headings. If a heading ends in `>`, its column is aligned to the right.
     pub(super) fn new(headings: &[&str]) -> Self {
-        let right = headings
+        let right_aligned = headings
             .iter()
             .enumerate()
             .filter(|(_, heading)| heading.ends_with('>'));
-        let right = right.map(|(column, _)| column).collect();
+        let right_aligned = right_aligned.map(|(column, _)| column).collect();
         let names = headings
             .iter()
             .map(|heading| heading.trim_end_matches('>').to_owned());
         Table {
-            right,
+            right_aligned,
             rows: vec![names.collect()],
         }
     }
 
-    pub(super) fn bare() -> Self {
-        Table::default()
-    }
-
     /// A table without headings, whose first column is aligned to the right.
-    pub(super) fn right_then_left() -> Self {
+    pub(super) fn with_first_column_right_aligned() -> Self {
         Table {
-            right: vec![0],
+            right_aligned: vec![0],
             ..Table::default()
         }
     }
 
-    /// Adds a row.
     pub(super) fn row<C: Into<String>>(&mut self, cells: impl IntoIterator<Item = C>) {
         self.rows.push(cells.into_iter().map(Into::into).collect());
     }
@@ -49,7 +44,7 @@ impl Table {
                 .zip(&widths)
                 .enumerate()
                 .map(|(column, (cell, width))| {
-                    if self.right.contains(&column) {
+                    if self.right_aligned.contains(&column) {
                         format!("{cell:>width$}")
                     } else {
                         format!("{cell:<width$}")
@@ -71,7 +66,7 @@ mod tests {
     use super::Table;
 
     #[test]
-    fn columns_line_up_and_numbers_stand_right() {
+    fn columns_are_aligned() {
         let mut table = Table::new(&["node", "offset>", "what"]);
         table.row(["1", "9", "a"]);
         table.row(["22", "-", ""]);

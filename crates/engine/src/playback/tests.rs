@@ -25,13 +25,9 @@ pub(super) fn with_options(text: &str, options: &Options) -> ScenarioOutcome {
         .unwrap()
 }
 
-fn refused(text: &str) -> Problem {
-    run(
-        &parse(text).unwrap(),
-        &Options::default(),
-        &mut nothing_to_load,
-    )
-    .unwrap_err()
+fn input_error(text: &str) -> Problem {
+    let scenario = parse(text).unwrap();
+    run(&scenario, &Options::default(), &mut nothing_to_load).unwrap_err()
 }
 
 fn messages(problems: &[Problem]) -> Vec<&str> {
@@ -45,15 +41,20 @@ fn messages(problems: &[Problem]) -> Vec<&str> {
 fn an_invalid_property_is_reported_where_it_was_set() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms \
                 1500\nset 1 metadata.max.idle.interval.ms 0\nstart 1\n";
-    assert_eq!(refused(text).place(text).line, 2, "{:?}", refused(text));
+    assert_eq!(
+        input_error(text).place(text).line,
+        2,
+        "{:?}",
+        input_error(text)
+    );
 }
 
-const ONE: &str = "controllers 1\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
+const SINGLE_NODE: &str = "controllers 1\nformat 1\n| node 1: formatted with metadata.version 4.4-IV2\nstart 1\n| node 1 leads epoch \
                    1\n";
 
 #[test]
 fn a_valid_scenario_passes_and_is_deterministic() {
-    let text = format!("{ONE}run until active 1 within 1s\nexpect active 1\n");
+    let text = format!("{SINGLE_NODE}run until active 1 within 1s\nexpect active 1\n");
     let (first, second) = (outcome(&text), outcome(&text));
     assert_eq!((first.failures.len(), first.violations.len()), (0, 0));
     assert_eq!(first.hash, second.hash);
@@ -69,34 +70,34 @@ fn a_valid_scenario_passes_and_is_deterministic() {
 }
 
 /// The messages of failures, without the simulated time at their end.
-fn before_times(failures: &[Problem]) -> Vec<&str> {
-    let before_time = |message: &str| {
+fn without_times(failures: &[Problem]) -> Vec<&str> {
+    let time_start = |message: &str| {
         let time = message.rfind(" (after ").expect("a failure has its time");
         assert!(message.ends_with("s)"), "{message}");
         time
     };
     let messages = messages(failures).into_iter();
     messages
-        .map(|message| &message[..before_time(message)])
+        .map(|message| &message[..time_start(message)])
         .collect()
 }
 
 #[test]
 fn an_unmet_condition_is_a_failure_with_its_reason() {
     let result = outcome(&format!(
-        "{ONE}run until active 2 within 1s\nexpect metadata-version 4.3-IV0\nexpect violation LOG-1\n"
+        "{SINGLE_NODE}run until active 2 within 1s\nexpect metadata-version 4.3-IV0\nexpect violation LOG-1\n"
     ).replace("controllers 1", "controllers 1 2"));
     assert_eq!(
-        before_times(&result.failures),
+        without_times(&result.failures),
         [
             "`active 2` did not hold within 1s: nobody is active",
             "expected metadata-version 4.3-IV0; node 1: no metadata.version",
             "expected a violation of LOG-1; there was none",
         ]
     );
-    let never = outcome(&format!("{ONE}never active\nrun 1s\n"));
+    let never = outcome(&format!("{SINGLE_NODE}never active\nrun 1s\n"));
     assert_eq!(
-        before_times(&never.failures),
+        without_times(&never.failures),
         ["`active` must never hold, but it held: active: node 1"]
     );
 }
@@ -104,7 +105,7 @@ fn an_unmet_condition_is_a_failure_with_its_reason() {
 #[test]
 fn a_command_without_effect_is_a_warning() {
     let result = outcome(&format!(
-        "{ONE}start 1\nresume 1\nstop old-leader\nat 0s crash 1\ncrash 1\ncrash 1\nisolate leader\ndrop any 1 to 1\nwhen \
+        "{SINGLE_NODE}start 1\nresume 1\nstop old-leader\nat 0s crash 1\ncrash 1\ncrash 1\nisolate leader\ndrop any 1 to 1\nwhen \
          active crash 1\ncrash 1 at sync 99 of partition.metadata\nat 9s crash 1\n"
     ));
     assert_eq!(
@@ -126,17 +127,17 @@ fn a_command_without_effect_is_a_warning() {
 }
 
 #[test]
-fn a_disk_in_use_and_what_cannot_be_loaded_are_bad_input() {
+fn impossible_commands_are_input_errors() {
     assert_eq!(
-        refused(&format!("{ONE}wipe 1\n")).message,
+        input_error(&format!("{SINGLE_NODE}wipe 1\n")).message,
         "node 1 is running on this disk"
     );
-    let problem = refused("controllers 1\nload 1 from ../x\n");
+    let problem = input_error("controllers 1\nload 1 from ../x\n");
     assert_eq!(problem.message, "cannot load: there is nothing");
     assert_eq!(problem.span, 26..30);
-    let problem = refused("controllers 1\nformat 1\ncopy 1:bootstrap.chekpoint as x\n");
+    let problem = input_error("controllers 1\nformat 1\ncopy 1:bootstrap.chekpoint as x\n");
     assert_eq!(problem.message, "1:bootstrap.chekpoint does not exist");
-    let problem = refused("controllers 1\nset process.roles nothing\nformat 1\n");
+    let problem = input_error("controllers 1\nset process.roles nothing\nformat 1\n");
     assert_eq!(problem.span, 14..39, "the line that configures: {problem}");
 }
 
@@ -206,13 +207,7 @@ fn an_injected_bug_is_a_violation_that_fails_unless_it_is_expected() {
         .map(|violation| violation.id)
         .collect();
     assert!(unexpected.contains(&"LOG-1"), "{unexpected:?}");
-    let mut expecting = String::new();
-    for id in &unexpected {
-        expecting.push_str("expect violation ");
-        expecting.push_str(id);
-        expecting.push('\n');
-    }
-    let result = outcome(&format!("{text}{expecting}"));
+    let result = outcome(&crate::expecting(text, &unexpected.into_iter().collect()));
     assert_eq!(result.unexpected_violations().count(), 0);
     assert!(result.failures.is_empty());
 }

@@ -19,16 +19,16 @@ impl Executor<'_, '_> {
         self.check_time(timing, span)?;
         match timing {
             Timing::RunFor(length) => self.advance(*length, None).map(|_| ()),
-            Timing::RunUntil(condition, within, broken) => {
-                let id = broken.as_ref().map(|id| id.value.as_str());
+            Timing::RunUntil(condition, within, invariant) => {
+                let id = invariant.as_ref().map(|id| id.value.as_str());
                 let waited = self.run.wait(condition, *within, id, &mut self.agent)?;
-                self.finish_wait(waited, condition, broken, span);
+                self.finish_wait(waited, condition, invariant, span);
                 Ok(())
             }
-            Timing::RunWhile(condition, length, broken) => {
-                let id = broken.as_ref().map(|id| id.value.as_str());
+            Timing::RunWhile(condition, length, invariant) => {
+                let id = invariant.as_ref().map(|id| id.value.as_str());
                 let stayed = self.run.stay(condition, *length, id, &mut self.agent)?;
-                self.finish_wait(stayed, condition, broken, span);
+                self.finish_wait(stayed, condition, invariant, span);
                 Ok(())
             }
             Timing::At(at, command) => {
@@ -37,23 +37,23 @@ impl Executor<'_, '_> {
                 if *at < now {
                     let why = format!("this time has passed: it is already {now}");
                     self.agent.warn(&mut self.run, span, why);
-                    self.agent.skip(command, span);
+                    self.agent.warn_if_unevaluated(command, span);
                 } else {
-                    self.agent.wait(Moment::At(*at), command, span);
+                    self.agent.defer(Moment::At(*at), command, span);
                 }
                 Ok(())
             }
             Timing::After(step, command) => {
                 self.load_named_files(command)?;
                 self.agent
-                    .wait(Moment::After((*step).into()), command, span);
+                    .defer(Moment::After((*step).into()), command, span);
                 self.agent.end_step(&mut self.run)
             }
             Timing::When(condition, command) => {
                 self.load_named_files(command)?;
                 let moment = Moment::When(condition.clone());
-                self.agent.wait(moment, command, span);
-                self.agent.triggers(&mut self.run)
+                self.agent.defer(moment, command, span);
+                self.agent.fire_triggers(&mut self.run)
             }
             Timing::Repeat(times, body) => (0..*times).try_for_each(|_| self.body(body)),
             Timing::Restart(nodes, release) => {
@@ -70,10 +70,9 @@ impl Executor<'_, '_> {
                 self.stop(nodes, None, span)?;
                 // A node that is down is upgraded by its start alone.
                 let unmet = &mut self.agent.demands.unmet;
-                let of_others = unmet.split_off(before).into_iter();
-                unmet.extend(
-                    of_others.filter(|unmet| unmet.problem.span != *span || chosen.is_empty()),
-                );
+                let added = unmet.split_off(before).into_iter();
+                unmet
+                    .extend(added.filter(|unmet| unmet.problem.span != *span || chosen.is_empty()));
                 self.start(&Nodes::some(chosen), Some(*release), span)
             }
             Timing::Roll(nodes, release) => self.roll(nodes, *release, None, span),
@@ -113,17 +112,17 @@ impl Executor<'_, '_> {
         &mut self,
         result: Result<(), String>,
         condition: &Condition,
-        broken: &Else,
+        invariant: &Else,
         span: &Span,
     ) {
         let Err(what) = result else {
-            return self.agent.met(&mut self.run, condition, span);
+            return self.agent.on_condition_met(&mut self.run, condition, span);
         };
         self.agent.print_journal(&self.run);
-        if broken.is_none() {
+        if invariant.is_none() {
             self.agent.print(&self.run, &what);
             let what = what + self.run.hint(condition);
-            self.agent.unmet(&self.run, condition, span, &what);
+            self.agent.fail_condition(&self.run, condition, span, &what);
         }
     }
 
@@ -148,7 +147,7 @@ impl Executor<'_, '_> {
     ) -> Result<Vec<NodeId>, Problem> {
         let mut running = self.run.select_all(nodes);
         running.retain(|id| self.run.is_up(*id));
-        self.act(ProcessAction::Stop(nodes.clone(), limit), span)?;
+        self.perform(ProcessAction::Stop(nodes.clone(), limit), span)?;
         let down = Fact::Down(Nodes::some(running.iter().copied())).into();
         if !running.is_empty() {
             self.advance(STOP_LIMIT, Some(&down))?;
@@ -162,15 +161,15 @@ impl Executor<'_, '_> {
         release: Option<Release>,
         span: &Span,
     ) -> Result<(), Problem> {
-        self.act(ProcessAction::Start(nodes.clone(), release), span)
+        self.perform(ProcessAction::Start(nodes.clone(), release), span)
     }
 
-    fn act(&mut self, action: ProcessAction, span: &Span) -> Result<(), Problem> {
+    fn perform(&mut self, action: ProcessAction, span: &Span) -> Result<(), Problem> {
         self.agent
             .perform(&mut self.run, &Action::Process(action), span)?;
         self.agent.print_output(&mut self.run);
         self.agent.end_step(&mut self.run)?;
-        self.agent.keep(&mut self.run, Occasion::PartOfAction);
+        self.agent.save_state(&mut self.run, Occasion::PartOfAction);
         Ok(())
     }
 }

@@ -36,7 +36,7 @@ pub fn attempt(
     let mut executor = Executor::new(scenario, options, load).ok()?;
     let is_complete = scenario
         .statements()
-        .all(|statement| executor.statement(statement).is_ok());
+        .all(|statement| executor.execute(statement).is_ok());
     Some((executor.run, is_complete))
 }
 

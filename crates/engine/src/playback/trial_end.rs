@@ -9,7 +9,7 @@ use node::ExitReason;
 #[non_exhaustive]
 pub enum TrialEnd {
     AnyViolation,
-    /// A violation of this invariant, by an exit for this reason if one is given.
+    /// A violation of this invariant. If a reason is given, the violation must be an exit for that reason.
     Violation(&'static str, Option<ExitReason>),
     /// No violation ends it.
     EndOfScenario,

@@ -84,7 +84,7 @@ fn a_setting_must_make_a_difference() {
 }
 
 #[test]
-fn any_of_a_group_is_one_node() {
+fn any_of_matches_a_single_node() {
     let crash = |version, line| reported(version, &format!("{VOTERS};{line};crash 2"));
     let (any, bare) = ("never down any of controllers", "never down controllers");
     assert_eq!(crash(2, any), failure(any));
@@ -181,13 +181,13 @@ fn records_warns_if_retention_can_have_changed_its_value() {
 
 #[test]
 fn the_disk_of_a_dead_node_bounds_its_committed_records() {
-    let open = "expect records FeatureLevelRecord at-least 1 on 3";
+    let undecidable = "expect records FeatureLevelRecord at-least 1 on 3";
     assert_eq!(
         reported(
             2,
-            &format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{open}")
+            &format!("{VOTERS};kill 3;expect records TopicRecord 0 on 3;{undecidable}")
         ),
-        failure(open)
+        failure(undecidable)
     );
 }
 

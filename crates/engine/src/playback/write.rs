@@ -17,11 +17,11 @@ use scenario::{Condition, Problem, Span, Spanned};
 use world::{AdminRequest, AdminResponse, Machine};
 
 /// Maximum time for one batch.
-const LIMIT: Time = Time::from_secs(30);
+const BATCH_TIMEOUT: Time = Time::from_secs(30);
 
 impl Executor<'_, '_> {
-    /// Gives the batches to the active controller one after the other. The loader provides one file for each batch.
-    /// It contains, for every record, four bytes with its length, and the encoded record.
+    /// Submits the batches to the active controller in order. Each loaded file is one batch: a sequence of encoded
+    /// records, each prefixed with its length as a big-endian `u32`.
     pub(super) fn write(
         &mut self,
         path: &Spanned<String>,
@@ -70,9 +70,7 @@ impl Executor<'_, '_> {
     ) -> Result<bool, Problem> {
         if self
             .run
-            .world()
-            .machine(active)
-            .and_then(world::Machine::process)
+            .process(active)
             .is_some_and(|node| node.model().is_none())
         {
             return Err(crate::run::only_modelled("`write`", &(0..0)));
@@ -80,7 +78,7 @@ impl Executor<'_, '_> {
         let end = self.log_end(active) + records.len() as i64;
         let admin_request = AdminRequest::Controller(ControllerRequest::WriteRecords(records));
         self.run.ask_quietly(active, admin_request);
-        self.agent.keep(&mut self.run, Occasion::PartOfAction);
+        self.agent.save_state(&mut self.run, Occasion::PartOfAction);
         let condition: Condition = match until {
             WriteUntil::Committed => Fact::Answered.into(),
             WriteUntil::Logged => {
@@ -88,8 +86,7 @@ impl Executor<'_, '_> {
                 Fact::LogEnd(Count::AtLeast(end), Some(on)).into()
             }
         };
-        let done = self.advance(LIMIT, Some(&condition))?;
-        let mut is_written = done;
+        let mut is_written = self.advance(BATCH_TIMEOUT, Some(&condition))?;
         for response in self.run.take_quiet_answers() {
             if let AdminResponse::Controller(Err(error)) = response {
                 is_written = false;
@@ -109,13 +106,13 @@ impl Executor<'_, '_> {
 fn records_of(bytes: &Bytes) -> Result<Vec<VersionedRecord>, String> {
     let mut records = Vec::new();
     let mut rest: &[u8] = bytes;
-    while let Some((length, behind)) = rest.split_first_chunk::<4>() {
+    while let Some((length, payload)) = rest.split_first_chunk::<4>() {
         let length = u32::from_be_bytes(*length) as usize;
-        let frame = behind
+        let frame = payload
             .get(..length)
             .ok_or_else(|| format!("a record of {length} bytes is cut short"))?;
         records.push(VersionedRecord::decode(frame).map_err(|error| error.to_string())?);
-        rest = &behind[length..];
+        rest = &payload[length..];
     }
     if rest.is_empty() {
         Ok(records)

@@ -73,7 +73,7 @@ pub(super) fn single_change(admin_request: &AdminRequest) -> Option<(AdminChange
     }
 }
 
-/// `None` if the change gives no topic a new value.
+/// Converts a config change. `None` for a deletion, a `Set` without a value, or a resource that is not a topic.
 fn config_change(resource: &ConfigResource, change: &ConfigChange) -> Option<AdminChange> {
     let (topic, key) = (resource.name.clone(), change.name.clone());
     match change.operation {
@@ -130,20 +130,16 @@ pub(super) fn possible_changes(admin_request: &AdminRequest) -> Vec<AdminChange>
 }
 
 /// What a response implies about the requested change.
-pub(super) fn meaning(response: &AdminResponse) -> Answer {
+pub(super) fn classify_response(response: &AdminResponse) -> Answer {
     match response {
         AdminResponse::Raft(
             Response::AddRaftVoter(changed) | Response::RemoveRaftVoter(changed),
         ) => Answer::of(changed.error_code),
         AdminResponse::Features(outcome) | AdminResponse::Controller(outcome) => match outcome {
-            Ok(ControllerResponse::Features(results)) => {
-                let refused = results.values().any(Result::is_err);
-                if refused {
-                    Answer::Refused
-                } else {
-                    Answer::Confirmed
-                }
+            Ok(ControllerResponse::Features(results)) if results.values().any(Result::is_err) => {
+                Answer::Refused
             }
+            Ok(ControllerResponse::Features(_)) => Answer::Confirmed,
             Ok(response) => match response.first_error() {
                 Some(_) => Answer::Refused,
                 None => Answer::Confirmed,

@@ -29,13 +29,14 @@ impl Run {
         let mut server = Server::new(node, process.rules().release);
         server.static_voters = config.quorum_voters.iter().map(|(id, _)| *id).collect();
         server.static_voters.sort_unstable();
-        let line = |key| config.lines.get(key).map(|value: &String| value.trim());
-        server.replication_factor = line("default.replication.factor")
-            .and_then(|value| value.parse().ok())
-            .unwrap_or(1);
-        server.min_insync_replicas = line("min.insync.replicas")
-            .and_then(|value| value.parse().ok())
-            .unwrap_or(1);
+        let line = |key| {
+            config
+                .lines
+                .get(key)
+                .map_or("", |value: &String| value.trim())
+        };
+        server.replication_factor = line("default.replication.factor").parse().unwrap_or(1);
+        server.min_insync_replicas = line("min.insync.replicas").parse().unwrap_or(1);
         server.unstable_feature_versions = config.unstable_feature_versions;
         if let AdminRequest::Raft(Request::AddRaftVoter(add)) = admin_request {
             let (listener, added) = (
@@ -67,8 +68,8 @@ fn request(admin_request: &AdminRequest) -> Option<model::Request> {
         AdminRequest::Raft(Request::AddRaftVoter(add)) => model::Request::AddVoter(
             ReplicaKey::new(NodeId(add.voter_id), add.voter_directory_id),
         ),
-        AdminRequest::Raft(Request::RemoveRaftVoter(gone)) => model::Request::RemoveVoter(
-            ReplicaKey::new(NodeId(gone.voter_id), gone.voter_directory_id),
+        AdminRequest::Raft(Request::RemoveRaftVoter(remove)) => model::Request::RemoveVoter(
+            ReplicaKey::new(NodeId(remove.voter_id), remove.voter_directory_id),
         ),
         AdminRequest::Raft(Request::DescribeQuorum) => model::Request::DescribeQuorum,
         AdminRequest::UpdateFeatures(update) => model::Request::UpdateFeatures {
@@ -107,9 +108,9 @@ fn controller_request(request: &ControllerRequest) -> Option<model::Request> {
                     .collect(),
             }
         }
-        ControllerRequest::BrokerHeartbeat(beat) => model::Request::Heartbeat {
-            id: beat.broker_id,
-            epoch: beat.broker_epoch,
+        ControllerRequest::BrokerHeartbeat(heartbeat) => model::Request::Heartbeat {
+            id: heartbeat.broker_id,
+            epoch: heartbeat.broker_epoch,
         },
         _ => return None,
     })

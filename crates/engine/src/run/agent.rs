@@ -2,7 +2,7 @@ use determinism::Time;
 use records::NodeId;
 
 use super::run::Run;
-use super::stopping::{EVENTS, must_stop};
+use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
 use scenario::Problem;
 
 /// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
@@ -14,7 +14,7 @@ pub trait Agent {
     /// The time of its next action; `None` if it waits for an event.
     fn next_at(&self) -> Option<Time>;
 
-    /// Called at this time, after all events up to it.
+    /// Called at the time that [`Self::next_at`] returned, after all events up to that time.
     fn woken(&mut self, run: &mut Run) -> Result<(), Problem>;
 
     /// Called after an event or an action has changed a node. The node is `None` if no single node changed.
@@ -56,7 +56,7 @@ impl Run {
         agent: &mut (impl Agent + ?Sized),
         mut until: impl FnMut(&Run) -> bool,
     ) -> Result<bool, Problem> {
-        // The caller may be a loop in which no event happens.
+        // Check on entry too, because the caller may keep calling this without any event happening.
         self.check_stopped(deadline)?;
         self.skipped_to = None;
         loop {
@@ -66,7 +66,7 @@ impl Run {
             if self.stops_at_endless_loop && self.has_endless_real_node() {
                 self.horizon = self.now();
                 self.check_stopped(deadline)?;
-            } else if self.turns.is_multiple_of(EVENTS) {
+            } else if self.turns.is_multiple_of(STOP_CHECK_INTERVAL) {
                 self.check_stopped(deadline)?;
             }
             let event = self.world.next_at().unwrap_or(Time::MAX);
@@ -110,7 +110,8 @@ impl Run {
         self.horizon = horizon;
     }
 
-    /// Interrupts the run at the first endless loop of a real node. Each one takes seconds, and the node would be restarted.
+    /// Interrupts the run at the first endless loop of a real node, because detecting a loop takes seconds after every
+    /// restart.
     #[doc(hidden)]
     pub fn stop_at_endless_loop(&mut self) {
         self.stops_at_endless_loop = true;

@@ -10,7 +10,7 @@ use super::effects::{Awaited, Effect, is_flip};
 use crate::observer::ResponseCode;
 
 impl Run {
-    /// Whether the command names this node itself. Of a group such as `all`, one node is enough for an effect.
+    /// Whether the command names this node individually. For a group such as `all`, an effect on any member is enough.
     pub(super) fn is_named(&self, nodes: &Nodes, id: NodeId) -> bool {
         use NodeSelector::{All, Brokers, Controllers, Followers};
         let mut single = nodes
@@ -34,15 +34,15 @@ impl Run {
             .world()
             .machine(id)
             .map_or(&[][..], |machine| machine.disk().armed());
-        let own = self
-            .effects
-            .pending
-            .iter()
-            .rev()
-            .filter_map(|pending| match &pending.awaited {
-                Awaited::Fault(node, fault) if *node == id => Some(fault),
-                _ => None,
-            });
+        let faults =
+            self.effects
+                .pending
+                .iter()
+                .rev()
+                .filter_map(|pending| match &pending.awaited {
+                    Awaited::Fault(node, fault) if *node == id => Some(fault),
+                    _ => None,
+                });
         let is_armed = |fault: &DiskFault| {
             let is_same_fault = |left: &DiskFault| {
                 (left.operation, &left.name, &left.effect)
@@ -55,7 +55,7 @@ impl Run {
                 .inspect(|at| armed = &armed[..*at])
                 .is_some()
         };
-        let mut all: Vec<bool> = own.map(is_armed).collect();
+        let mut all: Vec<bool> = faults.map(is_armed).collect();
         all.reverse();
         all
     }
@@ -83,21 +83,20 @@ impl Run {
 
     /// Resolves the pending effect of a disk state. Call it before the state changes.
     pub(super) fn settle_disk_state(&mut self, id: NodeId) {
-        let hindered = self
-            .world()
-            .machine(id)
-            .map(|machine| machine.disk().hindered_operations());
+        let hindered = self.hindered_operations(id);
         self.effects.settle(|awaited| match awaited {
-            Awaited::DiskState(node, before) if *node == id => Some(hindered > Some(*before)),
+            Awaited::DiskState(node, before) if *node == id => Some(hindered > *before),
             _ => None,
         });
     }
 
+    fn hindered_operations(&self, id: NodeId) -> u64 {
+        let machine = self.world.machine(id);
+        machine.map_or(0, |machine| machine.disk().hindered_operations())
+    }
+
     pub(super) fn expect_disk_state(&mut self, nodes: &Nodes, id: NodeId, state: DiskState) {
-        let before = self
-            .world()
-            .machine(id)
-            .map_or(0, |machine| machine.disk().hindered_operations());
+        let before = self.hindered_operations(id);
         if state != DiskState::Works {
             self.expect_on(nodes, id, Awaited::DiskState(id, before));
         }
@@ -109,9 +108,9 @@ impl Run {
         let network = self.world.network();
         self.effects.settle(|awaited| {
             let (has_happened, is_in_force) = match awaited {
-                Awaited::Link(direction, how, before, _) => (
-                    how.messages(network, *direction) > *before,
-                    how.is_in_force(network, *direction),
+                Awaited::Link(direction, impairment, before, _) => (
+                    impairment.messages(network, *direction) > *before,
+                    impairment.is_in_force(network, *direction),
                 ),
                 Awaited::Rule(index) => (network.rules_used()[*index], true),
                 _ => return None,
@@ -120,15 +119,14 @@ impl Run {
         });
     }
 
-    /// Waits for a process that reads a declaration. `changes` says whether a property differs from before.
+    /// Registers a declaration as pending until a process reads it. `changes` says whether it changed any property.
     pub(crate) fn expect_reader(&mut self, declaration: &Declaration, span: &Span, changes: bool) {
         self.effects.begin(span);
         self.effects.settings.declare(declaration, span);
         match declaration {
             Declaration::Set { .. } | Declaration::Unset { .. } if !changes => {
-                self.effects.note(Effect::None, || {
-                    "it does not change the configuration".to_owned()
-                });
+                self.effects
+                    .no_effect("it does not change the configuration");
             }
             Declaration::Set { node, key, .. } | Declaration::Unset { node, key } => {
                 for id in node
@@ -149,7 +147,7 @@ impl Run {
 
     /// Resolves pauses and clock drifts, which have an effect only if time passes, and the settings that were just read. It is
     /// called before and after each action.
-    pub(super) fn settle_lasting(&mut self) {
+    pub(super) fn resolve_pending_effects(&mut self) {
         let mut settings = std::mem::take(&mut self.effects.settings);
         settings.settle(self.setting(), &self.world);
         self.effects.settings = settings;
@@ -168,7 +166,7 @@ impl Run {
             self.settle_disk_state(id);
         }
         self.settle_network(true);
-        self.settle_lasting();
+        self.resolve_pending_effects();
         self.effects.settle(|_| Some(false));
         let ignored = self.effects.settings.ignored();
         let failing = ignored.filter(|(declaration, _)| self.must_have_effect(declaration));
@@ -197,10 +195,11 @@ impl Run {
     /// The planned disk faults that have not fired yet, with their positions.
     pub fn unfired_faults(&self) -> Vec<Problem> {
         let of_node = |id| {
-            let own = self.effects.pending.iter().filter(
+            let faults = self.effects.pending.iter().filter(
                 move |pending| matches!(pending.awaited, Awaited::Fault(node, _) if node == id),
             );
-            own.zip(self.still_armed(id))
+            faults
+                .zip(self.still_armed(id))
                 .filter(|(_, is_armed)| *is_armed)
                 .map(|(pending, _)| pending.without_effect())
         };
@@ -211,18 +210,16 @@ impl Run {
             .collect()
     }
 
-    /// The refusal, if any, that `response` is about.
+    /// Identifies the last request, whose refusal an `expect response` assertion permits.
     pub(crate) fn last_refusal(&self) -> Option<super::Refusal> {
         self.last_request
             .map(|last| super::Refusal::Request(last.number))
     }
 
-    pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
-        self.effects.responded(number, code);
-        if let Some(last) = self
-            .last_request
-            .as_mut()
-            .filter(|last| last.number == Some(number))
+    pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
+        self.effects.record_response_code(number, code);
+        if let Some(last) = &mut self.last_request
+            && last.number == Some(number)
         {
             last.code = Some(code);
         }

@@ -22,11 +22,8 @@ impl Run {
     /// The brokers of all live processes, with or without a machine.
     pub fn brokers(&self) -> impl Iterator<Item = &Broker> {
         let registered = self.registered.all.values().filter(|entry| entry.is_up());
-        let own = self
-            .world
-            .machines()
-            .filter_map(|machine| machine.process()?.broker());
-        own.chain(registered.map(|entry| &entry.broker))
+        let on_machines = self.processes().filter_map(node::NodeView::broker);
+        on_machines.chain(registered.map(|entry| &entry.broker))
     }
 
     pub(super) fn start_registered_broker(
@@ -74,14 +71,9 @@ impl Run {
 
     pub(super) fn stop_registered_broker(&mut self, id: NodeId, span: &Span) {
         let now = self.now();
-        match self
-            .registered
-            .all
-            .get_mut(&id)
-            .filter(|entry| entry.is_up())
-        {
-            Some(entry) => entry.broker.begin_stop(now),
-            None => self.warn(
+        match self.registered.all.get_mut(&id) {
+            Some(entry) if entry.is_up() => entry.broker.begin_stop(now),
+            _ => self.warn(
                 span,
                 format!("`start-broker` has not started broker {id}, or it is down"),
             ),
@@ -102,13 +94,15 @@ impl Run {
         let Some(entry) = next.and_then(|(_, id)| all.get_mut(&id)) else {
             return;
         };
-        let (id, process) = (entry.broker.id(), entry.broker.incarnation());
+        let (id, process_id) = (entry.broker.id(), entry.broker.incarnation());
         let mut event = None;
         match entry.broker.poll(now, leader, None, expansions) {
             Ok(requests) => {
                 for (to, number, request) in requests {
-                    open_requests
-                        .insert(self.world.ask_as_broker(to, request), (id, process, number));
+                    open_requests.insert(
+                        self.world.ask_as_broker(to, request),
+                        (id, process_id, number),
+                    );
                 }
                 let state = entry.broker.state();
                 if entry.journaled.replace(state) != Some(state) {

@@ -19,7 +19,7 @@ impl BugOverrides {
     }
 
     /// Also removes every known bug of these releases that was not added, so that only new failures remain. Bugs that need
-    /// faults outside of the contract of random runs stay, and so do the [pedantic](Quirk::is_pedantic) ones.
+    /// faults outside of the fault model of random runs stay, and so do the [pedantic](KnownBug::is_pedantic) ones.
     #[must_use]
     pub fn without_known_bugs(self, releases: &[Release]) -> Self {
         self.without_all(releases, |bug| {
@@ -27,7 +27,7 @@ impl BugOverrides {
         })
     }
 
-    /// Also removes the [pedantic](Quirk::is_pedantic) bugs of these releases that were not added.
+    /// Also removes the [pedantic](KnownBug::is_pedantic) bugs of these releases that were not added.
     #[must_use]
     pub fn without_pedantic_bugs(self, releases: &[Release]) -> Self {
         self.without_all(releases, KnownBug::is_pedantic)
@@ -53,11 +53,11 @@ impl BugOverrides {
     ///
     /// Fails if there is no known bug with one of these ids.
     pub fn rules(&self, release: Release) -> Result<Rules, UnknownBug> {
-        self.applied(release.rules())
+        self.apply_to(release.rules())
     }
 
     /// Applies these changes to rules that may already have other changes.
-    pub(super) fn applied(&self, rules: Rules) -> Result<Rules, UnknownBug> {
+    pub(super) fn apply_to(&self, rules: Rules) -> Result<Rules, UnknownBug> {
         let with = |rules: Rules, bug: &String| rules.with(bug);
         let without = |rules: Rules, bug: &String| rules.without(bug);
         let injected = self.with.iter().try_fold(rules, with)?;
@@ -66,9 +66,9 @@ impl BugOverrides {
 
     /// The same changes as declarations of a scenario.
     pub fn declarations(&self) -> impl Iterator<Item = Declaration> {
-        let made = |id: &String| Spanned::made(id.clone());
-        let with = self.with.iter().map(made).map(Declaration::With);
-        let without = self.without.iter().map(made).map(Declaration::Without);
+        let spanned = |id: &String| Spanned::made(id.clone());
+        let with = self.with.iter().map(spanned).map(Declaration::With);
+        let without = self.without.iter().map(spanned).map(Declaration::Without);
         with.chain(without)
     }
 }

@@ -6,7 +6,7 @@ use records::NodeId;
 use super::Run;
 use super::pace::Pace;
 
-const EVENTS: u64 = 16_384;
+const EVENTS_PER_CHECK: u64 = 16_384;
 
 impl Run {
     /// Counts an event on this node, and periodically checks for a busy loop.
@@ -18,7 +18,7 @@ impl Run {
         if let Some(node) = node {
             self.pace.count(node);
         }
-        if self.world.events().is_multiple_of(EVENTS) {
+        if self.world.events().is_multiple_of(EVENTS_PER_CHECK) {
             self.check_pace();
         }
     }
@@ -34,9 +34,9 @@ impl Run {
         // Before an election, Kafka fetches as fast as the network allows, but it waits for each response.
         let connections =
             2 * self.world.machines().count().pow(2) + self.world.unanswered() as usize;
-        let waits = messages - pace.messages_before > EVENTS / 4
+        let waits = messages - pace.messages_before > EVENTS_PER_CHECK / 4
             && self.world.messages_in_transit() <= connections;
-        let (events, elapsed) = (EVENTS, now.since(pace.since));
+        let (events, elapsed) = (EVENTS_PER_CHECK, now.since(pace.since));
         let measured = inspection::Pace {
             events,
             elapsed,

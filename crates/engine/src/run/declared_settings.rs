@@ -80,15 +80,10 @@ impl DeclaredSettings {
         for (id, release) in std::mem::take(&mut self.readers) {
             self.read_properties(setting, id, release);
             let down = world.machine(id).and_then(world::Machine::down);
-            let is_process = matches!(down, None | Some(Down::Refused(_)));
-            self.read_bugs(
-                release,
-                if is_process {
-                    differs_for_process
-                } else {
-                    differs_for_tool
-                },
-            );
+            match down {
+                None | Some(Down::Refused(_)) => self.read_bugs(release, differs_for_process),
+                _ => self.read_bugs(release, differs_for_tool),
+            }
         }
     }
 
@@ -108,7 +103,8 @@ impl DeclaredSettings {
         }
     }
 
-    /// Options such as `--without` are left out: they overrule a line on purpose.
+    /// Marks the `with` and `without` lines that change this release's rules. Options such as `--without` are ignored
+    /// here, because they deliberately override those lines.
     fn read_bugs(&mut self, release: Release, differs: fn(&Rules, &Rules) -> bool) {
         let mut rules = None;
         for line in self.lines.iter_mut().filter(|line| line.is_about_bug()) {

@@ -132,6 +132,11 @@ impl Effects {
         }
     }
 
+    /// Records that the current command has no effect.
+    pub(super) fn no_effect(&mut self, why: &str) {
+        self.note(Effect::None, || String::from(why));
+    }
+
     pub(super) fn expect(&mut self, awaited: Awaited) {
         if self.is_tracked || matches!(awaited, Awaited::Fault(..)) {
             let (group, span) = (self.group, self.span.clone());
@@ -172,7 +177,7 @@ impl Effects {
         self.effective.retain(|group| open.contains(group));
     }
 
-    /// A process of this release, or its storage tool, reads the configuration of a node.
+    /// Records that a process or the storage tool of this release has read the configuration of a node.
     pub(super) fn read_settings(&mut self, id: NodeId, release: Release) {
         self.settings.note_reader(id, release);
         let has = |release, key: &str| Definitions::of(release).get(of_listener(key).1).is_some();
@@ -199,7 +204,7 @@ impl Effects {
         self.expect(new);
     }
 
-    pub(super) fn responded(&mut self, number: u32, code: ResponseCode) {
+    pub(super) fn record_response_code(&mut self, number: u32, code: ResponseCode) {
         let is_request = |pending: &Pending| {
             matches!(pending.awaited, Awaited::Response(own) | Awaited::Error(own)
             if own == number)

@@ -14,11 +14,11 @@ use scenario::{Problem, duration};
 use world::Machine;
 
 /// A supervisor restarts a process sooner than this, so a process that keeps exiting has done so within this time.
-const RECENT: Time = Time::from_secs(5);
+const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);
 
 impl Run {
     /// Waits until a condition holds, but at most for `within`. If it does not hold in time, the result describes the
-    /// actual state, and the invariant `broken` is violated, if one is given.
+    /// actual state, and `invariant` is violated, if one is given.
     ///
     /// # Errors
     ///
@@ -27,11 +27,11 @@ impl Run {
         &mut self,
         condition: &Condition,
         within: Time,
-        broken: Option<&str>,
+        invariant: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
         let is_met = self.advance(self.now() + within, agent, |run| run.holds(condition))?;
-        Ok(self.conclude_wait(condition, within, broken, is_met))
+        Ok(self.conclude_wait(condition, within, invariant, is_met))
     }
 
     /// The result of [`Self::wait`], for a caller that has advanced the time itself.
@@ -40,24 +40,24 @@ impl Run {
         &mut self,
         condition: &Condition,
         within: Time,
-        broken: Option<&str>,
+        invariant: Option<&str>,
         is_met: bool,
     ) -> Result<(), String> {
-        self.observer.awaited(broken);
+        self.observer.awaited(invariant);
         if is_met {
             return Ok(());
         }
-        let named = self.named(condition, broken);
-        let found = self.found_in(condition, self.wording_of_wait(broken));
+        let named = self.condition_text(condition, invariant);
+        let found = self.found_in(condition, self.wording_of_wait(invariant));
         let what = format!(
             "`{named}` did not hold within {}: {found}",
             duration::print(within)
         );
-        Err(self.broken(broken, condition, what))
+        Err(self.report_violation(invariant, condition, what))
     }
 
     /// Advances time by `length`, while a condition must hold. If it stops holding, the run ends early, the result
-    /// describes the actual state, and the invariant `broken` is violated, if one is given.
+    /// describes the actual state, and `invariant` is violated, if one is given.
     ///
     /// # Errors
     ///
@@ -66,72 +66,70 @@ impl Run {
         &mut self,
         condition: &Condition,
         length: Time,
-        broken: Option<&str>,
+        invariant: Option<&str>,
         agent: &mut (impl Agent + ?Sized),
     ) -> Result<Result<(), String>, Problem> {
-        self.observer.awaited(broken);
+        self.observer.awaited(invariant);
         let (deadline, was_true) = (self.now() + length, self.holds(condition));
         if !self.advance(deadline, agent, |run| !run.holds(condition))? {
             return Ok(Ok(()));
         }
-        let wording = self.wording_of_wait(broken);
+        let wording = self.wording_of_wait(invariant);
         let unmet = format!(
             "`{}` {}: {}",
-            self.named(condition, broken),
+            self.condition_text(condition, invariant),
             Phrase::StoppedHolding.text(wording),
             self.found_in(condition, wording)
         );
         let is_about_leader =
             |clause: &Clause| matches!(clause.fact, Fact::Leads(..) | Fact::LeaderUnchanged);
-        match broken {
+        match invariant {
             Some(id) if was_true && condition.clauses.iter().any(is_about_leader) => {
-                let (now, breach) = (
-                    self.now(),
-                    Breach::LeaderDeposed {
-                        unmet: unmet.clone(),
-                    },
-                );
+                let now = self.now();
+                let breach = Breach::LeaderDeposed {
+                    unmet: unmet.clone(),
+                };
                 for circumstance in self.circumstances_of_processes() {
                     self.observer.circumstance_holds(now, circumstance);
                 }
                 self.observer_mut().report_breach(now, id, breach);
                 Ok(Err(unmet))
             }
-            _ => Ok(Err(self.broken(broken, condition, unmet))),
+            _ => Ok(Err(self.report_violation(invariant, condition, unmet))),
         }
     }
 
-    /// Checks whether a condition holds now. If not, the result describes the actual state, and the invariant
-    /// `broken` is violated, if one is given.
-    pub fn expect(&mut self, condition: &Condition, broken: Option<&str>) -> Result<(), String> {
-        self.observer.awaited(broken);
+    /// Checks whether a condition holds now. If not, the result describes the actual state, and
+    /// `invariant` is violated, if one is given.
+    pub fn expect(&mut self, condition: &Condition, invariant: Option<&str>) -> Result<(), String> {
+        self.observer.awaited(invariant);
         if self.holds(condition) {
             return Ok(());
         }
-        let named = self.named(condition, broken);
+        let named = self.condition_text(condition, invariant);
         let found = self.found_in(
             condition,
-            broken.map_or(Wording::Standard, |_| Wording::Frozen),
+            invariant.map_or(Wording::Standard, |_| Wording::Frozen),
         );
-        let hint = broken.map_or_else(|| self.hint(condition), |_| "");
-        Err(self.broken(
-            broken,
+        let hint = invariant.map_or_else(|| self.hint(condition), |_| "");
+        Err(self.report_violation(
+            invariant,
             condition,
             format!("expected {named}; {found}{hint}"),
         ))
     }
 
     /// A failed wait is either a violation, which is hashed, or a line of the transcript.
-    fn wording_of_wait(&self, broken: Option<&str>) -> Wording {
-        match (broken, self.setting().version) {
+    fn wording_of_wait(&self, invariant: Option<&str>) -> Wording {
+        match (invariant, self.setting().version) {
             (None, 3..) => Wording::Standard,
             _ => Wording::Frozen,
         }
     }
 
     /// The hash of a run covers its violations, so their text is the same in every version of a scenario.
-    fn named(&self, condition: &Condition, broken: Option<&str>) -> String {
-        match broken {
+    fn condition_text(&self, condition: &Condition, invariant: Option<&str>) -> String {
+        match invariant {
             Some(_) => condition.without_secrets().to_string(),
             None => self.worded(condition),
         }
@@ -158,10 +156,15 @@ impl Run {
         }
     }
 
-    /// Reports the violation of an invariant that is checked by waiting.
-    fn broken(&mut self, id: Option<&str>, condition: &Condition, what: String) -> String {
+    /// Reports a violation of the liveness property `id`, if one is given. Returns `what` unchanged.
+    fn report_violation(
+        &mut self,
+        id: Option<&str>,
+        condition: &Condition,
+        what: String,
+    ) -> String {
         if let Some(id) = id {
-            let (now, breach) = (self.now(), self.stall(condition, what.clone()));
+            let (now, breach) = (self.now(), self.classify_stall(condition, what.clone()));
             for clause in &condition.clauses {
                 if self.is_blocked_by_retired_controller(&clause.fact) {
                     self.observer
@@ -178,7 +181,7 @@ impl Run {
     }
 
     fn circumstances_of_processes(&self) -> Vec<Circumstance> {
-        let processes = self.world().machines().filter_map(Machine::process);
+        let processes = self.processes();
         let circumstances = processes
             .filter(|node| node.has_controller())
             .filter_map(|node| {
@@ -201,7 +204,7 @@ impl Run {
             .image()
             .topics()
             .iter()
-            .flat_map(|topic| topic.partitions().collect::<Vec<_>>());
+            .flat_map(image::parts::topics::TopicImage::partitions);
         let incomplete: Vec<_> = partitions
             .filter(|partition| partition.isr.len() < partition.replicas.len())
             .collect();
@@ -220,7 +223,7 @@ impl Run {
             && records.any(|entry| matches!(entry.record, MetadataRecord::ClearElr(_)))
     }
 
-    /// Whether the fact needs a feature level that a stopped, non-voting controller is still registered without.
+    /// Whether the fact needs a feature level that a stopped but still registered non-voter does not support.
     fn is_blocked_by_retired_controller(&self, fact: &Fact) -> bool {
         let (Fact::Feature(name, level @ 1.., _), Some(active)) = (fact, self.active_process())
         else {
@@ -237,15 +240,15 @@ impl Run {
         })
     }
 
-    fn stall(&self, condition: &Condition, unmet: String) -> Breach {
-        let awaits = |is: fn(&Fact) -> bool| {
+    fn classify_stall(&self, condition: &Condition, unmet: String) -> Breach {
+        let awaits = |predicate: fn(&Fact) -> bool| {
             condition
                 .clauses
                 .iter()
-                .any(|clause| is(clause.fact.unquantified()))
+                .any(|clause| predicate(clause.fact.unquantified()))
         };
-        // A stall looks like one of these two if `shrink` removes a start or a write, so they must count as different
-        // failures.
+        // If `shrink` removes a start or a write, the wait fails for a trivial reason. Classify these cases apart from
+        // a real stall.
         let needs_stopped_node = |clause: &Clause| match clause.fact.unquantified() {
             Fact::CaughtUp(nodes) | Fact::Unfenced(nodes) => {
                 !self.holds(&Fact::Running(nodes.clone()).into())
@@ -287,7 +290,8 @@ impl Run {
 
     fn recent_exit(&self) -> Option<ExitReason> {
         let journal = self.observer().journal().iter().rev();
-        let mut recent = journal.take_while(|entry| self.now().since(entry.at) <= RECENT);
+        let mut recent =
+            journal.take_while(|entry| self.now().since(entry.at) <= CRASH_LOOP_WINDOW);
         let down = self.world().machines().find_map(Machine::exit_reason);
         down.or_else(|| {
             recent.find_map(|entry| match entry.data {

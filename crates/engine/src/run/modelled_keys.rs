@@ -11,7 +11,7 @@ use releases::{Release, of_listener};
 use super::setting::Setting;
 
 /// Keys that the model looks up by name.
-const BY_NAME: &[&str] = &[
+const UNTYPED_KEYS: &[&str] = &[
     "controlled.shutdown.enable",
     "cordoned.log.dirs",
     "initial.broker.registration.timeout.ms",
@@ -24,7 +24,7 @@ const BY_NAME: &[&str] = &[
 ];
 
 /// Keys that decide whether a node with an authorizer or a secured listener admits a request.
-const OF_ADMISSION: &[&str] = &[
+const SECURITY_KEYS: &[&str] = &[
     "allow.everyone.if.no.acl.found",
     "early.start.listeners",
     "sasl.enabled.mechanisms",
@@ -35,7 +35,7 @@ const OF_ADMISSION: &[&str] = &[
 ];
 
 /// Keys that every node parses, but only a controller uses.
-const OF_CONTROLLERS: &[&str] = &[
+const CONTROLLER_KEYS: &[&str] = &[
     "auto.leader.rebalance.enable",
     "broker.session.timeout.ms",
     "default.replication.factor",
@@ -46,15 +46,15 @@ const OF_CONTROLLERS: &[&str] = &[
 ];
 
 /// Keys that every node parses, but only a broker uses.
-const OF_BROKERS: &[&str] = &[
+const BROKER_KEYS: &[&str] = &[
     "broker.heartbeat.interval.ms",
     "controlled.shutdown.enable",
     "cordoned.log.dirs",
     "initial.broker.registration.timeout.ms",
 ];
 
-/// The beginnings of further keys that reach Kafka's classes in a real node. It has no network layer and no broker.
-const OF_REAL_NODES: &[&str] = &[
+/// Prefixes of additional keys that affect a real node, which runs neither Kafka's network layer nor a broker.
+const REAL_NODE_PREFIXES: &[&str] = &[
     "controller.quorum.",
     "delegation.token.expiry.check.",
     "eligible.leader.",
@@ -73,7 +73,7 @@ pub(super) fn is_modelled(
     earlier: Option<&str>,
 ) -> bool {
     let lines = setting.properties_of(node);
-    let with = |value: Option<&str>| {
+    let parse_with = |value: Option<&str>| {
         let mut lines = lines.clone();
         match value {
             Some(value) => lines.insert(key.to_owned(), value.to_owned()),
@@ -82,7 +82,7 @@ pub(super) fn is_modelled(
         setting.parsed(release, lines)
     };
     let value = lines.get(key).map(String::as_str);
-    let (Ok(config), Ok(before)) = (with(value), with(earlier)) else {
+    let (Ok(config), Ok(before)) = (parse_with(value), parse_with(earlier)) else {
         // The key decides whether the node starts, or the start is refused anyway.
         return true;
     };
@@ -94,31 +94,36 @@ pub(super) fn is_modelled(
     // A broker without a node borrows the configuration of a controller.
     let is_broker = config.has_role(ProcessRole::Broker)
         || setting.may_start_brokers && setting.brokers.is_empty();
-    if OF_CONTROLLERS.contains(&key) && !is_controller || OF_BROKERS.contains(&key) && !is_broker {
+    if CONTROLLER_KEYS.contains(&key) && !is_controller || BROKER_KEYS.contains(&key) && !is_broker
+    {
         return false;
     }
     let is_real = release.is_jars() && is_controller;
-    if BY_NAME.contains(&key)
-        || may_reject(&config) && OF_ADMISSION.contains(&of_listener(key).1)
-        || is_real && OF_REAL_NODES.iter().any(|start| key.starts_with(start))
+    if UNTYPED_KEYS.contains(&key)
+        || may_reject(&config) && SECURITY_KEYS.contains(&of_listener(key).1)
+        || is_real
+            && REAL_NODE_PREFIXES
+                .iter()
+                .any(|start| key.starts_with(start))
     {
         return true;
     }
-    let config = typed(config);
-    let others = other_values(value.unwrap_or("1")).filter_map(|other| with(Some(&other)).ok());
-    let is_required = || with(None).is_err();
+    let config = typed_fields(config);
+    let others =
+        other_values(value.unwrap_or("1")).filter_map(|other| parse_with(Some(&other)).ok());
+    let is_required = || parse_with(None).is_err();
     std::iter::once(before)
         .chain(others)
-        .any(|other| typed(other) != config)
+        .any(|other| typed_fields(other) != config)
         || is_required()
 }
 
-fn typed(mut config: ServerConfig) -> ServerConfig {
+fn typed_fields(mut config: ServerConfig) -> ServerConfig {
     config.lines.clear();
     config
 }
 
-/// Values near this one. They are needed because a line can spell out the default.
+/// Alternative values to probe with. Comparing with the previous value is not enough if a line sets the default.
 fn other_values(value: &str) -> impl Iterator<Item = String> {
     let number = value.trim().parse::<i64>().ok().into_iter();
     let neighbours = number.flat_map(|number| [number.saturating_add(1), number.saturating_sub(1)]);

@@ -7,7 +7,8 @@ use world::{Direction, Machine};
 use super::Run;
 
 impl Run {
-    /// Records the brokers that have an outage now. Commands end outages, so this precedes each command, and each such exit.
+    /// Records the brokers that cannot reach a quorum now. It is called before each command, which may end an outage,
+    /// and at each exit.
     pub(super) fn note_outages(&mut self) {
         let machines = self
             .world
@@ -35,10 +36,10 @@ impl Run {
                 || !ids().any(|from| ids().any(|to| network.is_impaired(Direction { from, to }))));
         let is_disturbed = |direction| has_rule || network.is_impaired(direction);
         let is_reachable = |id: NodeId| {
-            let is_held =
+            let is_stalled =
                 |machine: &Machine| machine.is_paused() || machine.is_busy(self.world.now());
             let directions = [(id, leader), (leader, id)].map(|(from, to)| Direction { from, to });
-            !self.world.machine(id).is_some_and(is_held)
+            !self.world.machine(id).is_some_and(is_stalled)
                 && !directions.into_iter().any(is_disturbed)
         };
         let voters = active.voters();

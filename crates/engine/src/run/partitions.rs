@@ -23,7 +23,7 @@ impl<'a> PartitionStates<'a> {
         Self::of_process(run, node.into())
     }
 
-    /// Like [`Self::of`], for a process of either kind.
+    /// Like [`Self::of`], for a modelled or a real process.
     pub fn of_process(run: &'a Run, node: NodeView<'a>) -> Self {
         PartitionStates { run, node }
     }
@@ -53,7 +53,7 @@ impl<'a> PartitionStates<'a> {
         }
     }
 
-    /// The number of partitions in a state. As for Kafka's tools, every one that lacks a replica is under-replicated.
+    /// The number of partitions in a state. As in Kafka's tools, any partition that lacks a replica is under-replicated.
     pub fn count(self, wanted: PartitionState) -> i64 {
         let mut count = 0;
         self.visit(&[], |_, _, state| {

@@ -1,4 +1,4 @@
-//! The restrictions on real nodes, which run Kafka's own classes.
+//! The restrictions on real nodes, which run Kafka's jars instead of the model.
 
 use config::ProcessRole;
 use disk::Operation;
@@ -21,7 +21,7 @@ fn reads(point: &DiskPoint) -> bool {
 }
 
 impl Run {
-    /// Whether Kafka's own classes have started as a node.
+    /// Whether a real node has started in this run.
     pub fn has_real_node(&self) -> bool {
         self.observer()
             .invariants()

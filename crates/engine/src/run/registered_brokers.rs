@@ -73,14 +73,17 @@ impl RegisteredBrokers {
     }
 
     /// Delivers a response to the broker that sent the request. Returns false if none of these brokers did.
-    pub(super) fn answered(&mut self, now: Time, number: u32, response: &AdminResponse) -> bool {
+    pub(super) fn deliver_response(
+        &mut self,
+        now: Time,
+        number: u32,
+        response: &AdminResponse,
+    ) -> bool {
         let Some((id, process, number)) = self.open_requests.remove(&number) else {
             return false;
         };
-        if let Some(entry) = self
-            .all
-            .get_mut(&id)
-            .filter(|entry| entry.broker.incarnation() == process)
+        if let Some(entry) = self.all.get_mut(&id)
+            && entry.broker.incarnation() == process
         {
             let outcome = match response {
                 AdminResponse::Controller(outcome) => Some(outcome),

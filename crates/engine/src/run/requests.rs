@@ -11,7 +11,7 @@ use scenario::Problem;
 use world::{AdminRequest, AdminResponse, Machine, World};
 
 use super::Run;
-use super::admin_changes::{Purpose, meaning, possible_changes, single_change};
+use super::admin_changes::{Purpose, classify_response, possible_changes, single_change};
 use super::responses::{LastRequest, kind};
 
 /// Normalizes a request for the invariants. The controller receives the original, because the hash covers it.
@@ -73,14 +73,11 @@ impl Run {
             )
         });
         for (change, answer) in possible.chain(single) {
-            self.observer.check(
-                now,
-                node,
-                Observed::Asked {
-                    number,
-                    wish: change,
-                },
-            );
+            let request = Observed::Asked {
+                number,
+                wish: change,
+            };
+            self.observer.check(now, node, request);
             if let Some(answer) = answer {
                 self.observer
                     .check(now, node, Observed::Answered { number, answer });
@@ -106,11 +103,11 @@ impl Run {
             )
         });
         let (now, number) = (self.now(), self.world.next_request_number());
-        let is_alone = self.world.unanswered() == 0
+        let is_only_client = self.world.unanswered() == 0
             && self.setting().brokers.is_empty()
             && self.registered.all.is_empty();
         let active = request
-            .filter(|_| is_alone)
+            .filter(|_| is_only_client)
             .and_then(|_| active_controller(&self.world, id));
         let idle = active.as_ref().and_then(|(node, active)| {
             let is_idle = node.next_at(Thread::Controller) > now
@@ -129,9 +126,9 @@ impl Run {
         self.world.ask(id, admin_request)
     }
 
-    /// Reports the completion of a request to LIN-3. It is not checked if `receiver`, the node and the command, is
-    /// `None`.
-    pub(super) fn received(
+    /// Reports the completion of a request to LIN-3. `receiver` is the target node and the command text; without it,
+    /// the response is treated as lost.
+    pub(super) fn report_completion(
         &mut self,
         number: u32,
         receiver: Option<(NodeId, &str)>,
@@ -148,7 +145,7 @@ impl Run {
         let active = outcome.and_then(|_| active_controller(&self.world, id));
         let reply = outcome.zip(active.as_ref());
         let nodes = self.world.machines().filter_map(Machine::last_process);
-        let seen = Inspection::Received {
+        let inspection = Inspection::Received {
             number,
             reply: reply.map(|(outcome, (_, controller))| Reply {
                 command,
@@ -158,7 +155,7 @@ impl Run {
             is_lost: receiver.is_none() || *response == AdminResponse::Disconnected,
             highest_epoch: nodes.map(NodeView::epoch).max().unwrap_or(0),
         };
-        self.observer.inspect(self.world.now(), id, &seen);
+        self.observer.inspect(self.world.now(), id, &inspection);
     }
 
     /// Reports a response to LIN-1, LIN-2 and FEAT-1.
@@ -180,7 +177,7 @@ impl Run {
                 .check(now, node, Observed::ToldFeatures { epoch, levels });
             return;
         }
-        let mut answer = meaning(admin_response);
+        let mut answer = classify_response(admin_response);
         if answer == Answer::Refused && self.setting().has_auto_join() {
             // A controller may have asked for the same change.
             answer = Answer::SaysNothing;

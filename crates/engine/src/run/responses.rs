@@ -75,8 +75,8 @@ fn quorum_description(response: &DescribeQuorumResponse) -> String {
     if quorum.error_code != Errors::NONE {
         return quorum.error_code.to_string();
     }
-    let replicas = |some: &[ReplicaStateInfo]| {
-        let descriptions = some.iter().map(|state| {
+    let replicas = |states: &[ReplicaStateInfo]| {
+        let descriptions = states.iter().map(|state| {
             let id = state.replica.id;
             let end = state.log_end_offset;
             match state.replica.directory_id {

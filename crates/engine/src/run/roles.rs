@@ -1,7 +1,7 @@
 use records::{NodeId, Uuid};
 
 /// The minimum length in bytes of a cluster id that gets a placeholder. Kafka generates ids of 22 bytes.
-const MIN_CLUSTER_ID: usize = 8;
+const MIN_CLUSTER_ID_BYTES: usize = 8;
 
 /// Random ids and their placeholders, such as `<dir 1>`.
 ///
@@ -19,36 +19,40 @@ impl Roles {
 
     /// Adds the cluster id. A short id is not replaced, because other words can contain it.
     pub fn cluster(&mut self, id: &str) {
-        if id.len() >= MIN_CLUSTER_ID {
+        if id.len() >= MIN_CLUSTER_ID_BYTES {
             self.add_text("cluster", id.to_owned());
         }
     }
 
-    fn add(&mut self, part: &str, id: Uuid) {
+    fn add(&mut self, label: &str, id: Uuid) {
         if !id.is_reserved() {
-            self.add_text(part, id.to_string());
+            self.add_text(label, id.to_string());
         }
     }
 
-    fn add_text(&mut self, part: &str, id: String) {
+    fn add_text(&mut self, label: &str, id: String) {
         if self.known.iter().any(|(known, _)| *known == id) {
             return;
         }
-        let (first, more) = (format!("<{part}>"), format!("<{part}, "));
-        let same = |name: &String| *name == first || name.starts_with(&more);
-        let before = self.known.iter().filter(|(_, name)| same(name)).count();
+        let (first, numbered_prefix) = (format!("<{label}>"), format!("<{label}, "));
+        let has_label = |name: &String| *name == first || name.starts_with(&numbered_prefix);
+        let before = self
+            .known
+            .iter()
+            .filter(|(_, name)| has_label(name))
+            .count();
         let name = match before {
             0 => first,
-            n => format!("<{part}, {}>", n + 1),
+            n => format!("<{label}, {}>", n + 1),
         };
         self.known.push((id, name));
     }
 
     /// The id for a placeholder such as `<dir 1>`.
-    pub fn id_of(&self, part: &str) -> Option<&str> {
+    pub fn id_of(&self, label: &str) -> Option<&str> {
         let mut known = self.known.iter();
         known
-            .find(|(_, name)| name == part)
+            .find(|(_, name)| name == label)
             .map(|(id, _)| id.as_str())
     }
 

@@ -14,7 +14,7 @@ pub struct RollingRestart {
 }
 
 impl RollingRestart {
-    /// In exactly this order, wherever the leader is.
+    /// Restarts the nodes in exactly this order, regardless of which node leads.
     pub fn in_order(order: Vec<NodeId>) -> Self {
         RollingRestart { order }
     }

@@ -27,12 +27,12 @@ use world::{AdminRequest, AdminResponse, Detail, Machine, World};
 pub type Files = Vec<(String, Bytes)>;
 
 /// Maximum additional delay of a message with `random delays`.
-const SPREAD: Time = Time::from_millis(5);
+const MAX_JITTER: Time = Time::from_millis(5);
 
 fn spread_delays(world: &mut World, setting: &Setting) {
     if setting.delays == Delays::Random {
         let rng = world.stream("delays");
-        world.network_mut().spread_delays(rng, SPREAD);
+        world.network_mut().spread_delays(rng, MAX_JITTER);
     }
 }
 
@@ -47,14 +47,14 @@ pub struct Run {
     pub(super) world: World,
     pub(super) observer: Observer,
     pub(super) setting: Setting,
-    pub(super) roles: Roles,
+    pub(super) placeholders: Roles,
     /// The file contents that `copy` kept.
     pub(super) copies: BTreeMap<String, Bytes>,
     /// The disks that `back-up` kept.
     pub(super) backups: BTreeMap<String, SimDisk>,
     /// The files for the paths in actions.
     pub(super) given: BTreeMap<String, Files>,
-    /// The shared files of all disks. A node can receive those of any other.
+    /// One pool of shared files for all disks, because files can move between nodes.
     pub(crate) shared: disk::SharedFiles,
     /// Number of formatting tools that have run. Each of them draws its own ids.
     pub(super) formats: u32,
@@ -74,10 +74,10 @@ pub struct Run {
     /// See [`Self::stop_at`].
     pub(super) horizon: Time,
     pub(super) stops_at_endless_loop: bool,
-    /// The position of the first metadata request, and the counts of LIN-3 before it.
+    /// The position of the first metadata request, and how many requests before it were (checked by LIN-3, sent).
     pub(super) first_metadata_request: Option<(Span, (u64, u64))>,
     pub(super) pace: Pace,
-    /// The releases of jars that have run a tool or a node.
+    /// The releases whose real Kafka jars have run a tool or a node.
     pub(super) used_jars: Vec<Release>,
 }
 
@@ -103,8 +103,8 @@ impl Run {
             world.run_brokers();
         }
         spread_delays(&mut world, &setting);
-        let mut roles = Roles::default();
-        roles.cluster(super::setting::CLUSTER_ID);
+        let mut placeholders = Roles::default();
+        placeholders.cluster(super::setting::CLUSTER_ID);
         Run {
             shared: super::sharing::pool(&mut world),
             world,
@@ -116,7 +116,7 @@ impl Run {
                 Observer::new()
             },
             setting,
-            roles,
+            placeholders,
             copies: BTreeMap::new(),
             backups: BTreeMap::new(),
             given: BTreeMap::new(),
@@ -139,8 +139,8 @@ impl Run {
         }
     }
 
-    /// A copy of a run that has only formatted its nodes, with another seed. If it declares `format-seed`, this is the run that the
-    /// other seed gives.
+    /// Copies a run that has only formatted its nodes, and reseeds it. With `format-seed`, the copy equals a fresh run
+    /// with `seed`.
     ///
     /// # Panics
     ///
@@ -163,29 +163,29 @@ impl Run {
     /// Fails if the action is impossible in the current state, such as a change of the disk of a running process.
     pub fn perform(&mut self, action: &Action, span: &Span) -> Result<(), Problem> {
         self.check_real_nodes(action, span)?;
-        self.settle_lasting();
+        self.resolve_pending_effects();
         self.effects.begin(span);
         self.note_outages();
-        let done = match action {
+        let result = match action {
             Action::Disk(disk) => self.change_disks(disk, span),
             Action::Process(process) => {
-                self.process(process, span);
+                self.perform_process(process, span);
                 let mut started = self.world.machines().filter(|machine| machine.starts() > 0);
                 started
                     .try_for_each(|machine| self.setting.check_rules(machine.rules().release, span))
             }
             Action::Network(network) => {
-                self.network(network, span);
+                self.perform_network(network, span);
                 Ok(())
             }
             Action::Machine(machine) => {
-                self.machine(machine, span);
+                self.perform_machine(machine, span);
                 Ok(())
             }
-            Action::Client(client) => self.client(client, span),
+            Action::Client(client) => self.perform_client(client, span),
         };
-        self.settle_lasting();
-        done
+        self.resolve_pending_effects();
+        result
     }
 
     /// Changes the description of the world. Running processes keep the configuration of their start.
@@ -286,11 +286,7 @@ impl Run {
 
     pub(super) fn observe_touched(&mut self) -> Option<NodeId> {
         let touched = self.world.touched().map(Machine::id);
-        if self
-            .world
-            .touched()
-            .is_some_and(|machine| machine.down().is_some())
-        {
+        if self.world.touched().and_then(Machine::down).is_some() {
             self.note_outages();
         }
         if let Some(machine) = self.world.touched() {
@@ -304,13 +300,12 @@ impl Run {
         touched
     }
 
-    /// Records the new responses.
     fn record_responses(&mut self) {
         for (number, response) in self.world.take_answers() {
             if let Some((node, command, kind)) = self.open_requests.remove(&number) {
-                self.received(number, Some((node, &command)), &response);
+                self.report_completion(number, Some((node, &command)), &response);
                 self.report_response(number, node, &response);
-                self.responded(number, code(&response));
+                self.record_response_code(number, code(&response));
                 let outcome = (describe(&response), code(&response));
                 self.observer.note_response(
                     self.world.now(),
@@ -321,9 +316,9 @@ impl Run {
                 self.responses.push((command, response));
             } else if !self
                 .registered
-                .answered(self.world.now(), number, &response)
+                .deliver_response(self.world.now(), number, &response)
             {
-                self.received(number, None, &response);
+                self.report_completion(number, None, &response);
                 self.quiet_responses.push(response);
             }
         }
@@ -331,7 +326,6 @@ impl Run {
 
     // ── Inspection ──────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// The current state of the world.
     pub fn world(&self) -> &World {
         &self.world
     }
@@ -372,9 +366,9 @@ impl Run {
         self.skipped_to.unwrap_or(self.world.now())
     }
 
-    /// The placeholders for ids.
+    /// The placeholders, such as `<dir 1>`, that replace random ids in output.
     pub fn roles(&self) -> &Roles {
-        &self.roles
+        &self.placeholders
     }
 
     /// The responses with their commands, in the order of arrival.
@@ -404,7 +398,7 @@ impl Run {
         clone
     }
 
-    /// Whether the last response was a success.
+    /// Whether the latest response to an admin request reports success.
     pub fn is_granted(&self) -> bool {
         let last = self.responses.last();
         last.is_some_and(|(_, response)| code(response) == ResponseCode::NONE)
@@ -469,19 +463,19 @@ impl Run {
     pub(crate) fn warn(&mut self, span: &Span, why: String) {
         self.effects.span = span.clone();
         self.effects.note(Effect::None, || why.clone());
-        self.remark(span, why);
+        self.push_warning(span, why);
     }
 
     /// Like [`Self::warn`], for a reason whose wording in version 1 transcripts is frozen.
-    pub(super) fn warn_of(&mut self, span: &Span, why: Phrase<'_>) {
+    pub(super) fn warn_phrase(&mut self, span: &Span, why: Phrase<'_>) {
         self.effects.span = span.clone();
         self.effects
             .note(Effect::None, || why.text(Wording::Standard));
-        self.remark(span, why.text(Wording::Frozen));
+        self.push_warning(span, why.text(Wording::Frozen));
     }
 
-    /// Adds a version 1 warning about an action that can still have an effect.
-    pub(super) fn remark(&mut self, span: &Span, why: String) {
+    /// Warns without marking the action as ineffective. Only version 1 scenarios print these warnings.
+    pub(super) fn push_warning(&mut self, span: &Span, why: String) {
         self.output
             .push(ActionOutput::Warning(Problem::new(span.clone(), why)));
     }

@@ -1,4 +1,4 @@
-//! Finds the nodes that a selector means now.
+//! Finds the nodes that a selector currently matches.
 
 use config::ProcessRole;
 use node::NodeView;
@@ -8,8 +8,17 @@ use super::Run;
 use scenario::action::{NodeSelector, Nodes};
 use world::Machine;
 
-/// Finds nodes by their roles.
 impl Run {
+    /// The running processes.
+    pub(crate) fn processes(&self) -> impl Iterator<Item = NodeView<'_>> {
+        self.world.machines().filter_map(Machine::process)
+    }
+
+    /// The process of a node; `None` if the node is down.
+    pub(crate) fn process(&self, id: NodeId) -> Option<NodeView<'_>> {
+        self.world.machine(id)?.process()
+    }
+
     /// The selected nodes; empty if no node has this role.
     pub fn select(&self, selector: NodeSelector) -> Vec<NodeId> {
         if let NodeSelector::Number(id) = selector {
@@ -19,7 +28,7 @@ impl Run {
         nodes.filter(|id| self.means(selector, *id)).collect()
     }
 
-    /// Whether a selector means this node. It allocates nothing, because conditions call it after every event.
+    /// Whether a selector matches this node. It allocates nothing, because conditions call it after every event.
     pub fn means(&self, selector: NodeSelector, id: NodeId) -> bool {
         match selector {
             NodeSelector::Number(number) => number == id,
@@ -64,30 +73,25 @@ impl Run {
                 && current.leader != Some(node.id())
                 && node.voters().voter(node.id()).is_some()
         };
-        self.world()
-            .machines()
-            .filter_map(Machine::process)
-            .filter(follows)
-            .map(NodeView::id)
-            .min()
+        self.processes().filter(follows).map(NodeView::id).min()
     }
 
-    /// The internals of this leader; `None` also if it is a real node.
+    /// The internals of the current leader; `None` also if it is a real node.
     pub fn leading_node(&self) -> Option<&node::Node> {
         self.leading_process()?.model()
     }
 
-    /// The process of this leader.
+    /// The process of the current leader.
     pub fn leading_process(&self) -> Option<NodeView<'_>> {
-        let nodes = self.world().machines().filter_map(Machine::process);
+        let nodes = self.processes();
         let leading = nodes.filter(|node| node.leader_and_epoch().leader == Some(node.id()));
         leading.max_by_key(|node| node.epoch())
     }
 
     fn old_leader(&self) -> Option<NodeId> {
-        let now = self.leader();
+        let current_leader = self.leader();
         let mut before = self.observer().leaders().iter().rev().copied();
-        before.find(|id| Some(*id) != now)
+        before.find(|id| Some(*id) != current_leader)
     }
 
     /// The node with the active controller of the highest epoch.
@@ -109,28 +113,25 @@ impl Run {
 
     /// The process of the [active](Self::active) controller.
     pub fn active_process(&self) -> Option<NodeView<'_>> {
-        let nodes = self.world().machines().filter_map(Machine::process);
-        let active = nodes.filter(|node| is_active(*node));
+        let active = self.processes().filter(|node| is_active(*node));
         active.max_by_key(|node| node.epoch())
     }
 
     /// The highest high watermark that any process knows; 0 if there is none.
     pub fn high_watermark(&self) -> i64 {
-        let known = self.world().machines().filter_map(Machine::process);
-        let known = known.filter_map(node::NodeView::high_watermark);
+        let known = self.processes().filter_map(node::NodeView::high_watermark);
         known.max().unwrap_or(0)
     }
 
     /// Whether a node has a running process.
     pub fn is_up(&self, id: NodeId) -> bool {
-        let machine = self.world().machine(id);
-        machine.is_some_and(|machine| machine.process().is_some())
+        self.process(id).is_some()
     }
 }
 
 /// Whether a controller leads and has completed its activation.
 pub(crate) fn is_active(node: NodeView<'_>) -> bool {
     let claimed = node.claim_epoch();
-    let done = node.activations().last();
-    claimed.is_some() && claimed == done.map(|activation| activation.epoch)
+    let latest = node.activations().last();
+    claimed.is_some() && claimed == latest.map(|activation| activation.epoch)
 }

@@ -83,7 +83,7 @@ struct SetProperty {
     span: Span,
 }
 
-/// Whether a run repeats commands with their passwords.
+/// Whether passwords are masked when commands are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Echo {
     Masked,
@@ -159,7 +159,7 @@ impl Setting {
         self.version >= default.since()
     }
 
-    /// A command as the journal, the transcript and errors repeat it.
+    /// Formats a command for the journal, the transcript and errors. Secrets are masked unless `echo` is `Verbatim`.
     pub(crate) fn echo(&self, command: &impl ToString) -> String {
         if self.echo == Echo::Verbatim {
             command.to_string()
@@ -218,13 +218,13 @@ impl Setting {
                 .declared_bugs
                 .push((BugChange::Without, bug.value.clone())),
             Declaration::Set { node, key, value } => {
-                self.property(node.as_ref(), key, Some(value.clone()), span);
+                self.push_property(node.as_ref(), key, Some(value.clone()), span);
             }
-            Declaration::Unset { node, key } => self.property(node.as_ref(), key, None, span),
+            Declaration::Unset { node, key } => self.push_property(node.as_ref(), key, None, span),
         }
     }
 
-    fn property(
+    fn push_property(
         &mut self,
         node: Option<&Spanned<NodeId>>,
         key: &Spanned<String>,
@@ -258,15 +258,15 @@ impl Setting {
 
     /// The release of a tool. `named` is the release in the command, if there is one.
     pub fn tool_release(&self, named: Option<Release>) -> Release {
-        self.bound(named.unwrap_or(self.release))
+        self.resolve_jars(named.unwrap_or(self.release))
     }
 
     /// The release of a process: the one for all processes, or else the one in the command, or else the default.
     pub fn process_release(&self, named: Option<Release>) -> Release {
-        self.bound(self.forced.or(named).unwrap_or(self.release))
+        self.resolve_jars(self.forced.or(named).unwrap_or(self.release))
     }
 
-    fn bound(&self, release: Release) -> Release {
+    fn resolve_jars(&self, release: Release) -> Release {
         let mut jars = self.jars.iter().filter(|_| release.runner().is_none());
         jars.find(|build| build.name() == release.name())
             .copied()
@@ -295,9 +295,10 @@ impl Setting {
                     };
                     changed.unwrap_or(rules)
                 });
-            Ok::<_, Infallible>(self.forced_bugs.applied(rules.clone()).unwrap_or(rules))
+            Ok::<_, Infallible>(self.forced_bugs.apply_to(rules.clone()).unwrap_or(rules))
         };
-        // The key has only the name, which jars can share with a modelled release. They stay jars if a rule is changed.
+        // Real jars bypass the cache, because they can share a name with a modelled release. Changing a rule must not
+        // unbind the jars.
         let Ok(mut rules) = if release.is_jars() {
             build().map(|mut rules| {
                 rules.release = release;
@@ -315,7 +316,7 @@ impl Setting {
         rules
     }
 
-    /// Checks that the rules which `with` changes fit a release.
+    /// Checks that the `RULE=BEHAVIOUR` overrides are valid for a release.
     pub(crate) fn check_rules(&self, release: Release, span: &Span) -> Result<(), Problem> {
         let mut added = self
             .declared_bugs
@@ -340,16 +341,9 @@ impl Setting {
             .declared_bugs
             .iter()
             .map(|(change, bug)| (*change, bug));
-        let with = self
-            .forced_bugs
-            .with
-            .iter()
-            .map(|bug| (BugChange::With, bug));
-        let without = self
-            .forced_bugs
-            .without
-            .iter()
-            .map(|bug| (BugChange::Without, bug));
+        let BugOverrides { with, without } = &self.forced_bugs;
+        let with = with.iter().map(|bug| (BugChange::With, bug));
+        let without = without.iter().map(|bug| (BugChange::Without, bug));
         for (change, bug) in declared.chain(with).chain(without) {
             key.push(change as u8);
             push_text(&mut key, bug);
@@ -409,7 +403,7 @@ impl Setting {
 
     fn properties_set(&self, node: NodeId) -> impl Iterator<Item = &SetProperty> {
         let all = self.properties.iter();
-        all.filter(move |property| property.node.is_none_or(|whose| whose == node))
+        all.filter(move |property| property.node.is_none_or(|target| target == node))
     }
 
     /// Whether a controller can ask for changes of the voters.
@@ -423,7 +417,7 @@ impl Setting {
 
     /// The declaration that caused an error in a configuration. It is the one with the longest key in the error
     /// message, or else the last one.
-    fn blamed(&self, node: NodeId, error: &str) -> Span {
+    fn error_span(&self, node: NodeId, error: &str) -> Span {
         let named = self.properties_set(node);
         let named = named.filter(|property| error.contains(&property.key));
         // If several keys have the same length, the last one is used.
@@ -442,11 +436,11 @@ impl Setting {
             let error = error.to_string();
             let shown = scenario::secrets::output_without_secrets(&error);
             let what = format!("node {node} cannot be configured: {shown}");
-            Problem::new(self.blamed(node, &error), what)
+            Problem::new(self.error_span(node, &error), what)
         })?;
         if !server.has_role(ProcessRole::Controller) && !self.brokers.contains(&node) {
             let what = format!("node {node} is not a controller, and is not among the `brokers`");
-            let problem = Problem::new(self.blamed(node, "process.roles"), what);
+            let problem = Problem::new(self.error_span(node, "process.roles"), what);
             return Err(problem.suggesting(format!(
                 "declare it with `brokers {node}`, or let process.roles name controller"
             )));

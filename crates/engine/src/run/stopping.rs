@@ -3,17 +3,18 @@
 use std::cell::Cell;
 
 thread_local! {
-    static STOPS: Cell<fn() -> bool> = const { Cell::new(|| false) };
+    static SHOULD_STOP: Cell<fn() -> bool> = const { Cell::new(|| false) };
 }
 
 /// The number of events between two checks for a stop.
-pub(super) const EVENTS: u64 = 256;
+pub(super) const STOP_CHECK_INTERVAL: u64 = 256;
 
 /// Calls `runs` on this thread. All runs in it end soon after `stops` returns true.
 ///
-/// Such a run of a scenario returns an error. The outcome of such a seed is meaningless, so the caller has to drop it.
+/// An interrupted scenario returns an error. The outcome of an interrupted random run is meaningless and must be
+/// discarded.
 pub fn until_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> R {
-    let _restore = Restore(STOPS.replace(stops));
+    let _restore = Restore(SHOULD_STOP.replace(stops));
     runs()
 }
 
@@ -22,14 +23,14 @@ struct Restore(fn() -> bool);
 
 impl Drop for Restore {
     fn drop(&mut self) {
-        STOPS.set(self.0);
+        SHOULD_STOP.set(self.0);
     }
 }
 
 /// Whether [`until_stopped`] ends the run. Within [`determinism::unless_stopped`], a stop unwinds instead.
 pub(super) fn must_stop() -> bool {
     determinism::unwind_if_stopped();
-    STOPS.get()()
+    SHOULD_STOP.get()()
 }
 
 #[cfg(test)]
@@ -40,14 +41,14 @@ mod tests {
     use crate::playback::{Options, run};
     use crate::run::{Run, Setting};
 
-    fn scenario_ends() -> bool {
+    fn scenario_completes() -> bool {
         let scenario = scenario::parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n");
         let mut load = |_: &str| Err(String::new());
         run(&scenario.unwrap(), &Options::default(), &mut load).is_ok()
     }
 
     #[test]
-    fn no_loop_outlives_its_run_even_without_events() {
+    fn a_stop_interrupts_a_loop_without_events() {
         let mut run = Run::new(Setting::default()).unwrap();
         run.turns = 1;
         let rounds = || (0..1_000).for_each(|_| run.run_for(Time::from_secs(1)));
@@ -68,9 +69,9 @@ mod tests {
 
     #[test]
     fn only_the_runs_inside_are_stopped() {
-        assert_eq!(unless_stopped(|| true, scenario_ends), None);
-        assert!(scenario_ends());
-        assert_eq!(unless_stopped(|| false, scenario_ends), Some(true));
+        assert_eq!(unless_stopped(|| true, scenario_completes), None);
+        assert!(scenario_completes());
+        assert_eq!(unless_stopped(|| false, scenario_completes), Some(true));
     }
 
     #[test]
@@ -81,7 +82,7 @@ mod tests {
 
     #[test]
     fn until_stopped_makes_a_scenario_fail() {
-        assert!(!until_stopped(|| true, scenario_ends));
-        assert!(until_stopped(|| false, scenario_ends));
+        assert!(!until_stopped(|| true, scenario_completes));
+        assert!(until_stopped(|| false, scenario_completes));
     }
 }

@@ -9,7 +9,7 @@ use scenario::verbs::judging::Judging;
 use scenario::verbs::time::Timing;
 use scenario::{Action, Command, Condition, Problem, parse, parse_command};
 
-use super::definitions::{Manual, Value};
+use super::definitions::{Reference, Value};
 use super::generator::{SELECTORS, pick, scenario};
 use crate::playback::Options;
 use crate::playback::executor::Executor;
@@ -165,7 +165,7 @@ struct Comparison {
     compounds: Vec<(String, Condition)>,
     reached: BTreeSet<(&'static str, Value)>,
     /// The first disagreement of each form.
-    wrong: BTreeMap<&'static str, String>,
+    mismatches: BTreeMap<&'static str, String>,
 }
 
 impl Comparison {
@@ -176,11 +176,11 @@ impl Comparison {
             .map(|form| (0..60).map(|_| sample(&mut rng, form)).collect())
             .collect();
         let mut clause = || {
-            let of_form = rng.pick(&samples).unwrap();
+            let candidates = rng.pick(&samples).unwrap();
             format!(
                 "{}{}",
                 pick(&mut rng, &["", "no "]),
-                rng.pick(of_form).unwrap().text
+                rng.pick(candidates).unwrap().text
             )
         };
         let texts = (0..600).map(|number| match number % 2 {
@@ -193,20 +193,20 @@ impl Comparison {
             samples,
             compounds,
             reached: BTreeSet::new(),
-            wrong: BTreeMap::new(),
+            mismatches: BTreeMap::new(),
         }
     }
 
     /// Compares one in `rarity` of the forms.
-    fn compare(&mut self, manual: &Manual<'_>, seed: u64, rarity: u64) {
+    fn compare(&mut self, reference: &Reference<'_>, seed: u64, rarity: u64) {
         let mut check = |form, text: &str, condition| {
-            let (run, defined) = (manual.run, manual.value(condition));
+            let (run, defined) = (reference.run, reference.value(condition));
             let found = match run.evaluate(condition) {
                 Truth::Unknown(_) => None,
                 known => Some(known == Truth::True),
             };
             if found != defined || run.holds(condition) != (defined == Some(true)) {
-                self.wrong.entry(form).or_insert_with(|| {
+                self.mismatches.entry(form).or_insert_with(|| {
                     let (now, state) = (run.now(), run.found(condition));
                     format!(
                         "seed {seed} at {now}: `{text}` is {found:?} and not {defined:?}: {state}"
@@ -215,9 +215,9 @@ impl Comparison {
             }
             defined
         };
-        for of_form in &self.samples {
+        for candidates in &self.samples {
             if self.rng.chance(1, rarity) {
-                let sample = self.rng.pick(of_form).unwrap();
+                let sample = self.rng.pick(candidates).unwrap();
                 let value = check(sample.form, &sample.text, &sample.condition);
                 if value.is_some() || !sample.has_role {
                     self.reached.insert((sample.form, value));
@@ -245,7 +245,7 @@ struct Watcher<'c> {
 
 impl Watcher<'_> {
     fn observe(&mut self, run: &Run) {
-        let manual = Manual {
+        let reference = Reference {
             run,
             last_request: self.last_request.as_ref(),
         };
@@ -254,7 +254,7 @@ impl Watcher<'_> {
             .iter_mut()
             .filter(|watched| watched.1 != Some(true))
         {
-            *highest = manual.value(condition).max(*highest);
+            *highest = reference.value(condition).max(*highest);
         }
         // Most events are fetches of an idle cluster, and a sample of the forms is enough after those.
         let mut digest = Digest::new();
@@ -263,7 +263,7 @@ impl Watcher<'_> {
         nodes.for_each(|node| node.digest_stable_state(&mut digest));
         let is_idle = std::mem::replace(&mut self.state_hash, digest.value()) == digest.value();
         self.comparison
-            .compare(&manual, self.seed, if is_idle { 100 } else { 1 });
+            .compare(&reference, self.seed, if is_idle { 100 } else { 1 });
     }
 
     fn begin_never(&mut self, run: &mut Run) {
@@ -296,7 +296,7 @@ impl Watcher<'_> {
                 // The command can end the very state that `never` forbids.
                 self.watch(run, condition.clone());
                 self.agent
-                    .wait(Moment::When(condition.clone()), inner, span);
+                    .defer(Moment::When(condition.clone()), inner, span);
             }
             // The journal could not tell the responses to two equal requests apart.
             Command::Action(Action::Client(request))
@@ -378,7 +378,7 @@ fn play(comparison: &mut Comparison, seed: u64) -> Vec<Value> {
         if has_failed == (*highest == Some(false)) {
             let what =
                 format!("seed {seed}: `{condition}` reached {highest:?}; failed: {has_failed}");
-            watcher.comparison.wrong.entry("never").or_insert(what);
+            watcher.comparison.mismatches.entry("never").or_insert(what);
         }
     }
     watcher.never.into_iter().map(|watched| watched.1).collect()
@@ -398,10 +398,10 @@ fn every_condition_has_its_documented_value() {
     let missed: Vec<_> = documented
         .filter(|case| !comparison.reached.contains(case))
         .collect();
-    let wrong = comparison.wrong;
+    let mismatches = comparison.mismatches;
     assert!(
-        wrong.is_empty() && missed.is_empty(),
-        "{wrong:#?}\nnot reached: {missed:?}"
+        mismatches.is_empty() && missed.is_empty(),
+        "{mismatches:#?}\nnot reached: {missed:?}"
     );
     assert_eq!(never, BTreeSet::from([None, Some(false), Some(true)]));
 }

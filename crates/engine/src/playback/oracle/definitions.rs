@@ -68,21 +68,20 @@ fn is_registered(node: &Node) -> bool {
 }
 
 fn has_exited(machine: &Machine, text: Option<&str>) -> bool {
-    let Some(by_itself @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) = machine.down()
-    else {
+    let Some(exit @ (Down::Refused(_) | Down::Ended(Ended::Fault { .. }))) = machine.down() else {
         return false;
     };
-    by_itself.to_string().contains(text.unwrap_or_default())
+    exit.to_string().contains(text.unwrap_or_default())
 }
 
-/// A run, and what its driver knows about the requests.
-pub(super) struct Manual<'a> {
+/// The reference evaluator for conditions on a run.
+pub(super) struct Reference<'a> {
     pub(super) run: &'a Run,
     /// The text of the last request, if it was sent, and the length of the journal then.
     pub(super) last_request: Option<&'a (String, usize)>,
 }
 
-impl<'a> Manual<'a> {
+impl<'a> Reference<'a> {
     pub(super) fn value(&self, condition: &Condition) -> Value {
         and(condition.clauses.iter().map(|clause| match clause.sense {
             Sense::Holds => self.fact(&clause.fact),
@@ -290,7 +289,7 @@ impl<'a> Manual<'a> {
         self.all(&selectors, test)
     }
 
-    /// By default on the leader.
+    /// Tests the selected nodes, or the leader if there is no selector.
     fn on(&self, on: &On, test: impl Fn(&'a Machine) -> Value) -> Value {
         self.all(
             &[on.as_ref()
@@ -299,7 +298,7 @@ impl<'a> Manual<'a> {
         )
     }
 
-    /// By default on every running node.
+    /// Tests the selected nodes, or every running node if there is no selector.
     fn on_running(&self, on: &On, test: impl Fn(&Node) -> Value) -> Value {
         if on.is_some() {
             return self.on(on, |machine| test(machine.node()?));
@@ -325,20 +324,24 @@ impl<'a> Manual<'a> {
             .map(test)
     }
 
-    fn same<T: PartialEq>(&self, nodes: &Nodes, of: impl Fn(&'a Machine) -> Option<T>) -> Value {
+    fn same<T: PartialEq>(
+        &self,
+        nodes: &Nodes,
+        value_of: impl Fn(&'a Machine) -> Option<T>,
+    ) -> Value {
         let first = nodes
             .0
             .iter()
             .flat_map(|selector| self.select(selector.value))
-            .find_map(&of);
-        self.each(nodes, |machine| Some(Some(of(machine)?) == first))
+            .find_map(&value_of);
+        self.each(nodes, |machine| Some(Some(value_of(machine)?) == first))
     }
 
     fn fetched_snapshot(&self, nodes: Option<&Nodes>) -> Value {
-        let has = |node: &Node| node.replica().fetched_snapshot().is_some();
+        let has_fetched = |node: &Node| node.replica().fetched_snapshot().is_some();
         match nodes {
-            Some(nodes) => self.each(nodes, |machine| machine.node().map(has)),
-            None => self.running().map(has).max(),
+            Some(nodes) => self.each(nodes, |machine| machine.node().map(has_fetched)),
+            None => self.running().map(has_fetched).max(),
         }
     }
 

@@ -93,7 +93,7 @@ const OTHERS: &[&str] = &[
     "after step 900 F",
 ];
 
-/// With `N` as in the commands.
+/// The node selectors. `N` is replaced by a controller id.
 pub(super) const SELECTORS: &[&str] = &[
     "N",
     "N",
@@ -131,7 +131,7 @@ pub(super) fn pick<'a>(rng: &mut Rng, words: &[&'a str]) -> &'a str {
     rng.pick(words).unwrap()
 }
 
-fn filled(rng: &mut Rng, entry: &str) -> String {
+fn expand(rng: &mut Rng, entry: &str) -> String {
     let node = rng.below(3);
     entry
         .replace(" F", &format!(" {}", pick(rng, FAULTS)))
@@ -150,19 +150,19 @@ fn filled(rng: &mut Rng, entry: &str) -> String {
 }
 
 /// The lines of one entry from each list. Consecutive numbers cover every entry.
-pub(super) fn in_turn(rng: &mut Rng, number: usize) -> Vec<String> {
+pub(super) fn round_robin_lines(rng: &mut Rng, number: usize) -> Vec<String> {
     let [other, fault] = [OTHERS, FAULTS].map(|list| list[number % list.len()]);
-    let lines = filled(rng, &format!("{other};run 200ms;{fault};run T"));
+    let lines = expand(rng, &format!("{other};run 200ms;{fault};run T"));
     lines.split(';').map(str::to_owned).collect()
 }
 
-pub(super) const TURNS: usize = if OTHERS.len() > FAULTS.len() {
+pub(super) const ROUND_ROBIN_COUNT: usize = if OTHERS.len() > FAULTS.len() {
     OTHERS.len()
 } else {
     FAULTS.len()
 };
 
-/// The lines that describe the cluster, and the others.
+/// A random scenario: the header with its declarations, and the lines of the body.
 pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
     let (is_dynamic, has_brokers) = (rng.chance(1, 2), rng.chance(1, 2));
     let header = [
@@ -174,7 +174,7 @@ pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
         (true, "set controller.quorum.fetch.timeout.ms 800;set controller.quorum.election.timeout.ms 300;"),
     ]
     .iter()
-    .filter_map(|(has_match, lines)| has_match.then_some(*lines))
+    .filter_map(|(is_enabled, lines)| is_enabled.then_some(*lines))
     .collect::<Vec<_>>()
     .join(";");
     let formatted = pick(rng, &["1 2 3", "1 2 3", "1 2 3", "1 2"]);
@@ -212,7 +212,7 @@ pub(super) fn scenario(rng: &mut Rng, entries: usize) -> (String, Vec<String>) {
             pick(rng, list),
             pick(rng, &["", ";run T", ";run T"])
         );
-        body.push(filled(rng, &entry));
+        body.push(expand(rng, &entry));
     }
     let lines = body.join(";").split(';').map(str::to_owned).collect();
     (header.replace(';', "\n"), lines)

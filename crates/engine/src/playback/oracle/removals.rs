@@ -9,7 +9,7 @@ use scenario::action::{
 use scenario::{Action, Command, Problem, parse, parse_command};
 use world::{Detail, Direction, DiskState, Machine, TraceEvent};
 
-use super::generator::{TURNS, in_turn, scenario};
+use super::generator::{ROUND_ROBIN_COUNT, round_robin_lines, scenario};
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::playback::Options;
 use crate::playback::executor::Executor;
@@ -17,23 +17,23 @@ use crate::playback::tests::nothing_to_load;
 use crate::run::Run;
 
 #[derive(Default)]
-struct Played {
+struct Observations {
     hash: u64,
-    /// Indexes of lines.
+    /// The indexes of the lines that were reported as ineffective.
     reported: BTreeSet<usize>,
-    /// With every message and disk operation.
+    /// The journal, which includes messages and disk operations if the run was traced.
     journal: Vec<JournalEntry>,
     /// Before each line, the length of the journal.
-    began: Vec<usize>,
+    journal_starts: Vec<usize>,
     /// The state fingerprint after each line.
     states: Vec<u128>,
     /// After each line, the number of faults that have fired on each disk.
     faults: Vec<u64>,
     /// The configuration and the rules that each process and each `format` received.
-    read: Vec<String>,
+    settings_read: Vec<String>,
 }
 
-/// What commands can change without an event.
+/// Fingerprints the disk and network state, which commands can change without causing an event.
 fn state(run: &Run) -> u128 {
     let (mut all, network) = (Fingerprint::default(), run.world().network());
     all.add(&network.is_whole());
@@ -52,8 +52,8 @@ fn state(run: &Run) -> u128 {
     all.value()
 }
 
-/// A trace takes time, and only exemptions need it.
-fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Played, Problem> {
+/// Runs the lines after the header. Tracing is slow, and only [`exemption`] needs it.
+fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Observations, Problem> {
     let text = format!("{header}{}\n", lines.join("\n"));
     let index = |problem: &Problem| text[header.len()..problem.span.start].matches('\n').count();
     let scenario = parse(&text).unwrap();
@@ -62,19 +62,17 @@ fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Played, Probl
         disk: is_traced,
         progress: false,
     };
-    let (options, mut load) = (
-        Options {
-            detail,
-            ..Options::default()
-        },
-        nothing_to_load,
-    );
+    let options = Options {
+        detail,
+        ..Options::default()
+    };
+    let mut load = nothing_to_load;
     let mut executor = Executor::new(&scenario, &options, &mut load).unwrap();
-    let mut played = Played::default();
+    let mut observed = Observations::default();
     for statement in scenario.statements() {
         let before = executor.run.observer().journal().len();
         executor
-            .statement(statement)
+            .execute(statement)
             .map_err(|problem| Problem::new(statement.command.span.clone(), problem.message))?;
         if statement.command.span.start < header.len() {
             continue;
@@ -96,27 +94,27 @@ fn play(header: &str, lines: &[String], is_traced: bool) -> Result<Played, Probl
                 } else {
                     of_process
                 };
-                played.read.push(format!(
+                observed.settings_read.push(format!(
                     "{:?}",
                     (setting.properties_of(id), setting.rules(release))
                 ));
             }
         }
-        played.began.push(before);
-        played.states.push(state(run));
+        observed.journal_starts.push(before);
+        observed.states.push(state(run));
         let disks = run.world().machines().map(Machine::disk);
-        played.faults.extend(
+        observed.faults.extend(
             disks.map(|disk| disk.faults_that_happened().len() as u64 + disk.hindered_operations()),
         );
     }
     let outcome = executor.finish(&scenario, &options, Vec::new(), Vec::new());
     let problems = outcome.ineffective.iter().map(|unmet| &unmet.problem);
-    played.reported = problems
+    observed.reported = problems
         .filter(|problem| problem.span.start >= header.len())
         .map(index)
         .collect();
-    (played.hash, played.journal) = (outcome.hash, outcome.journal);
-    Ok(played)
+    (observed.hash, observed.journal) = (outcome.hash, outcome.journal);
+    Ok(observed)
 }
 
 /// Whether the effect of the command is the state that it leaves, even if no process reads that state.
@@ -144,15 +142,17 @@ fn changes_state(command: &Command) -> bool {
 fn exemption(
     command: &Command,
     at: usize,
-    with: &Played,
-    without: &Played,
+    with: &Observations,
+    without: &Observations,
 ) -> Option<&'static str> {
     use NetworkAction::{Cut, CutOneWay, Isolate, Single, Split};
     let is_lost = |kind: MessageKind| {
-        without.journal[without.began[at]..].iter().any(|entry| {
-            matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. })
+        without.journal[without.journal_starts[at]..]
+            .iter()
+            .any(|entry| {
+                matches!(entry.what, JournalEvent::Saw(TraceEvent::Lost { kind: lost, .. })
     if kind == MessageKind::Any || lost == kind.name())
-        })
+            })
     };
     let shadowed = Some("another fault loses the messages that meet it");
     match command.deferred().unwrap_or(command) {
@@ -171,7 +171,9 @@ fn exemption(
             | Declaration::With(_)
             | Declaration::Without(_)
             | Declaration::Release(_),
-        ) if with.read != without.read => Some("a process has read it, and does not mind"),
+        ) if with.settings_read != without.settings_read => {
+            Some("a process has read it, and does not mind")
+        }
         _ if with.journal != without.journal || with.faults != without.faults => {
             Some("a message or an operation has met it, and the cluster does not mind")
         }
@@ -184,16 +186,16 @@ fn exemption(
 
 #[test]
 fn a_command_that_changes_nothing_is_reported() {
-    let (mut counts, mut silent) = (BTreeMap::<&str, u32>::new(), Vec::new());
-    for seed in 0..TURNS {
+    let (mut counts, mut unreported) = (BTreeMap::<&str, u32>::new(), Vec::new());
+    for seed in 0..ROUND_ROBIN_COUNT {
         let mut rng = Rng::from_seed(seed as u64);
         let (header, mut lines) = scenario(&mut rng, 3);
-        lines.extend(in_turn(&mut rng, seed));
+        lines.extend(round_robin_lines(&mut rng, seed));
         // This line does nothing, and keeps the positions of the others.
         let removed = || "expect epoch at-least 0".to_owned();
         let with = loop {
             match play(&header, &lines, false) {
-                Ok(played) => break played,
+                Ok(observed) => break observed,
                 Err(problem) => {
                     let text = lines.join("\n");
                     lines[text[..problem.span.start - header.len()]
@@ -214,7 +216,7 @@ fn a_command_that_changes_nothing_is_reported() {
             let (command, mut others) = (parse_command(line).unwrap(), lines.clone());
             others[at] = removed();
             // A later command can undo a change of the state, so all states count and not only the last.
-            let is_same = |without: &Played| {
+            let is_same = |without: &Observations| {
                 let inner = command.deferred().unwrap_or(&command);
                 without.hash == with.hash
                     && (!changes_state(inner) || without.states == with.states)
@@ -230,7 +232,7 @@ fn a_command_that_changes_nothing_is_reported() {
             };
             match verdict {
                 Some(verdict) => *counts.entry(verdict).or_default() += 1,
-                None => silent.push(format!(
+                None => unreported.push(format!(
                     "seed {seed}: `{line}`, number {at} of {}",
                     lines.join("; ")
                 )),
@@ -238,7 +240,7 @@ fn a_command_that_changes_nothing_is_reported() {
         }
     }
 
-    assert!(silent.is_empty(), "{silent:#?}");
+    assert!(unreported.is_empty(), "{unreported:#?}");
     let (changed, reported) = (counts["changed"], counts["reported"]);
     let exempt = counts.values().sum::<u32>() - changed - reported;
     assert!(

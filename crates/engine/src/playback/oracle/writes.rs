@@ -81,10 +81,10 @@ fn each_obstacle_prevents_a_commit() {
 #[test]
 fn writable_predicts_a_commit_in_generated_runs() {
     let (writable, mut wrong, mut counts) = (Fact::Writable.into(), Vec::new(), [0; 2]);
-    // In the last two, a leader resigns just after it resumes.
+    // With seeds 73 and 212, a leader resigns just after it resumes.
     for seed in (0..40).chain([73, 212]) {
         let (header, mut lines) = scenario(&mut Rng::from_seed(seed), 12);
-        // The condition does not see timers, and a jump of the clock ends them all at once.
+        // `writable` ignores timers, and a clock jump expires them all at once.
         lines.retain(|line| !line.contains("forward"));
         let (scenario, mut load) = (
             parse(&(header + &lines.join("\n"))).unwrap(),
@@ -93,7 +93,7 @@ fn writable_predicts_a_commit_in_generated_runs() {
         let mut executor = Executor::new(&scenario, &Options::default(), &mut load).unwrap();
         for statement in scenario.statements() {
             // An impossible command is left out.
-            executor.statement(statement).ok();
+            executor.execute(statement).ok();
             let run = &executor.run;
             // A pending request can change the voters before the write arrives.
             if run.world().unanswered() > 0 {

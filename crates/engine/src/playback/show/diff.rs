@@ -8,7 +8,7 @@ use crate::observer::log_reader::batches;
 use world::Machine;
 
 /// Suffixes of file names that differ between nodes anyway, or that depend on the log.
-const OWN: [&str; 7] = [
+const IGNORED_SUFFIXES: [&str; 7] = [
     "meta.properties",
     "quorum-state",
     "leader-epoch-checkpoint",
@@ -21,28 +21,28 @@ const OWN: [&str; 7] = [
 /// The differences between the logs and the files of two nodes.
 pub(crate) fn diff(a: &Machine, b: &Machine) -> Vec<String> {
     let (first, other) = (batches(a), batches(b));
-    let same = first
+    let common = first
         .iter()
         .zip(&other)
         .take_while(|(first, other)| first.bytes() == other.bytes());
-    let same = same.count();
-    let mut lines = vec![match same {
-        _ if same == first.len() && same == other.len() => "the same log".to_owned(),
+    let common = common.count();
+    let mut lines = vec![match common {
+        _ if common == first.len() && common == other.len() => "the same log".to_owned(),
         0 => "nothing of the logs is the same".to_owned(),
         _ => format!(
             "the same log up to offset {}",
-            first[same - 1].last_offset()
+            first[common - 1].last_offset()
         ),
     }];
-    lines.extend(only(a, &first[same..]));
-    lines.extend(only(b, &other[same..]));
+    lines.extend(unique_records(a, &first[common..]));
+    lines.extend(unique_records(b, &other[common..]));
     lines.extend(files(a, b));
     lines
 }
 
-fn only(machine: &Machine, batches: &[Batch]) -> Vec<String> {
+fn unique_records(machine: &Machine, batches: &[Batch]) -> Vec<String> {
     let id = machine.id();
-    let of_batch = |batch: &Batch| {
+    let describe_batch = |batch: &Batch| {
         let epoch = batch.leader_epoch();
         let lines = describe::batch_lines(batch);
         let description = move |line: describe::RecordLine| {
@@ -53,14 +53,18 @@ fn only(machine: &Machine, batches: &[Batch]) -> Vec<String> {
         };
         lines.into_iter().map(description).collect::<Vec<_>>()
     };
-    batches.iter().flat_map(of_batch).collect()
+    batches.iter().flat_map(describe_batch).collect()
 }
 
 fn files(a: &Machine, b: &Machine) -> Vec<String> {
     let names = |machine: &Machine| -> BTreeSet<String> {
         let files = machine.disk().files_in(machine.metadata_dir());
         files
-            .filter(|file| !OWN.iter().any(|own| file.name.ends_with(own)))
+            .filter(|file| {
+                !IGNORED_SUFFIXES
+                    .iter()
+                    .any(|suffix| file.name.ends_with(suffix))
+            })
             .map(|file| file.name.to_owned())
             .collect()
     };

@@ -7,7 +7,7 @@ const INDEXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];
 
 /// The files in the metadata log directory, with a description of their content.
 pub(crate) fn files(machine: &Machine) -> Vec<String> {
-    let mut table = Table::bare();
+    let mut table = Table::default();
     for file in machine.disk().files_in(machine.metadata_dir()) {
         if INDEXES.iter().any(|suffix| file.name.ends_with(suffix)) {
             continue;

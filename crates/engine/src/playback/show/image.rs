@@ -13,7 +13,7 @@ pub(crate) fn image(node: NodeView<'_>) -> Vec<String> {
 pub(crate) fn abridged_image(node: NodeView<'_>, max: usize) -> Vec<String> {
     let image = node.image();
     let features = image.features();
-    let mut table = Table::bare();
+    let mut table = Table::default();
     let version = features.metadata_version();
     let version = version.map_or("unknown".to_owned(), |v| {
         format!("{} ({})", v.0, version_name(v))

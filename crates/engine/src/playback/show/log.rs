@@ -56,13 +56,13 @@ fn committed(machine: &Machine, batches: &[Batch]) -> Option<String> {
     let Some(committed) = high_watermark else {
         return Some("high watermark unknown".to_owned());
     };
-    let mut behind = batches
+    let mut uncommitted = batches
         .iter()
         .filter(|batch| batch.last_offset() >= committed)
         .peekable();
-    Some(if behind.peek().is_none() {
+    Some(if uncommitted.peek().is_none() {
         "all committed".to_owned()
-    } else if behind.all(is_no_op) {
+    } else if uncommitted.all(is_no_op) {
         "all but no-op records committed".to_owned()
     } else if committed == 0 {
         "nothing committed".to_owned()

@@ -5,7 +5,7 @@ use scenario::condition::{Count, PartitionState};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Found, Truth, has_loaded, number};
+use super::{Explanation, Truth, has_loaded, number};
 use crate::run::{PartitionStates, Run};
 
 impl Run {
@@ -30,7 +30,7 @@ impl Run {
         })
     }
 
-    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
+    pub(super) fn is_unfenced(&self, machine: &Machine, found: &mut Explanation<'_>) -> Truth {
         let Some(broker) = machine.process().and_then(NodeView::broker) else {
             found.describe(|| "no broker runs there".to_owned());
             return Truth::False;
@@ -42,7 +42,7 @@ impl Run {
         self.active().map_or(NO_ACTIVE, |_| Truth::False)
     }
 
-    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Found<'_>) -> Truth {
+    pub(super) fn is_fenced(&self, machine: &Machine, found: &mut Explanation<'_>) -> Truth {
         let known = self
             .active_process()
             .and_then(|node| node.image().cluster().broker(machine.id()));
@@ -63,7 +63,7 @@ impl Run {
         &self,
         state: PartitionState,
         count: Count,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
     ) -> Truth {
         let loaded = self.active_process().ok_or(NO_ACTIVE).and_then(|node| {
             has_loaded(node).then_some(node).ok_or(Truth::Unknown(

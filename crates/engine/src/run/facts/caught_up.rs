@@ -7,11 +7,11 @@ use records::feature::Capability;
 use records::metadata::MetadataRecord;
 use world::Machine;
 
-use super::{Found, runs};
+use super::{Explanation, runs};
 use crate::run::{Phrase, Run};
 
 impl Run {
-    pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Found<'_>) -> bool {
+    pub(super) fn is_caught_up(&self, machine: &Machine, found: &mut Explanation<'_>) -> bool {
         let is_up = runs(machine, found);
         let Some(node) = machine.process().filter(|_| is_up) else {
             return false;
@@ -88,7 +88,7 @@ impl Run {
 }
 
 fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
-    // The manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
+    // The registration manager finds the address of the leader among the voters, and an observer of a static quorum may know none.
     node.voters().voter_keys().next()?;
     let version = node.image().features().metadata_version()?;
     if !node
@@ -105,11 +105,12 @@ fn registration_lag(node: NodeView<'_>) -> Option<&'static str> {
         return Some("it is not registered");
     };
     let mut own = node.config().endpoints().iter();
-    let is_named = own.all(|(_, at)| {
+    let endpoints_match = own.all(|(_, at)| {
         registration
             .end_points
             .iter()
             .any(|endpoint| endpoint.host == *at.host && endpoint.port == at.port)
     });
-    (!is_named).then_some("it is registered at another address than the one at which it is reached")
+    (!endpoints_match)
+        .then_some("it is registered at another address than the one at which it is reached")
 }

@@ -11,14 +11,14 @@ use scenario::condition::{Entity, On};
 use world::Machine;
 
 use super::truth::NO_ACTIVE;
-use super::{Found, Truth};
+use super::{Explanation, Truth};
 use crate::run::Run;
 
 /// Checks the image of a node. The result is unknown while the image is incomplete.
 fn in_image(
     node: Option<NodeView<'_>>,
-    found: &mut Found<'_>,
-    check: impl FnOnce(&MetadataImage, &mut Found<'_>) -> Truth,
+    found: &mut Explanation<'_>,
+    check: impl FnOnce(&MetadataImage, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
     found.describe(|| "there are no metadata to look at".to_owned());
     match node.map(NodeView::loader) {
@@ -31,8 +31,9 @@ fn in_image(
 }
 
 impl Run {
-    pub(super) fn exists(&self, entity: &Entity, on: &On, found: &mut Found<'_>) -> Truth {
-        let check = |image: &MetadataImage, found: &mut Found<'_>| contains(image, entity, found);
+    pub(super) fn exists(&self, entity: &Entity, on: &On, found: &mut Explanation<'_>) -> Truth {
+        let check =
+            |image: &MetadataImage, found: &mut Explanation<'_>| contains(image, entity, found);
         match on {
             Some(_) => self.on_each(on, found, |node, found| in_image(Some(node), found, check)),
             None => in_image(self.active_process(), found, check),
@@ -40,7 +41,7 @@ impl Run {
     }
 
     /// No broker can join the ISR of a partition without a leader, so such partitions do not count.
-    pub(super) fn is_in_isr(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
+    pub(super) fn is_in_isr(&self, id: NodeId, found: &mut Explanation<'_>) -> Truth {
         let lacks_broker = |partition: &&PartitionRecord| {
             partition.leader >= 0
                 && partition.replicas.contains(&id.0)
@@ -61,7 +62,7 @@ impl Run {
     }
 }
 
-fn contains(image: &MetadataImage, entity: &Entity, found: &mut Found<'_>) -> Truth {
+fn contains(image: &MetadataImage, entity: &Entity, found: &mut Explanation<'_>) -> Truth {
     found.describe(|| "it does not exist".to_owned());
     Truth::from(match entity {
         Entity::Topic { name, partitions } => image.topics().named(name).is_some_and(|topic| {
@@ -135,7 +136,7 @@ fn has_state(
     partition: &PartitionRecord,
     leader: Option<NodeId>,
     isr: Option<&[NodeId]>,
-    found: &mut Found<'_>,
+    found: &mut Explanation<'_>,
 ) -> bool {
     found.describe(|| match partition.leader {
         ..0 => format!("it has no leader, and the ISR [{}]", joined(&partition.isr)),

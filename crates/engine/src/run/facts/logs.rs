@@ -10,9 +10,11 @@ use scenario::condition::{Count, On};
 use world::Machine;
 
 use super::truth::{IS_DOWN, NO_HIGH_WATERMARK, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Found, Truth, all, all_nodes, number};
+use super::{Explanation, Truth, all, all_nodes, number};
 use crate::observer::log_reader;
 use crate::run::Run;
+
+const NO_LEADER: Truth = Truth::Unknown("there is no leader");
 
 fn high_watermark(machine: &Machine) -> Result<i64, Truth> {
     let node = machine.process().ok_or(IS_DOWN)?;
@@ -53,25 +55,20 @@ impl Run {
         &self,
         (what, count): (&str, Count),
         on: &On,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Result<i64, Truth>,
     ) -> Truth {
         match self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value)) {
             Some(machines) => all(machines, found, |machine, found| {
                 number(what, count, value_of(machine), found)
             }),
-            None if on.is_none() => number(
-                what,
-                count,
-                Err(Truth::Unknown("there is no leader")),
-                found,
-            ),
+            None if on.is_none() => number(what, count, Err(NO_LEADER), found),
             None => number(what, count, Err(NO_SUCH_NODE), found),
         }
     }
 
     /// The log of a node that is down is still on its disk.
-    pub(super) fn log_end(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
+    pub(super) fn log_end(&self, count: Count, on: &On, found: &mut Explanation<'_>) -> Truth {
         self.number_on(("log end", count), on, found, |machine| {
             Ok(machine.process().map_or_else(
                 || log_reader::end_offset(machine),
@@ -80,8 +77,8 @@ impl Run {
         })
     }
 
-    pub(super) fn committed(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
-        // A node that knows no high watermark has not reached one, whatever the quorum has committed.
+    pub(super) fn committed(&self, count: Count, on: &On, found: &mut Explanation<'_>) -> Truth {
+        // For an explicitly named node that knows no high watermark, `at-least N` is false rather than unknown.
         let is_below = on.is_some() && matches!(count, Count::AtLeast(1..));
         self.number_on(
             ("high watermark", count),
@@ -99,37 +96,37 @@ impl Run {
         name: &str,
         count: Count,
         on: &On,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
     ) -> Truth {
         self.number_on((name, count), on, found, |machine| {
             if machine.down().is_none() {
                 return Ok(count_records(machine, name, high_watermark(machine)?));
             }
             // The high watermark was lost with the process, so any prefix of the log may be committed.
-            let most = count_records(machine, name, i64::MAX);
-            let is_decided = (0..most).all(|fewer| count.admits(fewer) == count.admits(most));
-            if is_decided { Ok(most) } else { Err(IS_DOWN) }
+            let total = count_records(machine, name, i64::MAX);
+            let is_decided = (0..total).all(|fewer| count.admits(fewer) == count.admits(total));
+            if is_decided { Ok(total) } else { Err(IS_DOWN) }
         })
     }
 
-    /// A node whose log has lost its start, if the deleted records could change the value of `records`.
+    /// A node whose log prefix was deleted, if the deleted records could change the result of the `records` condition.
     pub(crate) fn trimmed_log(&self, name: &str, count: Count, on: &On) -> Option<NodeId> {
-        let decisive = match count {
+        let threshold = match count {
             Count::AtLeast(min) => min,
             Count::Exactly(max) | Count::AtMost(max) => max.saturating_add(1),
         };
-        let is_open = |machine: &&Machine| {
+        let is_inconclusive = |machine: &&Machine| {
             let first = log_reader::log(machine).first().map(Batch::base_offset);
             first.unwrap_or_else(|| log_reader::end_offset(machine)) > 0
-                && count_records(machine, name, high_watermark(machine).unwrap_or(0)) < decisive
+                && count_records(machine, name, high_watermark(machine).unwrap_or(0)) < threshold
         };
         let mut machines =
             self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))?;
-        machines.find(is_open).map(Machine::id)
+        machines.find(is_inconclusive).map(Machine::id)
     }
 
-    /// No snapshot ends inside a transaction, so the batches of the log decide.
-    pub(super) fn open_transaction(&self, on: &On, found: &mut Found<'_>) -> Truth {
+    /// Whether the log ends inside a transaction. Snapshots need no check, because none ends inside a transaction.
+    pub(super) fn open_transaction(&self, on: &On, found: &mut Explanation<'_>) -> Truth {
         let Some(machines) =
             self.machines_of(on.as_ref().map_or(NodeSelector::Leader, |on| on.value))
         else {
@@ -151,22 +148,21 @@ impl Run {
         })
     }
 
-    pub(super) fn fetched_snapshot(&self, nodes: Option<&Nodes>, found: &mut Found<'_>) -> Truth {
+    pub(super) fn fetched_snapshot(
+        &self,
+        nodes: Option<&Nodes>,
+        found: &mut Explanation<'_>,
+    ) -> Truth {
         let has_fetched = |node: node::NodeView<'_>| node.fetched_snapshot().is_some();
         if let Some(nodes) = nodes {
-            return self.each(nodes, found, |machine, found| {
+            return self.check_each(nodes, found, |machine, found| {
                 found.describe(|| "no process has fetched a snapshot there".to_owned());
                 machine
                     .process()
                     .map_or(IS_DOWN, |node| has_fetched(node).into())
             });
         }
-        let any = self
-            .world()
-            .machines()
-            .filter_map(Machine::process)
-            .map(has_fetched)
-            .max();
+        let any = self.processes().map(has_fetched).max();
         found.describe(|| {
             format!(
                 "{} process has fetched a snapshot",
@@ -176,23 +172,23 @@ impl Run {
         any.map_or(NONE_RUNNING, Truth::from)
     }
 
-    pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Found<'_>) -> Truth {
+    pub(super) fn file(&self, file: &Spanned<FileRef>, found: &mut Explanation<'_>) -> Truth {
         let Some(machines) = self.machines_of(file.value.node) else {
             found.describe(|| "there is no such node".to_owned());
             return NO_SUCH_NODE;
         };
         all(machines, found, |machine, found| {
             let path = disk::path::join(machine.metadata_dir(), &file.value.path);
-            let has_match = machine.disk().has_entry(&path);
+            let exists = machine.disk().has_entry(&path);
             found.describe(|| {
-                if has_match {
+                if exists {
                     "it is there"
                 } else {
                     "it is not there"
                 }
                 .to_owned()
             });
-            has_match.into()
+            exists.into()
         })
     }
 }

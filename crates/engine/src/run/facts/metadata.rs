@@ -5,7 +5,7 @@ use node::NodeView;
 use scenario::condition::{Count, On};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
-use super::{Found, Truth, all_nodes, number};
+use super::{Explanation, Truth, all_nodes, number};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
@@ -16,8 +16,8 @@ impl Run {
     pub(super) fn on_each(
         &self,
         on: &On,
-        found: &mut Found<'_>,
-        check: impl Fn(NodeView<'_>, &mut Found<'_>) -> Truth,
+        found: &mut Explanation<'_>,
+        check: impl Fn(NodeView<'_>, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let machines = self.world().machines().filter(|machine| match on {
             Some(on) => self.means(on.value, machine.id()),
@@ -42,7 +42,7 @@ impl Run {
         &self,
         wanted: Option<&str>,
         on: &On,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
     ) -> Truth {
         self.on_each(on, found, |node, found| {
             let name = node.image().features().metadata_version().map(version_name);
@@ -54,7 +54,13 @@ impl Run {
         })
     }
 
-    pub(super) fn feature(&self, name: &str, level: i16, on: &On, found: &mut Found<'_>) -> Truth {
+    pub(super) fn feature(
+        &self,
+        name: &str,
+        level: i16,
+        on: &On,
+        found: &mut Explanation<'_>,
+    ) -> Truth {
         self.on_each(on, found, |node, found| {
             let features = node.image().features();
             // These two are not stored as ordinary features in the image.
@@ -80,7 +86,7 @@ impl Run {
         last.ok_or(Truth::Unknown("there was no activation"))
     }
 
-    pub(super) fn source(&self, wanted: SourceKind, on: &On, found: &mut Found<'_>) -> Truth {
+    pub(super) fn source(&self, wanted: SourceKind, on: &On, found: &mut Explanation<'_>) -> Truth {
         let last = self.last_activation(on);
         found.describe(|| match last {
             Ok(row) => format!("the source is {}", row.source),
@@ -89,7 +95,12 @@ impl Run {
         last.map_or_else(|unknown| unknown, |row| (row.source == wanted).into())
     }
 
-    pub(super) fn bootstrap_records(&self, count: Count, on: &On, found: &mut Found<'_>) -> Truth {
+    pub(super) fn bootstrap_records(
+        &self,
+        count: Count,
+        on: &On,
+        found: &mut Explanation<'_>,
+    ) -> Truth {
         let last = self
             .last_activation(on)
             .map(|row| row.bootstrap_records as i64);

@@ -23,22 +23,22 @@ use world::Machine;
 
 /// Collects a description of the actual state if the caller requested one. After most events it does not, so no text is
 /// formatted.
-enum Found<'t> {
+enum Explanation<'t> {
     Discard,
     Collect(&'t mut String, Wording),
 }
 
-impl Found<'_> {
+impl Explanation<'_> {
     fn describe(&mut self, found: impl FnOnce() -> String) {
-        if let Found::Collect(text, _) = self {
+        if let Explanation::Collect(text, _) = self {
             **text = found();
         }
     }
 
     fn wording(&self) -> Wording {
         match self {
-            Found::Collect(_, wording) => *wording,
-            Found::Discard => Wording::Standard,
+            Explanation::Collect(_, wording) => *wording,
+            Explanation::Discard => Wording::Standard,
         }
     }
 
@@ -48,8 +48,8 @@ impl Found<'_> {
     }
 
     /// Prefixes the collected description with this node.
-    fn blame(&mut self, id: NodeId) {
-        if let Found::Collect(text, _) = self {
+    fn prefix_node(&mut self, id: NodeId) {
+        if let Explanation::Collect(text, _) = self {
             **text = format!("node {id}: {text}");
         }
     }
@@ -59,88 +59,88 @@ impl Run {
     /// Whether a condition is true now.
     pub fn holds(&self, condition: &Condition) -> bool {
         let mut clauses = condition.clauses.iter();
-        clauses.all(|clause| self.clause(clause, &mut Found::Discard) == Truth::True)
+        clauses.all(|clause| self.clause(clause, &mut Explanation::Discard) == Truth::True)
     }
 
     /// The value of a condition now. `no` keeps an unknown value, and `and` is false if any clause is.
     pub fn evaluate(&self, condition: &Condition) -> Truth {
-        let check = |clause, found: &mut Found<'_>| self.clause(clause, found);
-        all(&condition.clauses, &mut Found::Discard, check)
+        let check = |clause, found: &mut Explanation<'_>| self.clause(clause, found);
+        all(&condition.clauses, &mut Explanation::Discard, check)
     }
 
-    /// The actual state: that of the first clause that is not true, or else of the last clause.
+    /// Describes the actual state for the first clause that is not true, or else for the last clause.
     pub fn found(&self, condition: &Condition) -> String {
         self.found_in(condition, Wording::Standard)
     }
 
     pub(super) fn found_in(&self, condition: &Condition, wording: Wording) -> String {
         let mut text = String::new();
-        let check = |clause, found: &mut Found<'_>| self.clause(clause, found);
+        let check = |clause, found: &mut Explanation<'_>| self.clause(clause, found);
         all(
             &condition.clauses,
-            &mut Found::Collect(&mut text, wording),
+            &mut Explanation::Collect(&mut text, wording),
             check,
         );
         text
     }
 
-    fn clause(&self, clause: &Clause, found: &mut Found<'_>) -> Truth {
+    fn clause(&self, clause: &Clause, found: &mut Explanation<'_>) -> Truth {
         match clause.sense {
             Sense::Holds => self.fact(&clause.fact, found),
             Sense::HoldsNot => !self.fact(&clause.fact, found),
         }
     }
 
-    fn fact(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
+    fn fact(&self, fact: &Fact, found: &mut Explanation<'_>) -> Truth {
         match fact {
-            Fact::Active(node) => self.has_holder(node.as_ref(), is_active, "active", found),
+            Fact::Active(node) => self.check_role(node.as_ref(), is_active, "active", found),
             Fact::Claimed(node) => {
                 let claimed = |node: NodeView<'_>| node.is_active() && !is_active(node);
-                self.has_holder(node.as_ref(), claimed, "claiming", found)
+                self.check_role(node.as_ref(), claimed, "claiming", found)
             }
             Fact::Leader(node) => {
                 let leads = |node: NodeView<'_>| node.leader_and_epoch().leader == Some(node.id());
-                self.has_holder(node.as_ref(), leads, "leading", found)
+                self.check_role(node.as_ref(), leads, "leading", found)
             }
             Fact::Quantified(Quantifier::Any, fact) => self.any(fact, found),
             Fact::Quantified(_, fact) => self.fact(fact, found),
             Fact::Writable => self.is_writable(found).into(),
             Fact::LeaderUnchanged => self.is_leader_unchanged(found),
             Fact::Exists(entity, on) => self.exists(entity, on, found),
-            Fact::InIsr(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::InIsr(nodes) => self.check_each(nodes, found, |machine, found| {
                 match self.is_unfenced(machine, found) {
                     Truth::True => self.is_in_isr(machine.id(), found),
                     other => other,
                 }
             }),
             Fact::Leads(id, epoch) => self.leads(id.value, *epoch, found).into(),
-            Fact::Working => self.works(found).into(),
-            Fact::MovedOn(nodes, offset) => self.moved_on(nodes, *offset, found),
-            Fact::CaughtUp(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::Working => self.is_ready(found).into(),
+            Fact::MovedOn(nodes, offset) => self.has_advanced(nodes, *offset, found),
+            Fact::CaughtUp(nodes) => self.check_each(nodes, found, |machine, found| {
                 self.is_caught_up(machine, found).into()
             }),
-            Fact::InStep => self.in_step(found).into(),
-            Fact::Quiet => self.quiet(found).into(),
+            Fact::InStep => self.is_converged(found).into(),
+            Fact::Quiet => self.is_quiescent(found).into(),
             Fact::Voter(id) => self.voter(id.value, found),
             Fact::VoterAt(id, port) => self.voter_at(id.value, *port, found),
             Fact::NonVoter(id) => !self.voter(id.value, found),
             Fact::Running(nodes) => {
-                self.each(nodes, found, |machine, found| runs(machine, found).into())
+                self.check_each(nodes, found, |machine, found| runs(machine, found).into())
             }
-            Fact::Down(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::Down(nodes) => self.check_each(nodes, found, |machine, found| {
                 found.state(Phrase::Running);
                 machine.down().is_some().into()
             }),
-            Fact::Exited(nodes, text) => self.each(nodes, found, |machine, found| {
+            Fact::Exited(nodes, text) => self.check_each(nodes, found, |machine, found| {
                 exited(machine, text.as_deref(), found).into()
             }),
-            Fact::Registered(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::Registered(nodes) => self.check_each(nodes, found, |machine, found| {
                 registered(machine, self.active_process(), found)
             }),
-            Fact::Unfenced(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::Unfenced(nodes) => self.check_each(nodes, found, |machine, found| {
                 self.is_unfenced(machine, found)
             }),
-            Fact::Fenced(nodes) => self.each(nodes, found, |machine, found| {
+            Fact::Fenced(nodes) => self.check_each(nodes, found, |machine, found| {
                 self.is_fenced(machine, found)
             }),
             Fact::Partitions(state, count) => self.partitions(*state, *count, found),
@@ -162,23 +162,26 @@ impl Run {
             Fact::SameLog(nodes) => {
                 let content = |machine: &Machine| Some(self.observer().log_content(machine));
                 let detail = |_: &Machine, _: &Machine| Some("`diff` shows where".to_owned());
-                self.same(nodes, "log", found, content, detail)
+                self.all_equal(nodes, "log", found, content, detail)
             }
             Fact::SameImage(nodes) => {
                 let hash = |machine: &Machine| Some(machine.process()?.image().hash());
-                self.same(nodes, "image", found, hash, entities::image_difference)
+                self.all_equal(nodes, "image", found, hash, entities::image_difference)
             }
         }
     }
 
     /// Whether a fact holds for any of its nodes.
-    fn any(&self, fact: &Fact, found: &mut Found<'_>) -> Truth {
+    fn any(&self, fact: &Fact, found: &mut Explanation<'_>) -> Truth {
         let Some(nodes) = group::nodes_of(fact) else {
             return self.fact(fact, found);
         };
         let mut none = self.all_selectors_match(&nodes);
         for id in self.select_all(&nodes) {
-            let truth = self.fact(&group::about(fact, Nodes::one(id)), &mut Found::Discard);
+            let truth = self.fact(
+                &group::about(fact, Nodes::one(id)),
+                &mut Explanation::Discard,
+            );
             if truth == Truth::True {
                 found.describe(|| format!("it is true for node {id}"));
                 return truth;
@@ -189,7 +192,7 @@ impl Run {
         !none
     }
 
-    /// A condition as a failure or a warning repeats it. Transcripts of versions 1 and 2 contain the older names.
+    /// Formats a condition for a failure or a warning. Scenario versions 1 and 2 use the older keywords.
     pub(crate) fn worded(&self, condition: &Condition) -> String {
         let shown = condition.without_secrets();
         if self.setting().version >= 3 {
@@ -199,13 +202,13 @@ impl Run {
         }
     }
 
-    fn epoch(&self, count: Count, found: &mut Found<'_>) -> Truth {
-        let nodes = self.world().machines().filter_map(Machine::process);
+    fn epoch(&self, count: Count, found: &mut Explanation<'_>) -> Truth {
+        let nodes = self.processes();
         let epoch = nodes.map(|node| i64::from(node.epoch())).max();
         number("epoch", count, epoch.ok_or(NONE_RUNNING), found)
     }
 
-    fn response(&self, wanted: &str, found: &mut Found<'_>) -> Truth {
+    fn response(&self, wanted: &str, found: &mut Explanation<'_>) -> Truth {
         let code = self.last_request.and_then(|request| request.code);
         found.describe(|| {
             format!(
@@ -219,22 +222,22 @@ impl Run {
         )
     }
 
-    fn answered(&self, found: &mut Found<'_>) -> bool {
+    fn answered(&self, found: &mut Explanation<'_>) -> bool {
         let unanswered = self.world().unanswered();
         found.state(Phrase::OpenRequests(unanswered));
         unanswered == 0
     }
 
     /// Whether this node, or any node, has a certain role.
-    fn has_holder(
+    fn check_role(
         &self,
         on: Option<&Spanned<NodeSelector>>,
         has_role: impl Fn(NodeView<'_>) -> bool,
         what: &str,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
     ) -> Truth {
         let holders = || {
-            let nodes = self.world().machines().filter_map(Machine::process);
+            let nodes = self.processes();
             nodes.filter(|node| has_role(*node)).map(NodeView::id)
         };
         let wording = found.wording();
@@ -258,7 +261,7 @@ impl Run {
         }
     }
 
-    /// Unknown if one of the roles has no node.
+    /// `True` if every selector matches a node; otherwise `Unknown`.
     fn all_selectors_match(&self, nodes: &Nodes) -> Truth {
         let has_match = |selector: &Spanned<NodeSelector>| {
             self.world()
@@ -272,12 +275,11 @@ impl Run {
         }
     }
 
-    /// Checks each of the given nodes.
-    fn each(
+    fn check_each(
         &self,
         nodes: &Nodes,
-        found: &mut Found<'_>,
-        check: impl Fn(&Machine, &mut Found<'_>) -> Truth,
+        found: &mut Explanation<'_>,
+        check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
     ) -> Truth {
         let is_selected = |machine: &&Machine| {
             nodes
@@ -298,22 +300,22 @@ impl Run {
         truth
     }
 
-    /// The machines that a selector means; `None` if there are none.
+    /// The machines that a selector matches; `None` if there are none.
     fn machines_of(&self, selector: NodeSelector) -> Option<impl Iterator<Item = &Machine>> {
         let machines = self.world().machines();
-        let mut meant = machines
+        let mut matching = machines
             .filter(move |machine| self.means(selector, machine.id()))
             .peekable();
-        meant.peek().is_some().then_some(meant)
+        matching.peek().is_some().then_some(matching)
     }
 
     /// Checks that the nodes have equal values. `value_of` returns `None` for a node that has nothing to compare, and
     /// `detail_of` describes how two nodes differ.
-    fn same<T: PartialEq>(
+    fn all_equal<T: PartialEq>(
         &self,
         nodes: &Nodes,
         what: &str,
-        found: &mut Found<'_>,
+        found: &mut Explanation<'_>,
         value_of: impl Fn(&Machine) -> Option<T>,
         detail_of: impl Fn(&Machine, &Machine) -> Option<String>,
     ) -> Truth {
@@ -353,15 +355,15 @@ impl Run {
 /// The conjunction over all items. `found` describes the first one that is not true, or else the last one.
 fn all<T>(
     items: impl IntoIterator<Item = T>,
-    found: &mut Found<'_>,
-    check: impl Fn(T, &mut Found<'_>) -> Truth,
+    found: &mut Explanation<'_>,
+    check: impl Fn(T, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
     let mut truth = Truth::True;
     for item in items {
         truth = match truth {
             Truth::True => check(item, found),
             Truth::False => break,
-            unknown => unknown.and(check(item, &mut Found::Discard)),
+            unknown => unknown.and(check(item, &mut Explanation::Discard)),
         };
     }
     truth
@@ -370,20 +372,25 @@ fn all<T>(
 /// Like `all`, but `found` also names the node.
 fn all_nodes<'a>(
     machines: impl Iterator<Item = &'a Machine>,
-    found: &mut Found<'_>,
-    check: impl Fn(&Machine, &mut Found<'_>) -> Truth,
+    found: &mut Explanation<'_>,
+    check: impl Fn(&Machine, &mut Explanation<'_>) -> Truth,
 ) -> Truth {
     all(machines, found, |machine, found| {
         let truth = check(machine, found);
         if truth != Truth::True {
-            found.blame(machine.id());
+            found.prefix_node(machine.id());
         }
         truth
     })
 }
 
 /// Checks a number against `wanted`. An error in `value` is the result to use if the number is unavailable.
-fn number(what: &str, wanted: Count, value: Result<i64, Truth>, found: &mut Found<'_>) -> Truth {
+fn number(
+    what: &str,
+    wanted: Count,
+    value: Result<i64, Truth>,
+    found: &mut Explanation<'_>,
+) -> Truth {
     found.describe(|| match value {
         Ok(value) => format!("{what}: {value}"),
         Err(_) => format!("{what}: unknown"),
@@ -395,13 +402,13 @@ fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
 
-fn runs(machine: &Machine, found: &mut Found<'_>) -> bool {
+fn runs(machine: &Machine, found: &mut Explanation<'_>) -> bool {
     let down = machine.down();
     found.describe(|| down.map_or_else(String::new, ToString::to_string));
     down.is_none()
 }
 
-fn exited(machine: &Machine, text: Option<&str>, found: &mut Found<'_>) -> bool {
+fn exited(machine: &Machine, text: Option<&str>, found: &mut Explanation<'_>) -> bool {
     let Some(down) = machine.down() else {
         found.state(Phrase::Running);
         return false;
@@ -418,7 +425,11 @@ fn exited(machine: &Machine, text: Option<&str>, found: &mut Found<'_>) -> bool 
 
 /// Whether a node is registered. For a node that is down, the active controller's image shows whether its registration
 /// is gone.
-fn registered(machine: &Machine, active: Option<NodeView<'_>>, found: &mut Found<'_>) -> Truth {
+fn registered(
+    machine: &Machine,
+    active: Option<NodeView<'_>>,
+    found: &mut Explanation<'_>,
+) -> Truth {
     let Some(node) = machine.process() else {
         found.describe(|| "it is down".to_owned());
         let cluster = active

@@ -3,15 +3,14 @@
 use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
 
-use super::{Found, Truth};
+use super::{Explanation, Truth};
 use crate::run::{Phrase, Run, Wording, is_active};
 use invariants::is_no_op;
 use invariants::one_line::joined;
 use scenario::action::Nodes;
-use world::Machine;
 
 impl Run {
-    pub(super) fn leads(&self, id: NodeId, epoch: i32, found: &mut Found<'_>) -> bool {
+    pub(super) fn leads(&self, id: NodeId, epoch: i32, found: &mut Explanation<'_>) -> bool {
         let node = self.leading_process();
         let wording = found.wording();
         found.describe(|| match node {
@@ -28,13 +27,10 @@ impl Run {
         current.is_some()
     }
 
-    pub(super) fn is_leader_unchanged(&self, found: &mut Found<'_>) -> Truth {
+    pub(super) fn is_leader_unchanged(&self, found: &mut Explanation<'_>) -> Truth {
         let first = self.observer().activations().first();
-        let Some((id, epoch)) = self
-            .effects
-            .marked_leader
-            .or(first.map(|row| (row.node, row.epoch)))
-        else {
+        let first = first.map(|row| (row.node, row.epoch));
+        let Some((id, epoch)) = self.effects.marked_leader.or(first) else {
             found.describe(|| "there is no leader to compare with".to_owned());
             return Truth::Unknown("no controller has been active yet");
         };
@@ -56,20 +52,15 @@ impl Run {
     }
 
     /// Whether a controller is active and has committed a metadata.version.
-    pub(super) fn works(&self, found: &mut Found<'_>) -> bool {
-        let mut nodes = self.world().machines().filter_map(Machine::process);
-        let works = nodes.any(|node| {
-            let committed = || match node.model().and_then(node::Node::controller) {
-                Some(controller) => {
-                    let offsets = controller.offsets();
-                    Some(
-                        offsets
-                            .timeline()
-                            .state_at(offsets.last_stable_offset())?
-                            .image(),
-                    )
-                }
-                None => Some(node.image()),
+    pub(super) fn is_ready(&self, found: &mut Explanation<'_>) -> bool {
+        let works = self.processes().any(|node| {
+            let committed = || {
+                let Some(controller) = node.model().and_then(node::Node::controller) else {
+                    return Some(node.image());
+                };
+                let offsets = controller.offsets();
+                let stable = offsets.timeline().state_at(offsets.last_stable_offset())?;
+                Some(stable.image())
             };
             is_active(node)
                 && committed().is_some_and(|image| image.features().metadata_version().is_some())
@@ -104,7 +95,12 @@ impl Run {
         }
     }
 
-    pub(super) fn moved_on(&self, nodes: &Nodes, offset: i64, found: &mut Found<'_>) -> Truth {
+    pub(super) fn has_advanced(
+        &self,
+        nodes: &Nodes,
+        offset: i64,
+        found: &mut Explanation<'_>,
+    ) -> Truth {
         let ids = nodes
             .0
             .iter()
@@ -120,7 +116,7 @@ impl Run {
         }
     }
 
-    pub(super) fn in_step(&self, found: &mut Found<'_>) -> bool {
+    pub(super) fn is_converged(&self, found: &mut Explanation<'_>) -> bool {
         let mut first = None;
         for machine in self.world().machines() {
             let id = machine.id();
@@ -146,7 +142,7 @@ impl Run {
     }
 
     /// Whether the committed voter set of the leader contains a node.
-    pub(super) fn voter(&self, id: NodeId, found: &mut Found<'_>) -> Truth {
+    pub(super) fn voter(&self, id: NodeId, found: &mut Explanation<'_>) -> Truth {
         let Some(node) = self.leading_process() else {
             found.state(Phrase::NoLeader);
             return Truth::Unknown("there is no leader");
@@ -164,7 +160,7 @@ impl Run {
         is_voter.into()
     }
 
-    pub(super) fn voter_at(&self, id: NodeId, port: u16, found: &mut Found<'_>) -> Truth {
+    pub(super) fn voter_at(&self, id: NodeId, port: u16, found: &mut Explanation<'_>) -> Truth {
         let is_voter = self.voter(id, found);
         let voter = self
             .leading_process()
@@ -177,8 +173,7 @@ impl Run {
         ports().any(|other| other == port).into()
     }
 
-    pub(super) fn quiet(&self, found: &mut Found<'_>) -> bool {
-        let running = || self.world().machines().filter_map(Machine::process);
+    pub(super) fn is_quiescent(&self, found: &mut Explanation<'_>) -> bool {
         let Some(active) = self.active() else {
             found.state(Phrase::NoneInRole("active"));
             return false;
@@ -186,7 +181,7 @@ impl Run {
         let waits = |node: &NodeView<'_>| {
             node.registration_state() == RegistrationState::Pending || node.waits_to_join()
         };
-        if let Some(node) = running().find(waits) {
+        if let Some(node) = self.processes().find(waits) {
             found.describe(|| format!("node {} is not registered yet", node.id()));
             return false;
         }
@@ -211,7 +206,7 @@ impl Run {
                 // Kafka's raft client tells its listeners of a lost leadership only in its next poll.
                 || node.model().is_none() && node.is_active() && node.leader() != Some(node.id())
         };
-        let behind = running().find(is_behind);
+        let behind = self.processes().find(is_behind);
         let wording = found.wording();
         found.describe(|| match behind {
             Some(node) => format!("node {} is behind", node.id()),

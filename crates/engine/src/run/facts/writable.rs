@@ -6,11 +6,11 @@ use raft::Role;
 use records::ReplicaKey;
 use world::{DiskState, Machine};
 
-use super::Found;
+use super::Explanation;
 use crate::run::Run;
 
 /// By this time after a pause, the raft thread of a leader has run, and has resigned if the pause was too long.
-const WAKE_UP: Time = Time::from_millis(10);
+const RESUME_GRACE_PERIOD: Time = Time::from_millis(10);
 
 /// Why a process cannot append to its log; `None` if it can.
 fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
@@ -38,14 +38,14 @@ fn cannot_append(machine: &Machine, now: Time) -> Option<&'static str> {
 }
 
 impl Run {
-    pub(super) fn is_writable(&self, found: &mut Found<'_>) -> bool {
-        let works = self.works(found);
+    pub(super) fn is_writable(&self, found: &mut Explanation<'_>) -> bool {
+        let works = self.is_ready(found);
         let Some(leader) = self.active_process().filter(|_| works) else {
             return false;
         };
         let obstacle = self.commit_obstacle(leader).or_else(|| {
             let resumed_at = self.world().machine(leader.id())?.resumed_at();
-            if resumed_at > Time::ZERO && self.now() < resumed_at + WAKE_UP {
+            if resumed_at > Time::ZERO && self.now() < resumed_at + RESUME_GRACE_PERIOD {
                 return Some("it has only just resumed, and may resign");
             }
             let fetches = |voter: NodeView<'_>| {
@@ -73,7 +73,8 @@ impl Run {
         })
     }
 
-    /// Counts the leader if it is a voter, and the voters that can follow it and pass the test.
+    /// Whether a majority of the voters can append, counting the leader and the followers that can fetch from it and
+    /// pass `test`.
     fn has_majority(&self, leader: NodeView<'_>, test: impl Fn(NodeView<'_>) -> bool) -> bool {
         let follows = |voter: NodeView<'_>| {
             voter.role() == Role::Follower

@@ -2,8 +2,6 @@
 //! `register-brokers`, `describe-quorum`, `describe-features`, `create-topic`, `delete-topic`, `set-topic-config`,
 //! `broker-heartbeat` and `meet-bug`.
 
-use config::meta_properties::{self, MetaProperties};
-use disk::path;
 use node::broker_features;
 use quorum_controller::request::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, Endpoint, Execution, FeatureUpdate,
@@ -28,12 +26,13 @@ use crate::run::responses::LastRequest;
 use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
 use scenario::feature_level;
 use scenario::{Problem, Span, Spanned};
-use world::{AdminRequest, Machine};
+use world::AdminRequest;
 
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;
 
-/// Masking parses the command again. Random runs send so many of these requests that this would cost a tenth of their time.
+/// Whether masking can be skipped. Masking parses the command again, which would cost random runs a tenth of their
+/// time.
 fn has_no_secret(action: &ClientAction) -> bool {
     match action {
         ClientAction::SetTopicConfig { key, value, .. } => {
@@ -50,7 +49,7 @@ fn has_no_secret(action: &ClientAction) -> bool {
 }
 
 impl Run {
-    pub(in crate::run) fn client(
+    pub(in crate::run) fn perform_client(
         &mut self,
         action: &ClientAction,
         span: &Span,
@@ -78,15 +77,14 @@ impl Run {
             self.effects.expect(awaited(*number));
         }
         if self.last_request.is_none() {
-            self.effects
-                .note(Effect::None, || "no request was sent".to_owned());
+            self.effects.no_effect("no request was sent");
         }
         Ok(())
     }
 
     fn send_requests(&mut self, action: &ClientAction, span: &Span) -> Result<(), Problem> {
         if let ClientAction::DescribeFeatures(node) = action {
-            if let Some(id) = self.only(node, span) {
+            if let Some(id) = self.select_one(node, span) {
                 self.ask(id, AdminRequest::Features, action.to_string());
             }
             return Ok(());
@@ -96,7 +94,7 @@ impl Run {
             return Ok(());
         }
         let Some(leader) = self.leader() else {
-            self.warn_of(span, Phrase::NoLeaderForRequest);
+            self.warn_phrase(span, Phrase::NoLeaderForRequest);
             return Ok(());
         };
         let admin_request = match action {
@@ -105,7 +103,7 @@ impl Run {
                 self.remove_voter(leader, node, directory.as_ref(), span)?
             }
             ClientAction::UnregisterController(node) => self
-                .only(node, span)
+                .select_one(node, span)
                 .map(|id| AdminRequest::Controller(ControllerRequest::UnregisterController(id))),
             ClientAction::RegisterBrokers(release) | ClientAction::AmendBrokers(release) => {
                 let amends = matches!(action, ClientAction::AmendBrokers(_));
@@ -165,7 +163,7 @@ impl Run {
     }
 
     fn add_voter(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<AdminRequest> {
-        let id = self.only(node, span)?;
+        let id = self.select_one(node, span)?;
         let Some(directory) = self.directory_on_disk(id) else {
             self.warn(
                 span,
@@ -193,7 +191,7 @@ impl Run {
         directory: Option<&Spanned<String>>,
         span: &Span,
     ) -> Result<Option<AdminRequest>, Problem> {
-        let Some(id) = self.only(node, span) else {
+        let Some(id) = self.select_one(node, span) else {
             return Ok(None);
         };
         let named = directory.map(|text| self.directory_named(text));
@@ -211,7 +209,7 @@ impl Run {
 
     /// The given id, or the id for a placeholder.
     fn directory_named(&self, text: &Spanned<String>) -> Result<Uuid, Problem> {
-        let id = self.roles.id_of(&text.value).unwrap_or(&text.value);
+        let id = self.placeholders.id_of(&text.value).unwrap_or(&text.value);
         id.parse().map_err(|_| {
             let problem = format!("`{}` is not the id of a directory", text.value);
             Problem::new(text.span.clone(), problem)
@@ -221,7 +219,7 @@ impl Run {
 
     /// The directory id of a node in the leader's voter set, or, if the node is not a voter, the one on its disk.
     fn directory_of(&self, leader: NodeId, id: NodeId) -> Option<Uuid> {
-        let leading = self.world().machine(leader)?.process()?;
+        let leading = self.process(leader)?;
         let voter = leading.voters().voter(id);
         let known = voter.and_then(|voter| voter.voter_key.directory_id);
         known.or_else(|| self.directory_on_disk(id))
@@ -234,7 +232,7 @@ impl Run {
             &self.setting().rules(release),
             UnstableFeatureVersions::Disabled,
         );
-        let node = self.world().machine(leader).and_then(Machine::process);
+        let node = self.process(leader);
         let known = node.map(|node| node.image().cluster().brokers().cloned().collect());
         let known: Vec<RegisterBrokerRecord> = known.unwrap_or_default();
 
@@ -247,7 +245,7 @@ impl Run {
             let incarnation = if amends {
                 broker.incarnation_id
             } else {
-                self.drawn_id(&purpose)
+                self.seeded_id(&purpose)
             };
             let endpoints = broker.end_points.into_iter().map(|end_point| Endpoint {
                 name: end_point.name,
@@ -272,7 +270,7 @@ impl Run {
     /// The registration of a broker, or, if the leader knows the broker, a heartbeat. The broker has read all committed
     /// metadata.
     fn heartbeat(&self, leader: NodeId, broker: NodeId) -> Option<AdminRequest> {
-        let node = self.world().machine(leader).and_then(Machine::process)?;
+        let node = self.process(leader)?;
         let image = node.newest_image();
         let request = if let Some(known) = image.cluster().broker(broker) {
             ControllerRequest::BrokerHeartbeat(BrokerHeartbeat {
@@ -300,7 +298,7 @@ impl Run {
     /// Kafka's tool first requests the list of controllers. They respond only if the metadata.version supports
     /// controller registration (`handleDescribeCluster` in `4.4:core/…/server/ControllerApis.scala`).
     fn describe_quorum(&mut self, leader: NodeId) -> Option<AdminRequest> {
-        let node = self.world().machine(leader).and_then(Machine::process)?;
+        let node = self.process(leader)?;
         let version = node.image().features().metadata_version();
         let features = node.rules().features;
         let registers = |version| features.supports(version, Capability::ControllerRegistration);
@@ -328,8 +326,8 @@ impl Run {
         None
     }
 
-    /// The single node that a selector means.
-    fn only(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<NodeId> {
+    /// The node that a selector matches. Warns and returns `None` unless there is exactly one.
+    fn select_one(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Option<NodeId> {
         match self.select(node.value).as_slice() {
             [id] => Some(*id),
             found => {
@@ -341,15 +339,11 @@ impl Run {
     }
 
     fn directory_on_disk(&self, id: NodeId) -> Option<Uuid> {
-        let machine = self.world().machine(id)?;
-        let path = path::join(machine.metadata_dir(), meta_properties::FILE_NAME);
-        let file = machine.disk().look(&path)?;
-        let meta = MetaProperties::parse(meta_properties::FILE_NAME, &file).ok()?;
-        meta.directory_id
+        super::disk::meta_properties_of(self.world().machine(id)?)?.directory_id
     }
 }
 
-/// The request for an action that depends on nothing else.
+/// The request for an action that needs no cluster state; `None` for other actions.
 fn plain_request(action: &ClientAction) -> Option<ControllerRequest> {
     Some(match action {
         ClientAction::CreateTopic { name, partitions } => {

@@ -11,7 +11,6 @@ use records::NodeId;
 
 use crate::observer::DiskChange;
 use crate::run::Run;
-use crate::run::effects::Effect;
 use crate::run::setting::DIRECTORY;
 use scenario::action::{DiskAction, FileRef, Keep};
 use scenario::nearest;
@@ -26,12 +25,12 @@ impl Run {
         action: &DiskAction,
         span: &Span,
     ) -> Result<(), Problem> {
-        let reports_itself = matches!(
+        let skips_comparison = matches!(
             action,
             DiskAction::Format(_) | DiskAction::Copy { .. } | DiskAction::BackUp { .. }
         );
-        let before = self.disks().filter(|_| !reports_itself);
-        self.disk(action, span)?;
+        let before = self.disks().filter(|_| !skips_comparison);
+        self.perform_disk(action, span)?;
         self.note_if_unchanged(before);
         Ok(())
     }
@@ -54,12 +53,11 @@ impl Run {
             new_files.eq(old_files)
         };
         if before.is_some_and(|before| self.world().machines().zip(before).all(is_same)) {
-            self.effects
-                .note(Effect::None, || "no file changes".to_owned());
+            self.effects.no_effect("no file changes");
         }
     }
 
-    fn disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
+    fn perform_disk(&mut self, disk: &DiskAction, span: &Span) -> Result<(), Problem> {
         match disk {
             DiskAction::Format(format) => self.format(format, span),
             DiskAction::Load { node, path, into } => {
@@ -72,13 +70,13 @@ impl Run {
             }
             DiskAction::Put { name, file } => {
                 let content = self.copies.get(&name.value).cloned().unwrap_or_default();
-                self.change(file, span, |disk, path| disk.put(path, content))
+                self.edit_file(file, span, |disk, path| disk.put(path, content))
             }
             DiskAction::Remove(file) => self.remove(file, span),
             DiskAction::Truncate { file, keep } => {
                 let content = self.content(file)?;
                 let kept = kept(&content, *keep, file)?;
-                self.change(file, span, |disk, path| disk.put(path, kept))
+                self.edit_file(file, span, |disk, path| disk.put(path, kept))
             }
             DiskAction::Corrupt { file, byte } => {
                 let mut content = self.content(file)?.to_vec();
@@ -91,10 +89,10 @@ impl Run {
                     ));
                 };
                 *found ^= 0xff;
-                self.change(file, span, |disk, path| disk.put(path, content.into()))
+                self.edit_file(file, span, |disk, path| disk.put(path, content.into()))
             }
             DiskAction::Wipe(nodes) => {
-                for id in self.chosen(nodes, span) {
+                for id in self.select_or_warn(nodes, span) {
                     self.replace_disk(id, SimDisk::new(), span)?;
                 }
                 Ok(())
@@ -158,7 +156,7 @@ impl Run {
             *own = disk;
         }
         self.observer_mut().bootstraps_mut().forget(id);
-        self.changed(id, before, change);
+        self.report_disk_change(id, before, change);
         Ok(())
     }
 
@@ -173,8 +171,8 @@ impl Run {
         Ok(())
     }
 
-    /// Reports what a command has done to the disk that was `before`.
-    pub(super) fn changed(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
+    /// Reports a command's change to a disk. `before` is the disk before the command.
+    pub(super) fn report_disk_change(&mut self, id: NodeId, before: SimDisk, change: DiskChange) {
         let now = self.now();
         self.learn_ids(id);
         if let Some(machine) = self.world.machine(id) {
@@ -198,24 +196,18 @@ impl Run {
             return;
         };
         if let Some(cluster) = &meta.cluster_id {
-            self.roles.cluster(cluster);
+            self.placeholders.cluster(cluster);
             self.observer.cluster_id_read(id, cluster);
         }
         if let Some(directory) = meta.directory_id {
-            self.roles.directory(id, directory);
+            self.placeholders.directory(id, directory);
         }
     }
 
     fn owner(&self, file: &Spanned<FileRef>) -> Result<NodeId, Problem> {
-        self.select(file.value.node)
-            .first()
-            .copied()
-            .ok_or_else(|| {
-                Problem::new(
-                    file.span.clone(),
-                    format!("no node is `{}` now", file.value.node),
-                )
-            })
+        let selector = file.value.node;
+        let first = self.select(selector).first().copied();
+        first.ok_or_else(|| Problem::new(file.span.clone(), format!("no node is `{selector}` now")))
     }
 
     fn path_of(&self, id: NodeId, file: &Spanned<FileRef>) -> String {
@@ -232,10 +224,11 @@ impl Run {
             machine.disk().look(&path)
         });
         content.ok_or_else(|| {
-            let there = machine.into_iter();
-            let there = there.flat_map(|machine| machine.disk().files_in(machine.metadata_dir()));
+            let existing = machine.into_iter();
+            let existing =
+                existing.flat_map(|machine| machine.disk().files_in(machine.metadata_dir()));
             let problem = Problem::new(file.span.clone(), format!("{} does not exist", file.value));
-            match nearest(&file.value.path, there.map(|file| file.name)) {
+            match nearest(&file.value.path, existing.map(|file| file.name)) {
                 Some(near) => {
                     problem.suggesting(format!("did you mean `{}:{near}`?", file.value.node))
                 }
@@ -244,7 +237,7 @@ impl Run {
         })
     }
 
-    fn change(
+    fn edit_file(
         &mut self,
         file: &Spanned<FileRef>,
         span: &Span,
@@ -256,7 +249,7 @@ impl Run {
         if let Some(disk) = self.world_mut().disk_mut(id) {
             change(disk, &path);
         }
-        self.changed(id, before, DiskChange::Edited);
+        self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
     }
 
@@ -274,16 +267,16 @@ impl Run {
         }
         // The last process may have crashed at a disk operation.
         disk.recover();
-        let gone = if is_empty {
+        let result = if is_empty {
             disk::Disk::remove(disk, &path)
         } else {
             disk::Disk::remove_dir(disk, &path)
         };
-        if let Err(error) = gone {
+        if let Err(error) = result {
             return Err(Problem::new(span.clone(), error.to_string()));
         }
         disk.settle();
-        self.changed(id, before, DiskChange::Edited);
+        self.report_disk_change(id, before, DiskChange::Edited);
         Ok(())
     }
 
@@ -297,17 +290,17 @@ impl Run {
         self.must_be_down(id, span)?;
         let files = self.given.get(&path.value).cloned().unwrap_or_default();
         let machine = self.world().machine(id);
-        let (mut disk, folder, below) = if let Some(directory) = into {
+        let (mut disk, folder, prefix) = if let Some(directory) = into {
             (self.disk_of(id), directory.to_owned(), String::new())
         } else {
             let folder = machine.map_or(DIRECTORY, Machine::metadata_dir);
-            let below = the_metadata_directory(&files, path)?;
-            (SimDisk::new(), folder.to_owned(), below)
+            let prefix = find_metadata_directory(&files, path)?;
+            (SimDisk::new(), folder.to_owned(), prefix)
         };
         disk.add_shared_files(&self.shared);
         let mut count = 0;
         for (name, content) in &files {
-            if let Some(inside) = name.strip_prefix(below.as_str()) {
+            if let Some(inside) = name.strip_prefix(prefix.as_str()) {
                 disk.put(&path::join(&folder, inside), content.clone());
                 count += 1;
             }
@@ -327,7 +320,7 @@ pub(super) fn meta_properties_of(machine: &Machine) -> Option<MetaProperties> {
 }
 
 /// Finds the directory for `load`. Returns an error if there are several candidates.
-fn the_metadata_directory(
+fn find_metadata_directory(
     files: &[(String, Bytes)],
     path: &Spanned<String>,
 ) -> Result<String, Problem> {

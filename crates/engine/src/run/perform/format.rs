@@ -32,7 +32,7 @@ impl Run {
         let release = self.setting().tool_release(format.release);
         self.setting().check_rules(release, span)?;
         let mut has_tried = false;
-        for id in self.chosen(&format.nodes, span) {
+        for id in self.select_or_warn(&format.nodes, span) {
             self.must_be_down(id, span)?;
             let mut request = self.request(format);
             // Brokers ignore the quorum option, so that `format all initial-controllers` formats them too.
@@ -79,7 +79,7 @@ impl Run {
                 Some(Err(_)) => DiskChange::LeftUnformatted,
                 None => DiskChange::Edited,
             };
-            self.changed(id, before, change);
+            self.report_disk_change(id, before, change);
             if let Some(version) = written.filter(|_| is_controller) {
                 self.report_format(id, format, version, &rules);
             }
@@ -96,8 +96,7 @@ impl Run {
             self.effects.read_settings(id, release);
         }
         if !has_tried {
-            self.effects
-                .note(Effect::None, || "no directory is formatted".to_owned());
+            self.effects.no_effect("no directory is formatted");
         }
         Ok(())
     }

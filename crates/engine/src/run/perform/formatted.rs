@@ -49,7 +49,7 @@ impl Run {
             ]
             .concat()
         });
-        let seen = Inspection::Formatted {
+        let inspection = Inspection::Formatted {
             options: &options,
             table: rules.features,
             outcome: match &outcome {
@@ -58,7 +58,7 @@ impl Run {
             },
         };
         let now = self.now();
-        self.observer_mut().inspect(now, id, &seen);
+        self.observer_mut().inspect(now, id, &inspection);
     }
 
     /// Reports the content of a formatted disk to the invariants.
@@ -102,7 +102,7 @@ impl Run {
             rules.storage.bootstrap_file == releases::storage::BootstrapFile::LegacyFile;
         self.observer_mut()
             .bootstraps_mut()
-            .formatted(id, if is_legacy { &legacy } else { &zero });
+            .on_format(id, if is_legacy { &legacy } else { &zero });
         let records = [legacy, zero].concat();
         let disk = FormattedDisk {
             given_voters: &given_voters,

@@ -2,13 +2,13 @@
 
 use super::process::Printed;
 use crate::run::Run;
-use crate::run::effects::{Awaited, Effect};
+use crate::run::effects::Awaited;
 use records::NodeId;
 use scenario::Span;
 use scenario::action::{ClockChange, MachineAction, Nodes};
 
 impl Run {
-    pub(in crate::run) fn machine(&mut self, action: &MachineAction, span: &Span) {
+    pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction, span: &Span) {
         match action {
             MachineAction::Clock(nodes, change) => {
                 if let ClockChange::Forward(by) | ClockChange::Back(by) = change
@@ -17,7 +17,7 @@ impl Run {
                     let what = "a clock jumps by at least 1ms: nothing changes";
                     self.warn(span, what.to_owned());
                 }
-                let chosen = self.chosen(nodes, span);
+                let chosen = self.select_or_warn(nodes, span);
                 let gain = match change {
                     ClockChange::Forward(by) | ClockChange::Back(by) => {
                         let sign = if matches!(change, ClockChange::Back(_)) {
@@ -35,25 +35,18 @@ impl Run {
                     ClockChange::Loses(by) => -(by.as_micros() as i32),
                     ClockChange::Steady => 0,
                 };
-                self.set_pace(nodes, &chosen, gain);
+                self.set_drift(nodes, &chosen, gain);
             }
             MachineAction::Disk(nodes, state) => {
                 let has_state = |run: &Run, id| {
-                    run.world()
-                        .machine(id)
-                        .is_some_and(|machine| machine.disk().disk_state() == *state)
+                    let machine = run.world().machine(id);
+                    machine.is_some_and(|machine| machine.disk().disk_state() == *state)
                 };
                 if *state == world::DiskState::Slow(determinism::Time::ZERO) {
-                    self.effects.note(Effect::None, || {
-                        "a delay of 0s slows nothing down".to_owned()
-                    });
+                    self.effects.no_effect("a delay of 0s slows nothing down");
                 }
-                for id in self.except(
-                    nodes,
-                    span,
-                    has_state,
-                    ("already has this disk state", Printed::No),
-                ) {
+                let reason = ("already has this disk state", Printed::No);
+                for id in self.select_except(nodes, span, has_state, reason) {
                     self.settle_disk_state(id);
                     self.expect_disk_state(nodes, id, *state);
                     if let Some(disk) = self.world_mut().disk_mut(id) {
@@ -64,13 +57,13 @@ impl Run {
         }
     }
 
-    fn set_pace(&mut self, nodes: &Nodes, chosen: &[NodeId], gain: i32) {
+    fn set_drift(&mut self, nodes: &Nodes, chosen: &[NodeId], gain: i32) {
         let now = self.now();
         let has_gain = |run: &Run, id| {
             let clock = run.world().machine(id).map(world::Machine::wall_clock);
             clock.is_some_and(|clock| clock.gaining(gain, now) == clock)
         };
-        self.note_idle(nodes, chosen, has_gain, "already has this clock drift");
+        self.note_unaffected(nodes, chosen, has_gain, "already has this clock drift");
         for &id in chosen {
             if !has_gain(self, id) {
                 self.effects.settle(|awaited| {

@@ -49,14 +49,14 @@ impl Run {
         leader: NodeId,
         request: &MetadataRequest,
     ) -> Option<ControllerRequest> {
-        let node = self.world().machine(leader)?.process()?;
+        let node = self.process(leader)?;
         let image = node.newest_image();
         let directory = |broker, number: u32| {
             let known = image.cluster().broker(broker).zip(number.checked_sub(1));
             let known =
                 known.and_then(|(known, index)| known.log_dirs.get(index as usize).copied());
             known.unwrap_or_else(|| {
-                self.drawn_id(&format!("lost directory {number} of broker {broker}"))
+                self.seeded_id(&format!("lost directory {number} of broker {broker}"))
             })
         };
         Some(match *request {
@@ -107,8 +107,7 @@ impl Run {
                 }
             }
             _ => {
-                return alter_partition(image, request)
-                    .or_else(|| of_administrator(request.clone()));
+                return alter_partition(image, request).or_else(|| admin_request(request.clone()));
             }
         })
     }
@@ -126,11 +125,11 @@ impl Run {
         let purpose = format!("broker {broker} after epoch {}", epoch_of(image, broker));
         ControllerRequest::RegisterBroker(BrokerRegistration {
             broker_id: broker,
-            incarnation_id: same.unwrap_or_else(|| self.drawn_id(&purpose)),
+            incarnation_id: same.unwrap_or_else(|| self.seeded_id(&purpose)),
             endpoints: broker_endpoints(broker),
             features: broker_features(node.rules(), UnstableFeatureVersions::Disabled),
             log_dirs: (1..=directories)
-                .map(|number| self.drawn_id(&format!("directory {number} of broker {broker}")))
+                .map(|number| self.seeded_id(&format!("directory {number} of broker {broker}")))
                 .collect(),
             previous_epoch: known
                 .filter(|_| incarnation == Incarnation::AfterShutdown)
@@ -138,7 +137,7 @@ impl Run {
         })
     }
 
-    pub(super) fn drawn_id(&self, purpose: &str) -> Uuid {
+    pub(super) fn seeded_id(&self, purpose: &str) -> Uuid {
         Uuid::from_bytes(self.world().stream(purpose).bytes16())
     }
 }
@@ -163,25 +162,25 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
         .map(|known| NodeId(known.leader))
         .filter(|leader| leader.0 >= 0);
     let sender = sender.or(leader).or(isr.first().copied())?;
-    let is = |epoch| i32::from(*wrong_epoch == Some(epoch));
+    let skew = |epoch| i32::from(*wrong_epoch == Some(epoch));
     let mut isr: Vec<(i32, i64)> = isr.iter().map(|id| (id.0, epoch_of(image, *id))).collect();
     if let Some((_, epoch)) = isr.last_mut() {
-        *epoch -= i64::from(is(WrongEpoch::OldReplica));
+        *epoch -= i64::from(skew(WrongEpoch::OldReplica));
     }
     let change = IsrChange {
         partition: *partition,
         leader_epoch: known
             .map_or(0, |partition| partition.leader_epoch)
-            .wrapping_add(is(WrongEpoch::NewLeader) - is(WrongEpoch::OldLeader)),
+            .wrapping_add(skew(WrongEpoch::NewLeader) - skew(WrongEpoch::OldLeader)),
         partition_epoch: known
             .map_or(0, |partition| partition.partition_epoch)
-            .wrapping_add(is(WrongEpoch::NewPartition) - is(WrongEpoch::OldPartition)),
+            .wrapping_add(skew(WrongEpoch::NewPartition) - skew(WrongEpoch::OldPartition)),
         isr,
         recovery_state: i8::from(*is_recovering),
     };
     Some(ControllerRequest::AlterPartition(AlterPartition {
         broker: sender.0,
-        broker_epoch: epoch_of(image, sender) - i64::from(is(WrongEpoch::OldBroker)),
+        broker_epoch: epoch_of(image, sender) - i64::from(skew(WrongEpoch::OldBroker)),
         form: AlterPartitionForm::ById,
         topics: vec![AlteredTopic {
             name: String::new(),
@@ -192,7 +191,7 @@ fn alter_partition(image: &MetadataImage, request: &MetadataRequest) -> Option<C
 }
 
 /// The requests that depend on no state.
-fn of_administrator(request: MetadataRequest) -> Option<ControllerRequest> {
+fn admin_request(request: MetadataRequest) -> Option<ControllerRequest> {
     Some(match request {
         MetadataRequest::CreateTopic {
             name,
@@ -261,11 +260,11 @@ fn of_administrator(request: MetadataRequest) -> Option<ControllerRequest> {
             partitions: vec![(topic, vec![partition])],
         }),
         MetadataRequest::UnregisterBroker(broker) => ControllerRequest::UnregisterBroker(broker),
-        other => return of_security(other),
+        other => return security_request(other),
     })
 }
 
-fn of_security(request: MetadataRequest) -> Option<ControllerRequest> {
+fn security_request(request: MetadataRequest) -> Option<ControllerRequest> {
     Some(match request {
         MetadataRequest::CreateAcl(acl) => ControllerRequest::CreateAcls(vec![acl]),
         MetadataRequest::DeleteAcls(filter) => ControllerRequest::DeleteAcls(vec![filter]),

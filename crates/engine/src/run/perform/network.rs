@@ -8,7 +8,7 @@ use determinism::Time;
 use records::NodeId;
 
 use crate::run::Run;
-use crate::run::effects::{Awaited, Effect, Impairment};
+use crate::run::effects::{Awaited, Impairment};
 use crate::run::phrase::Phrase;
 use scenario::action::{
     LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
@@ -18,7 +18,7 @@ use world::Machine;
 use world::{Direction, LinkState, MessageRule, Resolved};
 
 impl Run {
-    pub(in crate::run) fn network(&mut self, action: &NetworkAction, span: &Span) {
+    pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction, span: &Span) {
         let repaired = match action {
             NetworkAction::Mend(a, b) => vec![(a, b), (b, a)],
             NetworkAction::MendOneWay(link) => vec![(&link.from, &link.to)],
@@ -36,8 +36,7 @@ impl Run {
         if is_heal && self.world().network().is_whole()
             || !repaired.is_empty() && !repaired.iter().any(is_impaired)
         {
-            self.effects
-                .note(Effect::None, || "there is no fault to remove".to_owned());
+            self.effects.no_effect("there is no fault to remove");
         }
         self.change_network(action, span);
         if self.effects.is_tracked {
@@ -46,21 +45,20 @@ impl Run {
     }
 
     /// Awaits a message that the impairment affects. Call it before the change.
-    fn impair(&mut self, directions: &[Direction], how: Impairment) {
+    fn impair(&mut self, directions: &[Direction], impairment: Impairment) {
         let network = self.world.network();
-        let is_new = |direction: &&Direction| !how.is_in_force(network, **direction);
+        let is_new = |direction: &&Direction| !impairment.is_in_force(network, **direction);
         if !directions.is_empty() && !directions.iter().any(|direction| is_new(&direction)) {
-            self.effects.note(Effect::None, || {
-                "these links already have this fault".to_owned()
-            });
+            self.effects
+                .no_effect("these links already have this fault");
         }
         let mut ends = directions.iter().flat_map(|link| [link.from, link.to]);
         let is_between_brokers = ends.all(|id| !self.has_role(id, ProcessRole::Controller));
         for direction in directions.iter().filter(is_new) {
             self.effects.expect(Awaited::Link(
                 *direction,
-                how,
-                how.messages(network, *direction),
+                impairment,
+                impairment.messages(network, *direction),
                 is_between_brokers,
             ));
         }
@@ -78,7 +76,7 @@ impl Run {
             }
             NetworkAction::Break(a, b) => self.break_connections(a, b, span),
             NetworkAction::Isolate(nodes) => {
-                let chosen = self.chosen(nodes, span);
+                let chosen = self.select_or_warn(nodes, span);
                 let others: Vec<NodeId> = self
                     .all_nodes()
                     .into_iter()
@@ -113,7 +111,7 @@ impl Run {
             NetworkAction::Resolve { name, to, on } => {
                 let to = to.as_ref().map(|to| self.one_side(to, span));
                 let clients = match on {
-                    Some(nodes) => self.chosen(nodes, span),
+                    Some(nodes) => self.select_or_warn(nodes, span),
                     None => self.all_nodes(),
                 };
                 for name in self.one_side(name, span) {
@@ -123,7 +121,7 @@ impl Run {
             NetworkAction::Limit(link, bytes_per_second) => {
                 if *bytes_per_second == 0 {
                     let what = "0 bytes per second count as 1; `cut` stops all messages";
-                    self.remark(span, what.to_owned());
+                    self.push_warning(span, what.to_owned());
                 }
                 let directions = self.directions(link, span);
                 self.impair(&directions, Impairment::Limit(*bytes_per_second));
@@ -157,9 +155,8 @@ impl Run {
             .iter()
             .any(|(from, other)| self.world().has_requests_between(*from, *other))
         {
-            self.effects.note(Effect::None, || {
-                "no request is in flight between these nodes".to_owned()
-            });
+            self.effects
+                .no_effect("no request is in flight between these nodes");
         }
         for (from, other) in pairs {
             self.world_mut().break_connections(from, other);
@@ -167,10 +164,13 @@ impl Run {
     }
 
     fn split(&mut self, sides: &[Nodes], span: &Span) {
-        let sides: Vec<Vec<NodeId>> = sides.iter().map(|side| self.chosen(side, span)).collect();
+        let sides: Vec<Vec<NodeId>> = sides
+            .iter()
+            .map(|side| self.select_or_warn(side, span))
+            .collect();
         let mut seen = BTreeSet::new();
         for id in sides.iter().flatten().filter(|id| !seen.insert(**id)) {
-            self.warn_of(span, Phrase::OnBothSides(*id));
+            self.warn_phrase(span, Phrase::OnBothSides(*id));
         }
         for (i, side) in sides.iter().enumerate() {
             for other in &sides[i + 1..] {
@@ -201,9 +201,9 @@ impl Run {
                 == resolved.unwrap_or(Resolved::Machine(name))
         };
         match resolved {
-            _ if directions.iter().all(is_unchanged) => self.effects.note(Effect::None, || {
-                "the name already resolves this way".to_owned()
-            }),
+            _ if directions.iter().all(is_unchanged) => {
+                self.effects.no_effect("the name already resolves this way")
+            }
             _ if directions
                 .iter()
                 .any(|direction| self.world().has_requests_between(direction.from, name)) => {}
@@ -221,7 +221,7 @@ impl Run {
     }
 
     fn one_side(&mut self, node: &Spanned<NodeSelector>, span: &Span) -> Vec<NodeId> {
-        self.chosen(&Nodes(vec![node.clone()]), span)
+        self.select_or_warn(&Nodes(vec![node.clone()]), span)
     }
 
     /// The directions of a link between two nodes, which can be given by their roles.
@@ -254,7 +254,7 @@ impl Run {
         // A node that never ran may be started later, so there is no warning.
         let ran = machine.is_some_and(|machine| machine.starts() > 0);
         if ran && !self.is_up(id) {
-            self.remark(
+            self.push_warning(
                 span,
                 format!("node {id} is down, so this has no effect now"),
             );
@@ -297,7 +297,7 @@ impl Run {
         let network = self.world().network();
         let cut = |direction: &Direction| network.state(*direction) == LinkState::Cut;
         if !directions.is_empty() && directions.iter().all(cut) {
-            self.warn_of(span, Phrase::AlreadyCut);
+            self.warn_phrase(span, Phrase::AlreadyCut);
         }
         self.impair(&directions, Impairment::Cut);
         for direction in directions {
@@ -315,7 +315,7 @@ impl Run {
         which: Which,
         span: &Span,
     ) {
-        let registers = kind == MessageKind::ControllerRegistrationRequest;
+        let is_registration = kind == MessageKind::ControllerRegistrationRequest;
         let kind = match kind {
             MessageKind::Any => None,
             named => Some(named.name()),
@@ -325,17 +325,17 @@ impl Run {
             Which::Next { count, after } => (u64::from(after), u64::from(count)),
         };
         if count == 0 || fate == MessageFate::Delayed(Time::ZERO) {
-            let nothing = match fate {
+            let warning = match fate {
                 MessageFate::Dropped => "nothing is dropped",
                 MessageFate::Delayed(_) => "nothing is delayed",
                 MessageFate::Stranded(_) => "nothing is stranded",
             };
-            self.warn(span, nothing.to_owned());
+            self.warn(span, warning.to_owned());
         }
         let directions = match link {
             None => vec![None],
             // The leader sends its registration to itself.
-            Some(LinkEnds { from, to }) if from.value == to.value && registers => {
+            Some(LinkEnds { from, to }) if from.value == to.value && is_registration => {
                 let itself = self.one_side(from, span).into_iter();
                 itself
                     .map(|id| Some(Direction { from: id, to: id }))

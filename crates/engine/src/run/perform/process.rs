@@ -20,15 +20,11 @@ pub(super) enum Printed {
 }
 
 impl Run {
-    pub(in crate::run) fn process(&mut self, action: &ProcessAction, span: &Span) {
+    pub(in crate::run) fn perform_process(&mut self, action: &ProcessAction, span: &Span) {
         match action {
             ProcessAction::Start(nodes, release) => {
-                for id in self.except(
-                    nodes,
-                    span,
-                    Run::is_up,
-                    ("runs already", Printed::InVersion1),
-                ) {
+                let reason = ("runs already", Printed::InVersion1);
+                for id in self.select_except(nodes, span, Run::is_up, reason) {
                     self.start(id, *release);
                 }
             }
@@ -77,7 +73,7 @@ impl Run {
                 self.fail_all_at(nodes, point, &FaultEffect::PowerLoss(*torn), span);
             }
             ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, torn }) => {
-                let ids = self.chosen(nodes, span);
+                let ids = self.select_or_warn(nodes, span);
                 let before = self
                     .disks()
                     .filter(|_| !ids.iter().any(|id| self.is_up(*id)));
@@ -89,12 +85,8 @@ impl Run {
             }
             ProcessAction::Pause(nodes, length) => self.pause(nodes, *length, span),
             ProcessAction::Resume(nodes) => {
-                for id in self.except(
-                    nodes,
-                    span,
-                    |run, id| !run.is_paused(id),
-                    ("is not paused", Printed::InVersion1),
-                ) {
+                let reason = ("is not paused", Printed::InVersion1);
+                for id in self.select_except(nodes, span, |run, id| !run.is_paused(id), reason) {
                     self.world_mut().resume(id);
                     self.look(id);
                 }
@@ -103,12 +95,17 @@ impl Run {
     }
 
     fn disarm(&mut self, nodes: &Nodes, span: &Span) {
-        let has_none = |run: &Run, id| {
+        let is_disarmed = |run: &Run, id| {
             run.world()
                 .machine(id)
                 .is_some_and(|machine| machine.disk().armed().is_empty())
         };
-        for id in self.except(nodes, span, has_none, ("has no armed fault", Printed::No)) {
+        for id in self.select_except(
+            nodes,
+            span,
+            is_disarmed,
+            ("has no armed fault", Printed::No),
+        ) {
             self.settle_faults(id);
             if let Some(disk) = self.world_mut().disk_mut(id) {
                 disk.disarm();
@@ -121,10 +118,10 @@ impl Run {
             self.warn(span, "a pause of 0s ends at once".to_owned());
         }
         let running = self.running(nodes, span);
-        self.note_idle(nodes, &running, Run::is_paused, "is already paused");
+        self.note_unaffected(nodes, &running, Run::is_paused, "is already paused");
         for id in running {
             if self.is_paused(id) {
-                self.remark(span, format!("node {id} is paused already"));
+                self.push_warning(span, format!("node {id} is paused already"));
             } else {
                 self.expect_on(nodes, id, Awaited::Pause(id, self.now()));
             }
@@ -140,7 +137,7 @@ impl Run {
     }
 
     /// The selected nodes. If no node has the given role, this adds a warning.
-    pub(super) fn chosen(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
+    pub(super) fn select_or_warn(&mut self, nodes: &Nodes, span: &Span) -> Vec<NodeId> {
         for selector in &nodes.0 {
             if self.select(selector.value).is_empty() {
                 self.warn(span, format!("no node is `{selector}` now"));
@@ -160,30 +157,26 @@ impl Run {
                 .overlaps
                 .note_command(machine, self.world.now());
         }
-        self.except(
-            nodes,
-            span,
-            |run, id| !run.is_up(id),
-            ("is down", Printed::InVersion1),
-        )
+        let reason = ("is down", Printed::InVersion1);
+        self.select_except(nodes, span, |run, id| !run.is_up(id), reason)
     }
 
-    /// The selected nodes without those on which the command would have no effect, for this reason.
-    pub(super) fn except(
+    /// The selected nodes that the command affects. `why` explains the excluded nodes, after `node N `.
+    pub(super) fn select_except(
         &mut self,
         nodes: &Nodes,
         span: &Span,
-        is_idle: impl Fn(&Run, NodeId) -> bool,
+        is_unaffected: impl Fn(&Run, NodeId) -> bool,
         (why, printed): (&str, Printed),
     ) -> Vec<NodeId> {
-        let chosen = self.chosen(nodes, span);
+        let chosen = self.select_or_warn(nodes, span);
         self.effects.span = span.clone();
-        self.note_idle(nodes, &chosen, &is_idle, why);
-        let (idle, others): (Vec<_>, Vec<_>) =
-            chosen.into_iter().partition(|id| is_idle(self, *id));
-        for id in idle {
+        self.note_unaffected(nodes, &chosen, &is_unaffected, why);
+        let (unaffected, others): (Vec<_>, Vec<_>) =
+            chosen.into_iter().partition(|id| is_unaffected(self, *id));
+        for id in unaffected {
             if printed == Printed::InVersion1 {
-                self.remark(span, format!("node {id} {why}"));
+                self.push_warning(span, format!("node {id} {why}"));
             }
         }
         others
@@ -191,16 +184,16 @@ impl Run {
 
     /// Reports the selected nodes on which the command has no effect, if it names them explicitly or has no effect on
     /// any node.
-    pub(super) fn note_idle(
+    pub(super) fn note_unaffected(
         &mut self,
         nodes: &Nodes,
         chosen: &[NodeId],
-        is_idle: impl Fn(&Run, NodeId) -> bool,
+        is_unaffected: impl Fn(&Run, NodeId) -> bool,
         why: &str,
     ) {
-        let are_all = chosen.iter().all(|id| is_idle(self, *id));
+        let none_affected = chosen.iter().all(|id| is_unaffected(self, *id));
         for &id in chosen {
-            if is_idle(self, id) && (are_all || self.is_named(nodes, id)) {
+            if is_unaffected(self, id) && (none_affected || self.is_named(nodes, id)) {
                 self.effects
                     .note(Effect::None, || format!("node {id} {why}"));
             }
@@ -247,7 +240,7 @@ impl Run {
             after: u64::from(point.nth.saturating_sub(1)),
             effect: effect.clone(),
         };
-        for id in self.chosen(nodes, span) {
+        for id in self.select_or_warn(nodes, span) {
             if let Some(disk) = self.world_mut().disk_mut(id) {
                 disk.arm(fault.clone());
             }

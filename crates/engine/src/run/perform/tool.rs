@@ -1,4 +1,4 @@
-//! Runs `kafka-storage format` on one disk: the model of it, or the tool of a release of jars.
+//! Runs `kafka-storage format` on one disk: either the model, or the real tool from Kafka's jars.
 
 use std::fmt;
 
@@ -96,13 +96,14 @@ impl Tool<'_> {
             None if disk.operations() == operations => return Ok(ToolResult::AlreadyFormatted),
             None => {}
         }
-        let zero = path::join(
+        let zero_checkpoint_path = path::join(
             METADATA_LOG_DIR_NAME,
             &snapshot_file_name(BOOTSTRAP_SNAPSHOT_ID),
         );
         let directories = self.config.all_directories();
         let paths = directories.iter().flat_map(|dir| {
-            [zero.as_str(), raft_log::legacy::FILE_NAME].map(|name| path::join(dir, name))
+            [zero_checkpoint_path.as_str(), raft_log::legacy::FILE_NAME]
+                .map(|name| path::join(dir, name))
         });
         let mut records = paths
             .filter_map(|path| disk.look(&path))
@@ -122,36 +123,26 @@ impl Tool<'_> {
 }
 
 fn arguments(request: &FormatRequest) -> Vec<String> {
-    let mut all = vec![format!("--cluster-id={}", request.cluster_id)];
-    all.extend(match &request.quorum {
+    let mut args = vec![format!("--cluster-id={}", request.cluster_id)];
+    args.extend(match &request.quorum {
         QuorumFlag::None => None,
         QuorumFlag::Standalone => Some("--standalone".to_owned()),
         QuorumFlag::InitialControllers(voters) => Some(format!("--initial-controllers={voters}")),
         QuorumFlag::NoInitialControllers => Some("--no-initial-controllers".to_owned()),
     });
-    all.extend(
-        request
-            .release_version
-            .iter()
-            .map(|name| format!("--release-version={name}")),
-    );
-    all.extend(
-        request
-            .features
-            .iter()
-            .map(|level| format!("--feature={level}")),
-    );
-    all.extend(
-        request
-            .scram
-            .iter()
-            .map(|user| format!("--add-scram={user}")),
-    );
-    all.extend(
-        (request.already_formatted == AlreadyFormatted::Skipped)
-            .then(|| "--ignore-formatted".to_owned()),
-    );
-    all
+    if let Some(name) = &request.release_version {
+        args.push(format!("--release-version={name}"));
+    }
+    for level in &request.features {
+        args.push(format!("--feature={level}"));
+    }
+    for user in &request.scram {
+        args.push(format!("--add-scram={user}"));
+    }
+    if request.already_formatted == AlreadyFormatted::Skipped {
+        args.push("--ignore-formatted".to_owned());
+    }
+    args
 }
 
 impl ToolResult {

@@ -43,7 +43,7 @@ fn counts(keep: Keep) -> Vec<i32> {
 }
 
 #[test]
-fn whole_batches_stay_and_nothing_behind_them() {
+fn truncates_to_whole_batches() {
     assert_eq!(counts(Keep::Batches(0)), [] as [i32; 0]);
     assert_eq!(counts(Keep::Batches(1)), [1]);
     assert_eq!(counts(Keep::Batches(3)), [1, 2, 3]);
@@ -76,13 +76,13 @@ fn the_first_records_of_the_next_batch_become_a_batch() {
 }
 
 #[test]
-fn control_batches_stay_where_they_are_asked_for() {
+fn keeps_only_control_batches() {
     let kept = truncated(Keep::ControlBatches).unwrap();
     assert!(kept.len() == 1 && kept[0].is_control());
 }
 
 #[test]
-fn bytes_stay_up_to_the_size_of_the_file() {
+fn truncates_to_at_most_the_file_size() {
     let size = file().len() as u64;
     for bytes in [0, 5, size] {
         let kept = kept(&file(), Keep::Bytes(bytes), &name()).unwrap();
