@@ -118,7 +118,7 @@ impl BrokerWatch {
         }
     }
 
-    /// The outcome of the phase that ends now, and the brokers of its implied roll.
+    /// The outcome of the phase that ends now, and the brokers that had to be rolled before its feature update.
     pub(crate) fn end_phase(&mut self, run: &Run) -> (BrokerOutcome, BTreeSet<OldBroker>) {
         let mut during = std::mem::take(&mut self.during);
         during.retain(|partition, is_offline| {
@@ -145,7 +145,7 @@ impl BrokerWatch {
         });
         let (implied_roll, old) = self.implied_roll.take().unzip();
         let outcome = BrokerOutcome {
-            not_serving: fenced.chain(exited).chain(rare_heartbeats(run)).collect(),
+            not_serving: fenced.chain(exited).chain(slow_heartbeats(run)).collect(),
             warnings: warnings
                 .filter(|warning| self.warnings.insert(warning.clone()))
                 .collect(),
@@ -158,7 +158,8 @@ impl BrokerWatch {
     }
 }
 
-/// Returns the number of under-replicated partitions. Without an active controller, it uses the most recent image of any node.
+/// Adds the unavailable partitions to `affected`, and returns the number of under-replicated partitions. Without an active controller,
+/// it uses the most recent image of any node.
 fn add_affected(run: &Run, affected: &mut Affected) -> usize {
     let offset = |node: &NodeView<'_>| node.loader().map(|loader| loader.offset);
     let newest = || {
@@ -191,7 +192,7 @@ fn add_affected(run: &Run, affected: &mut Affected) -> usize {
 
 /// Finds brokers whose heartbeat interval is not below the session timeout. They lose their session between any two heartbeats, although
 /// a phase can end before that happens.
-fn rare_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
+fn slow_heartbeats(run: &Run) -> impl Iterator<Item = (NodeId, String)> {
     let session = run
         .active_process()
         .map(|node| node.config().server().quorum.broker_session_timeout_ms);

@@ -38,7 +38,7 @@ impl PlanRunner<'_> {
         self.roll(&changes, &RollOrder::Given(ids.to_vec()));
     }
 
-    /// Restarts a broker that has no node. Returns whether it could be stopped.
+    /// Restarts a broker that is known only from its registration. Returns whether it could be stopped.
     pub(super) fn restart_registered(&mut self, id: NodeId, release: Option<Release>) -> bool {
         if !self.stop_registered(id) {
             return false;
@@ -48,7 +48,7 @@ impl PlanRunner<'_> {
         true
     }
 
-    /// Stops a broker that has no node. Returns whether it did stop.
+    /// Stops a broker that is known only from its registration. Returns whether it did stop.
     pub(super) fn stop_registered(&mut self, id: NodeId) -> bool {
         let is_down = |run: &Run| !run.registered_brokers()[&id].is_up();
         self.cluster.act(ClientAction::StopBroker(id));

@@ -15,9 +15,9 @@ pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {
     let mut busy = Vec::new();
     let steps = plan.steps.iter().map(Some);
     for step in std::iter::once(None::<&Step>).chain(steps) {
-        let began = runner.run().now();
+        let start = runner.run().now();
         runner.run_phase(step);
-        busy.push(began..=runner.quiet_since);
+        busy.push(start..=runner.quiet_since);
     }
     let run = runner.run();
     let disk = run.world().machines().flat_map(|machine: &Machine| {

@@ -25,11 +25,8 @@ impl Plan {
             return Cow::Borrowed(self);
         }
         let mut plan = self.clone();
-        plan.nodes.retain(|node| {
-            !self
-                .edits
-                .contains(&Edit::KeepStopped(node.config.node_id()))
-        });
+        let is_stopped = |id| self.edits.contains(&Edit::KeepStopped(id));
+        plan.nodes.retain(|node| !is_stopped(node.id()));
         for node in &mut plan.nodes {
             if let Some(config) = self.edited_config(node) {
                 node.config = config;
@@ -40,14 +37,14 @@ impl Plan {
 
     /// A node's configuration after all edits, or `None` if its release rejects it.
     pub fn edited_config(&self, node: &PlannedNode) -> Option<NodeConfig> {
-        let mut lines = node.config.server().lines.clone();
-        for (key, value) in self.properties_set(node.config.node_id()) {
+        let mut lines = node.server().lines.clone();
+        for (key, value) in self.properties_set(node.id()) {
             match value {
                 Some(value) => lines.insert(key.to_owned(), value.to_owned()),
                 None => lines.remove(key),
             };
         }
-        if lines == node.config.server().lines {
+        if lines == node.server().lines {
             return Some(node.config.clone());
         }
         let server = ServerConfig::parse(&self.quirks.rules(node.release).ok()?, lines).ok()?;
@@ -112,20 +109,20 @@ impl PlanRunner<'_> {
         else {
             return;
         };
-        let [dir, into] = [source, target]
+        let [dir, target_dir] = [source, target]
             .map(|machine| path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME));
         let files = source.disk().files_in(&dir);
         let files = files.filter(|file| file.name != quorum_state::FILE_NAME);
-        let votes = target
+        let quorum_state_file = target
             .disk()
-            .files_in(&into)
+            .files_in(&target_dir)
             .filter(|file| file.name == quorum_state::FILE_NAME);
         let files: Vec<_> = files
-            .chain(votes)
-            .map(|file| (path::join(&into, file.name), file.content()))
+            .chain(quorum_state_file)
+            .map(|file| (path::join(&target_dir, file.name), file.content()))
             .collect();
         self.edit(to, |disk| {
-            remove(disk, &into);
+            remove(disk, &target_dir);
             for (file, content) in files {
                 disk.put(&file, content);
             }
@@ -133,12 +130,8 @@ impl PlanRunner<'_> {
     }
 
     fn edit(&mut self, id: NodeId, edit: impl FnOnce(&mut SimDisk)) {
-        if let Some(disk) = self
-            .cluster
-            .run
-            .world_mut()
-            .disk_mut(self.plan.renumbered(id))
-        {
+        let id = self.plan.renumbered(id);
+        if let Some(disk) = self.cluster.run.world_mut().disk_mut(id) {
             edit(disk);
             disk.settle();
         }

@@ -81,7 +81,7 @@ impl PlanRunner<'_> {
                         !self.is_controller(**id) && !starts(later, **id, Some(*release))
                     }));
                 } else {
-                    // A broker without a node is always started on the release, or the roll stops.
+                    // A broker that is known only from its registration is always started on the release, or the roll stops.
                     ids.retain(|id| self.run().world().machine(*id).is_some());
                 }
                 ids.into_iter()
@@ -143,12 +143,7 @@ impl PlanRunner<'_> {
                 Step::Start(id, release) if *id == node => Some(*release),
                 _ => None,
             });
-        let first = self
-            .plan
-            .nodes
-            .iter()
-            .find(|given| given.config.node_id() == node);
-        assigned.or(first.map(|given| given.release))
+        assigned.or(self.plan.node(node).map(|given| given.release))
     }
 
     /// A roll of the whole cluster may skip stopped nodes, and an order may leave nodes out, as long as another node gets the release.
@@ -160,13 +155,13 @@ impl PlanRunner<'_> {
     ) -> Option<MissingEffect> {
         let later = &self.plan.steps[phase..];
         let is_listed = |id: NodeId| order.is_none_or(|order| order.contains(&id));
-        let gets = |id, release| {
+        let will_run = |id, release| {
             self.runs(id, release) || self.stopped.contains(&id) && starts(later, id, Some(release))
         };
         let is_new = |id, release| self.assigned_before(phase, id) != Some(release);
         let mut ids = self.cluster.ids();
         ids.sort_by_key(|id| !is_listed(*id));
-        let is_whole = ids
+        let rolls_all_controllers = ids
             .iter()
             .all(|id| is_listed(*id) || !self.is_controller(*id));
         for &id in &ids {
@@ -175,15 +170,15 @@ impl PlanRunner<'_> {
             };
             let mut others = ids
                 .iter()
-                .filter(|other| is_listed(**other) && gets(**other, release));
-            let is_excused = if is_listed(id) {
-                is_whole
+                .filter(|other| is_listed(**other) && will_run(**other, release));
+            let may_be_skipped = if is_listed(id) {
+                rolls_all_controllers
                     && self.stopped.contains(&id)
                     && (!is_new(id, release) || others.any(|other| is_new(*other, release)))
             } else {
                 !is_new(id, release) || others.next().is_some()
             };
-            if !is_excused && !gets(id, release) {
+            if !may_be_skipped && !will_run(id, release) {
                 return Some(MissingEffect::Release(id, release));
             }
         }
@@ -207,14 +202,14 @@ fn starts(steps: &[Step], node: NodeId, release: Option<Release>) -> bool {
     })
 }
 
-fn missing_level(step: &Step, named: &str, facts: &QuorumFacts) -> Option<MissingEffect> {
+fn missing_level(step: &Step, step_feature: &str, facts: &QuorumFacts) -> Option<MissingEffect> {
     requested_levels(step)
         .into_iter()
         .find_map(|(feature, requested)| {
             let level = match feature {
                 METADATA_VERSION => facts.metadata_version?,
                 // A dynamic quorum is only a side effect of `--release-version`.
-                KRAFT_VERSION if named != KRAFT_VERSION => return None,
+                KRAFT_VERSION if step_feature != KRAFT_VERSION => return None,
                 _ => facts.level(feature),
             };
             (level != requested).then(|| MissingEffect::Level(feature.to_owned(), level))

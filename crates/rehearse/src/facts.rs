@@ -79,14 +79,14 @@ pub(super) fn unsupported(name: &str, level: i16, rules: &Rules) -> Option<Strin
     if range.is_some_and(|range| range.contains(level)) {
         return None;
     }
-    let shown = |level| level_name(name, level);
+    let label = |level| level_name(name, level);
     let known = range.map_or_else(
         || "does not know that feature".to_owned(),
-        |range| format!("supports {} to {}", shown(range.min), shown(range.max)),
+        |range| format!("supports {} to {}", label(range.min), label(range.max)),
     );
     Some(format!(
         "{name} {}: {} {known}",
-        shown(level),
+        label(level),
         rules.release
     ))
 }
@@ -101,7 +101,7 @@ pub(super) fn supported(name: &str, rules: &Rules) -> Option<VersionRange> {
         .map(|(_, range)| range)
 }
 
-/// The feature whose levels a step names. A node that supports a release's metadata.version supports its other levels too.
+/// Maps `release-version` to metadata.version. A node that supports a release's metadata.version supports its other levels too.
 pub(crate) fn deciding_feature(feature: &str) -> &str {
     if feature == RELEASE_VERSION {
         METADATA_VERSION
@@ -153,7 +153,7 @@ pub(super) fn replaced(run: &Run) -> Vec<NodeId> {
 }
 
 /// Whether the quorum works now, and would have no majority without these nodes.
-pub(super) fn needs(run: &Run, ids: &[NodeId]) -> bool {
+pub(super) fn quorum_needs(run: &Run, ids: &[NodeId]) -> bool {
     run.leading_process().is_some_and(|leader| {
         let voters = leader.voters();
         let others = run.world().machines().filter_map(Machine::process);
@@ -189,17 +189,13 @@ pub(super) fn unused_brokers(run: &Run, not_given: &[NodeId]) -> Vec<NodeId> {
     };
     let level = |broker| max_level(broker, METADATA_VERSION);
     let newest = registrations().map(level).max().unwrap_or(0);
+    let mut brokers = image.cluster().brokers();
     let is_in_use = !image.topics().is_empty()
-        || image
-            .cluster()
-            .brokers()
-            .any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
+        || brokers.any(|broker| !broker.fenced || !not_given.contains(&NodeId(broker.broker_id)));
     let has_replica = |id: i32| {
-        let mut topics = image.topics().iter();
-        topics.any(|topic| {
-            topic
-                .partitions()
-                .any(|partition| partition.replicas.contains(&id))
+        image.topics().iter().any(|topic| {
+            let mut partitions = topic.partitions();
+            partitions.any(|partition| partition.replicas.contains(&id))
         })
     };
     registrations()

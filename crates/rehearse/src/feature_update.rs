@@ -21,11 +21,11 @@ impl PlanRunner<'_> {
         if self.plan.attempts == 1 && self.run().has_real_node() {
             self.await_voters();
         } else if self.plan.attempts == 1
-            && let Some(early) = self.clone().refusal_of(step)
+            && let Some(early_refusal) = self.clone().refusal_of(step)
         {
-            let mut later = self.clone();
-            later.await_voters();
-            if later.refusal_of(step) != Some(early) {
+            let mut delayed = self.clone();
+            delayed.await_voters();
+            if delayed.refusal_of(step) != Some(early_refusal) {
                 self.await_voters();
             }
         }

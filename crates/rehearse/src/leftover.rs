@@ -17,7 +17,7 @@ pub struct LeftoverRegistration {
     pub(crate) owner: Owner,
     /// Whether a step has stopped the node. Otherwise it is not given in this role.
     pub(crate) is_stopped: bool,
-    /// The feature that the step cannot raise because of it, and the highest level that it supports.
+    /// The feature whose upgrade this registration blocks, and the highest level that the registration supports.
     pub(crate) blocks: Option<(String, i16)>,
 }
 
@@ -92,10 +92,8 @@ fn controller_owner(active: NodeView<'_>, id: NodeId) -> Owner {
     if active.voters().voter(id).is_some() {
         return Owner::Voter;
     }
-    let (table, version) = (
-        active.rules().features,
-        active.image().features().metadata_version(),
-    );
+    let table = active.rules().features;
+    let version = active.image().features().metadata_version();
     Owner::Controller {
         can_unregister: version
             .is_some_and(|version| table.supports(version, Capability::ControllerUnregistration)),

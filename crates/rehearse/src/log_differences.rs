@@ -32,18 +32,21 @@ impl Inventory {
         for log in self.configured().filter(|log| log.node != longest.node) {
             let relation = Relation::of(log, longest);
             let common_end = relation.fork.unwrap_or(log.end);
-            let hidden = relation.fork.filter(|_| relation.is_forked_in_snapshot());
-            if let Some(own) = hidden.or_else(|| self.first_state_change(log, common_end)) {
+            let snapshot_fork = relation.fork.filter(|_| relation.is_forked_in_snapshot());
+            if let Some(offset) = snapshot_fork.or_else(|| self.first_state_change(log, common_end))
+            {
                 let both = nodes(&[longest.node, log.node]);
-                let place = if hidden.is_some() {
+                let place = if snapshot_fork.is_some() {
                     "at or before"
                 } else {
                     "at"
                 };
-                differences.push(format!("the logs of {both} diverge {place} offset {own}"));
+                differences.push(format!(
+                    "the logs of {both} diverge {place} offset {offset}"
+                ));
             } else if self.first_state_change(longest, common_end).is_some() {
                 // A broker cannot be elected, and fetches the records that it lacks.
-                if log.is_of_controller {
+                if log.is_controller {
                     behind.entry(common_end).or_default().push(log.node);
                 }
             } else {
@@ -75,12 +78,12 @@ impl Inventory {
         let Some(best) = self.configured().max_by_key(|log| log.position()) else {
             return Vec::new();
         };
-        let lacks = |log: &&Source| {
+        let is_behind = |log: &&Source| {
             self.first_state_change(best, Relation::of(log, best).fork.unwrap_or(log.end))
                 .is_some()
         };
         self.configured()
-            .filter(lacks)
+            .filter(is_behind)
             .map(|log| log.node)
             .collect()
     }
@@ -89,7 +92,7 @@ impl Inventory {
         if from < log.start() {
             return Some(from);
         }
-        let mut tail = log.content.range(from..);
+        let mut tail = log.batches.range(from..);
         let found = tail.find(|(_, batch)| changes_state(batch) && !self.uncommitted.has(batch));
         found.map(|(offset, _)| *offset)
     }
@@ -97,7 +100,7 @@ impl Inventory {
 
 /// The offset after the last record that is not a no-op.
 fn content_end(log: &Source) -> i64 {
-    log.content
+    log.batches
         .values()
         .next_back()
         .map_or(log.start(), Batch::next_offset)

@@ -21,7 +21,6 @@ pub struct Loss {
     pub offsets: (i64, i64),
     /// The epoch of the first record, or 0 if no such record is left to show it. No leader has epoch 0.
     pub epoch: i32,
-    /// How the records were lost.
     pub cause: LossCause,
 }
 

@@ -10,7 +10,7 @@ use crate::plan::StartOrder;
 use crate::plan_runner::PlanRunner;
 
 impl PlanRunner<'_> {
-    /// Stops a node, or a broker that only the metadata name. Later restarts and rolls leave it out.
+    /// Stops a node, or a broker that is known only from its registration. Later restarts and rolls skip it.
     pub(super) fn keep_stopped(&mut self, id: NodeId) {
         if self.run().world().machine(id).is_some() {
             self.stop(&[id]);
@@ -20,7 +20,7 @@ impl PlanRunner<'_> {
         self.stopped.insert(id);
     }
 
-    /// Starts a stopped node. One without any file is formatted first.
+    /// Starts a stopped node, and formats it first if its disk is empty.
     pub(super) fn start_stopped(&mut self, id: NodeId, release: Release) {
         let disk = self.cluster.machine(id).disk();
         if disk.files_in("").next().is_none() {
@@ -41,8 +41,8 @@ impl PlanRunner<'_> {
 
     fn format(&mut self, id: NodeId, release: Release) {
         let server = self.cluster.machine(id).config().server();
-        let names_voters = !server.quorum_voters.is_empty();
-        let voters = (!names_voters).then_some(FormatVoters::NoInitialControllers);
+        let is_static = !server.quorum_voters.is_empty();
+        let voters = (!is_static).then_some(FormatVoters::NoInitialControllers);
         self.cluster.act(DiskAction::Format(Format {
             formatted: Some(Formatted::Again),
             ..Format::plain([id], Some(release), voters)

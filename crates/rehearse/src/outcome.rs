@@ -36,18 +36,16 @@ pub struct Rehearsal {
     pub hash: u64,
     /// How many records the metadata log has gained. The cost of a run grows with it.
     pub written_records: u64,
-    /// The exits, and the other results of the checks.
+    /// What the invariant checks recorded besides violations, such as process exits and skipped checks.
     pub remarks: invariants::Remarks,
 }
 
 /// The result of the first start or of one step.
 #[derive(Clone, Debug)]
 pub struct PhaseOutcome {
-    /// The state of the quorum at the end.
     pub verdict: PhaseVerdict,
     /// The node that was active at the end.
     pub leader: Option<NodeId>,
-    /// Why the phase ended.
     pub end: PhaseEnd,
     /// Simulated time since the start of the phase.
     pub took: Time,
@@ -113,7 +111,6 @@ pub enum PhaseEnd {
 /// What one process did in one phase.
 #[derive(Clone, Debug)]
 pub struct NodeOutcome {
-    /// The release it ran.
     pub release: Release,
     /// Why the process exited, including Kafka's reason, or `None` if it ran until the end of the phase.
     pub refusal: Option<String>,
@@ -153,6 +150,11 @@ impl PhaseOutcome {
     /// Whether records, entities or committed messages were lost in it.
     pub fn has_losses(&self) -> bool {
         self.loses_metadata() || self.audit.messages.state() == MessageState::Lost
+    }
+
+    pub(crate) fn has_metadata_version(&self) -> bool {
+        let facts = self.facts.as_ref();
+        facts.is_some_and(|facts| facts.metadata_version.is_some())
     }
 
     pub(crate) fn loses_metadata(&self) -> bool {

@@ -46,7 +46,7 @@ pub struct Plan {
 pub enum CrashPoint {
     /// Before the node's `nth` disk operation, counted from 1 since the first start.
     Disk { node: NodeId, nth: u32 },
-    /// After all events of the node at this time, at which a message arrives there.
+    /// At the arrival time of a message, after the node has processed all events at that time.
     Message { node: NodeId, at: Time },
 }
 
@@ -62,7 +62,7 @@ pub struct PlannedNode {
 /// Whether each phase tries a rollback to the earlier releases.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RollbackCheck {
-    /// It costs one more phase for each release that ran before.
+    /// Rollbacks are tried, which costs one more phase for each release that ran before.
     Tried,
     NotTried,
 }
@@ -81,7 +81,7 @@ pub enum Step {
     CreateTopic(String, u32),
     /// Updates a feature level. In a plan without [`Step::RollBrokers`], the brokers that do not support the level are rolled first.
     ///
-    /// The feature `release-version` with a level of metadata.version stands for `kafka-features --release-version`.
+    /// The feature `release-version` with a level of metadata.version means `kafka-features --release-version`.
     UpdateFeature {
         feature: String,
         level: i16,
@@ -184,13 +184,35 @@ pub enum RollOrder {
     Given(Vec<NodeId>),
 }
 
+impl PlannedNode {
+    pub(crate) fn id(&self) -> NodeId {
+        self.config.node_id()
+    }
+
+    pub(crate) fn server(&self) -> &config::ServerConfig {
+        self.config.server()
+    }
+}
+
 impl Plan {
+    pub(crate) fn node_ids(&self) -> impl Iterator<Item = NodeId> {
+        self.nodes.iter().map(PlannedNode::id)
+    }
+
+    pub(crate) fn servers(&self) -> impl Iterator<Item = &config::ServerConfig> {
+        self.nodes.iter().map(PlannedNode::server)
+    }
+
+    pub(crate) fn node(&self, id: NodeId) -> Option<&PlannedNode> {
+        self.nodes.iter().find(|node| node.id() == id)
+    }
+
     /// The configuration and the release of a node in each phase.
     pub(crate) fn starts<'a>(
         &'a self,
         node: &'a PlannedNode,
     ) -> impl Iterator<Item = (&'a NodeConfig, Release)> {
-        let (id, mut config, mut release) = (node.config.node_id(), &node.config, node.release);
+        let (id, mut config, mut release) = (node.id(), &node.config, node.release);
         std::iter::once(None)
             .chain(self.steps.iter().map(Some))
             .map(move |step| {

@@ -9,7 +9,7 @@ use node::NodeConfig;
 use records::NodeId;
 
 use super::broker_outcome::BrokerWatch;
-use super::facts::needs;
+use super::facts::quorum_needs;
 use super::facts::unused_brokers;
 use super::loss::LogsByNode;
 use super::messages::Replication;
@@ -69,7 +69,7 @@ impl<'a> PlanRunner<'a> {
         }
         let mut world = World::new(plan.seed);
         for node in &configured.nodes {
-            let id = node.config.node_id();
+            let id = node.id();
             world.add(node.config.clone(), setting.rules(node.release));
             world.set_wall_clock(id, plan.clock_ms);
             if let Some(disk) = world.disk_mut(id) {
@@ -78,17 +78,17 @@ impl<'a> PlanRunner<'a> {
         }
         let run = Run::over(world, setting);
         let releases = configured.nodes.iter();
-        let releases = releases.map(|node| (node.config.node_id(), node.release));
+        let releases = releases.map(|node| (node.id(), node.release));
         let preamble = declarations.into_iter().map(Command::Declaration).collect();
         let supervision = Supervision::OfTheKilled;
-        PlanRunner::over(
+        PlanRunner::with_cluster(
             plan,
             Cluster::over(run, preamble, releases.collect(), supervision),
         )
     }
 
     /// Takes a cluster that the caller prepared, and whose nodes have not started.
-    pub(super) fn over(plan: &'a Plan, cluster: Cluster) -> Self {
+    pub(super) fn with_cluster(plan: &'a Plan, cluster: Cluster) -> Self {
         let mut runner = PlanRunner {
             plan,
             cluster,
@@ -140,7 +140,7 @@ impl<'a> PlanRunner<'a> {
         self.stopped_after = None;
         match step {
             None => self.first_start(),
-            Some(step) => self.take(step),
+            Some(step) => self.execute_step(step),
         }
         self.settle()
     }
@@ -164,7 +164,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     fn note_outage(&mut self, ids: &[NodeId]) {
-        if needs(self.run(), ids) {
+        if quorum_needs(self.run(), ids) {
             self.no_quorum_without.extend(ids);
         }
     }
@@ -172,12 +172,12 @@ impl<'a> PlanRunner<'a> {
     /// Starts the nodes, and waits until a controller is active.
     pub(super) fn run_until_active(&mut self) {
         self.start(&self.cluster.ids(), &self.plan.order);
-        let led = |run: &Run| !run.observer().activations().is_empty();
-        self.run_until(self.plan.phase_limit, led);
+        let has_leader = |run: &Run| !run.observer().activations().is_empty();
+        self.run_until(self.plan.phase_limit, has_leader);
     }
 
     /// Executes a step without waiting for the cluster to become quiet.
-    fn take(&mut self, step: &Step) {
+    fn execute_step(&mut self, step: &Step) {
         match step {
             Step::Restart(changes, order) => {
                 let all = self.cluster.ids();
@@ -239,35 +239,30 @@ impl<'a> PlanRunner<'a> {
         let now = self.run().now();
         let down = ids.iter().copied().filter(|id| !self.run().is_up(*id));
         let down: Vec<NodeId> = down.filter(|id| !self.stopped.contains(id)).collect();
-        let (mut after, mut given) = (Time::ZERO, BTreeMap::new());
+        let (mut elapsed, mut delays) = (Time::ZERO, BTreeMap::new());
         match order {
             StartOrder::ByChance if down.len() > 1 => {
                 let purpose = format!("pauses between starts at {now}");
                 let mut pauses = self.run().world().stream(&purpose);
-                let pause = |id| {
-                    (
-                        id,
-                        Time::from_micros(pauses.below(START_SPREAD.as_micros())),
-                    )
-                };
-                given = down.iter().copied().map(pause).collect();
+                let mut pause = || Time::from_micros(pauses.below(START_SPREAD.as_micros()));
+                delays = down.iter().map(|id| (*id, pause())).collect();
             }
             StartOrder::ByChance => {}
             StartOrder::Given(entries) => {
                 for entry in entries {
                     match entry {
-                        StartEvent::Start(id) => _ = given.insert(*id, after),
-                        StartEvent::Wait(length) => after += *length,
+                        StartEvent::Start(id) => _ = delays.insert(*id, elapsed),
+                        StartEvent::Wait(length) => elapsed += *length,
                     }
                 }
             }
         }
         for id in down {
-            let pause = given.get(&id).copied().unwrap_or(after);
+            let pause = delays.get(&id).copied().unwrap_or(elapsed);
             self.cluster.director.allow_restart(now + pause, id);
         }
         // This is needed even if all nodes start at once: before its start, a cluster looks as if every process had exited.
-        let last = given.into_values().max().unwrap_or(after);
+        let last = delays.into_values().max().unwrap_or(elapsed);
         self.run_until(last, |_| false);
     }
 
@@ -369,8 +364,8 @@ impl<'a> PlanRunner<'a> {
         }
     }
 
-    pub(super) fn send(&mut self, what: ClientAction) {
-        self.cluster.act(what);
+    pub(super) fn send(&mut self, action: ClientAction) {
+        self.cluster.act(action);
         // The request must be sent first, because an unsent request counts as answered.
         self.cluster.run_for(Time::ZERO);
         self.cluster.wait(Fact::Answered, RESPONSE_TIMEOUT, None);
@@ -379,16 +374,15 @@ impl<'a> PlanRunner<'a> {
     fn kill(&mut self, id: NodeId) {
         self.note_outage(&[id]);
         self.cluster.hold_down(id);
-        let led = |run: &Run| !run.is_up(id) && run.active().is_some();
-        self.run_until(self.plan.phase_limit, led);
+        let has_leader = |run: &Run| !run.is_up(id) && run.active().is_some();
+        self.run_until(self.plan.phase_limit, has_leader);
         self.brokers.note_outage(&self.cluster.run, &[id]);
         self.start(&[id], &StartOrder::default());
     }
 
     // ── Faults ──────────────────────────────────────────────────────────────────────────────────────────────────────
 
-    /// Starts injecting a fault.
-    pub(super) fn begin(&mut self, fault: &PhaseFault) {
+    pub(super) fn begin_fault(&mut self, fault: &PhaseFault) {
         match fault {
             PhaseFault::Crash(node, point) => {
                 let crash = ProcessAction::CrashAt(Nodes::one(*node), point.clone());
@@ -404,7 +398,7 @@ impl<'a> PlanRunner<'a> {
     }
 
     /// Stops injecting a fault. Returns whether it fired.
-    pub(super) fn end(&mut self, fault: &PhaseFault, faults_before: u64) -> bool {
+    pub(super) fn end_fault(&mut self, fault: &PhaseFault, faults_before: u64) -> bool {
         match fault {
             PhaseFault::Crash(node, _) => {
                 let has_fired = self.run().unfired_faults().is_empty();
@@ -424,7 +418,7 @@ impl<'a> PlanRunner<'a> {
     pub(super) fn settle(&mut self) -> bool {
         let mut quiet = Quiet::default();
         let limit = self.plan.phase_limit;
-        let given = self.plan.nodes.iter().map(|node| node.config.node_id());
+        let given = self.plan.node_ids();
         let known: Vec<NodeId> = given.chain(self.given_up.clone()).collect();
         let mut is_quiet = false;
         // Only an active controller knows which other brokers there are.
@@ -452,8 +446,8 @@ impl<'a> PlanRunner<'a> {
     /// The current metadata log of every node.
     pub(super) fn logs(&self) -> LogsByNode {
         let machines = self.run().world().machines();
-        let held = |machine: &Machine| (machine.id(), log_reader::log(machine));
-        machines.map(held).collect()
+        let read_log = |machine: &Machine| (machine.id(), log_reader::log(machine));
+        machines.map(read_log).collect()
     }
 }
 

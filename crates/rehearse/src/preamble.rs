@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use records::NodeId;
 use releases::{is_known_key, may_be_secret};
 
-use super::plan::{Plan, Step};
+use super::plan::Plan;
 use config::ProcessRole;
 use engine::run::Setting;
 use scenario::Spanned;
@@ -17,15 +17,7 @@ type Lines = BTreeMap<String, String>;
 /// Declares the nodes, their configurations and the clocks.
 pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
     let ids = |role| {
-        let later = plan.steps.iter().filter_map(|step| match step {
-            Step::Restart(changes, _) | Step::Roll(changes, _) => Some(changes.configs.values()),
-            _ => None,
-        });
-        let configs = plan
-            .nodes
-            .iter()
-            .map(|node| &node.config)
-            .chain(later.flatten());
+        let configs = plan.all_configs();
         let mut ids: Vec<Spanned<NodeId>> = Vec::new();
         for config in configs.filter(|config| config.server().has_role(role)) {
             if ids.iter().all(|id| id.value != config.node_id()) {
@@ -34,7 +26,7 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
         }
         ids
     };
-    let release = plan.nodes.first().map(|node| node.config.server().release);
+    let release = plan.nodes.first().map(|node| node.server().release);
     let mut declarations = vec![
         Declaration::Seed(plan.seed),
         Declaration::Controllers(ids(ProcessRole::Controller)),
@@ -51,31 +43,30 @@ pub(super) fn declarations(plan: &Plan) -> Vec<Declaration> {
         setting.take(declaration, &(0..0));
     }
     for node in &plan.nodes {
-        let id = node.config.node_id();
-        let usual = setting.properties_of(id);
-        declarations.extend(changed(id, &usual, &node.config.server().lines));
+        let id = node.id();
+        let defaults = setting.properties_of(id);
+        declarations.extend(changed(id, &defaults, &node.server().lines));
     }
     declarations
 }
 
-/// The declarations that change a node's `server.properties` from `before` to `now`. Secrets and unknown properties are omitted, so a
+/// The declarations that change a node's `server.properties` from `before` to `after`. Secrets and unknown properties are omitted, so a
 /// written scenario does not reproduce a failure that a wrong password causes.
-pub(super) fn changed(id: NodeId, before: &Lines, now: &Lines) -> Vec<Declaration> {
-    let (node, made) = (Some(Spanned::made(id)), |key: &str| {
-        Spanned::made(key.to_owned())
-    });
-    let unset = before.keys().filter(|key| !now.contains_key(*key));
+pub(super) fn changed(id: NodeId, before: &Lines, after: &Lines) -> Vec<Declaration> {
+    let node = Some(Spanned::made(id));
+    let spanned = |key: &str| Spanned::made(key.to_owned());
+    let unset = before.keys().filter(|key| !after.contains_key(*key));
     let unset = unset.map(|key| Declaration::Unset {
         node: node.clone(),
-        key: made(key),
+        key: spanned(key),
     });
     let is_included = |key: &str| is_known_key(key) && !may_be_secret(key);
-    let set = now
+    let set = after
         .iter()
         .filter(|(key, value)| is_included(key) && before.get(*key) != Some(value));
     let set = set.map(|(key, value)| Declaration::Set {
         node: node.clone(),
-        key: made(key),
+        key: spanned(key),
         value: value.clone(),
     });
     unset.chain(set).collect()

@@ -8,7 +8,7 @@ use engine::run::Run;
 use world::Machine;
 
 /// The controllers count as quiet after this long without a significant change.
-const QUIET: Time = Time::from_millis(1_500);
+const QUIET_PERIOD: Time = Time::from_millis(1_500);
 
 /// Waits until the running controllers are active, registered and quiet, or no process is running.
 #[derive(Clone, Debug, Default)]
@@ -30,7 +30,7 @@ impl Quiet {
             self.last = state;
             self.since = run.now();
         }
-        self.last.all_exited || (self.last.settled && run.now().since(self.since) >= QUIET)
+        self.last.all_exited || (self.last.settled && run.now().since(self.since) >= QUIET_PERIOD)
     }
 }
 
@@ -92,11 +92,8 @@ pub(super) fn brokers_to_start(run: &Run, except: &[NodeId]) -> Vec<NodeId> {
 /// The extra time that a broker may need after a phase: it cannot register until the session of its previous process expires.
 pub(super) fn time_to_register(run: &Run) -> Option<Time> {
     let settings = &run.active_process()?.config().server().quorum;
-    let [session, interval] = [
-        settings.broker_session_timeout_ms,
-        settings.broker_heartbeat_interval_ms,
-    ]
-    .map(|ms| u64::from(ms.unsigned_abs()));
+    let session = u64::from(settings.broker_session_timeout_ms.unsigned_abs());
+    let interval = u64::from(settings.broker_heartbeat_interval_ms.unsigned_abs());
     run.brokers()
         .next()
         .map(|_| Time::from_millis(session + 5 * interval))

@@ -12,18 +12,7 @@ use super::plan_runner::PlanRunner;
 use engine::run::Run;
 use world::Machine;
 
-/// The releases that ran so far.
-#[derive(Clone, Debug, Default)]
-pub(super) struct PastReleases(BTreeSet<Release>);
-
-impl PastReleases {
-    /// Adds the releases that are running now.
-    pub(super) fn add_running(&mut self, run: &Run) {
-        self.0.extend(running(run));
-    }
-}
-
-fn running(run: &Run) -> impl Iterator<Item = Release> {
+pub(super) fn running_releases(run: &Run) -> impl Iterator<Item = Release> {
     let machines = run.world().machines();
     let machines = machines.filter(|machine| machine.process().is_some());
     machines.map(|machine| machine.rules().release)
@@ -34,14 +23,14 @@ fn running(run: &Run) -> impl Iterator<Item = Release> {
 pub(super) fn rollbacks<'a>(
     run: &Run,
     copy: impl Fn() -> PlanRunner<'a>,
-    past_releases: &PastReleases,
+    past_releases: &BTreeSet<Release>,
     auditor: &Auditor<'_>,
 ) -> Vec<Rollback> {
     let Some(facts) = run.active().and_then(|_| QuorumFacts::of(run)) else {
         return Vec::new();
     };
-    let newest = running(run).max();
-    let earlier = past_releases.0.iter().rev().copied();
+    let newest = running_releases(run).max();
+    let earlier = past_releases.iter().rev().copied();
     let earlier = earlier.filter(|release| Some(*release) < newest);
     let rollback = |release: Release| Rollback {
         release,
@@ -66,12 +55,12 @@ fn rollback_obstacle(
     };
     trial.run_phase(Some(&Step::Restart(changes, StartOrder::default())));
     let run = trial.run();
-    let refused = |machine: &Machine| {
+    let exit = |machine: &Machine| {
         let down = machine.down().filter(|down| down.by_itself())?;
         Some(format!("node {} exits: {down}", machine.id()))
     };
-    if let Some(refused) = run.world().machines().find_map(refused) {
-        return Some(refused);
+    if let Some(exit) = run.world().machines().find_map(exit) {
+        return Some(exit);
     }
     let Some(active) = run.active() else {
         return Some("no controller becomes active".to_owned());

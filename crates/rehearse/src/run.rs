@@ -16,7 +16,7 @@ use super::outcome::{
 };
 use super::plan::{PhaseFault, Plan, RollbackCheck};
 use super::plan_runner::PlanRunner;
-use super::rollback::{PastReleases, rollbacks};
+use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
 use engine::observer;
@@ -31,13 +31,13 @@ pub fn rehearse(plan: &Plan) -> Rehearsal {
 }
 
 /// Like [`rehearse`], for many runs over the same directories: their inventory is read once.
-pub fn rehearse_against(plan: &Plan, given: &Inventory) -> Rehearsal {
-    run_phases(PlanRunner::new(plan), given, Placement::of(plan), None)
+pub fn rehearse_against(plan: &Plan, inventory: &Inventory) -> Rehearsal {
+    run_phases(PlanRunner::new(plan), inventory, Placement::of(plan), None)
 }
 
 /// Runs the plan's steps in a cluster that the caller prepared. The plan's nodes are ignored.
 pub(crate) fn rehearse_in(cluster: Cluster, plan: &Plan, audit: Option<StepAudit>) -> Rehearsal {
-    let mut runner = PlanRunner::over(plan, cluster);
+    let mut runner = PlanRunner::with_cluster(plan, cluster);
     if audit.is_some() {
         runner.given_up.extend(SCRIPTED_BROKERS);
     }
@@ -51,23 +51,23 @@ type Operator<'a> = &'a dyn Fn(&mut PlanRunner<'_>) -> bool;
 /// A run of one phase, in which `operator` acts.
 pub(crate) fn rehearse_by(
     plan: &Plan,
-    given: &Inventory,
+    inventory: &Inventory,
     placement: Placement,
     operator: Operator<'_>,
 ) -> Rehearsal {
-    run_phases(PlanRunner::new(plan), given, placement, Some(operator))
+    run_phases(PlanRunner::new(plan), inventory, placement, Some(operator))
 }
 
 fn run_phases(
     mut runner: PlanRunner<'_>,
-    given: &Inventory,
+    inventory: &Inventory,
     placement: Placement,
     operator: Option<Operator<'_>>,
 ) -> Rehearsal {
     let plan = runner.plan;
-    let mut auditor = Auditor::new(given, plan);
-    runner.replication = Replication::new(given.partitions.clone(), placement);
-    let mut past_releases = PastReleases::default();
+    let mut auditor = Auditor::new(inventory, plan);
+    runner.replication = Replication::new(inventory.partitions.clone(), placement);
+    let mut past_releases = std::collections::BTreeSet::new();
     let log_end = |runner: &PlanRunner<'_>| {
         let logs = runner.logs();
         let ends = logs
@@ -79,8 +79,8 @@ fn run_phases(
     let last = operator.map_or(plan.steps.len(), |_| 0);
     let origin = (plan.way_back == RollbackCheck::Tried).then(|| (runner.clone(), auditor.clone()));
     let phases = (0..=last).map(|at| {
-        let mut outcome = phase(&mut runner, &mut auditor, at, operator);
-        past_releases.add_running(runner.run());
+        let mut outcome = run_phase(&mut runner, &mut auditor, at, operator);
+        past_releases.extend(running_releases(runner.run()));
         if let Some(origin) = &origin {
             let copy = || copy_after(at, &runner, origin, operator);
             outcome.way_back = rollbacks(runner.run(), copy, &past_releases, &auditor);
@@ -90,17 +90,14 @@ fn run_phases(
     });
     let phases = phases.collect();
     let run = runner.run();
-    let (violations, hash) = (
-        run.observer().invariants().violations().to_vec(),
-        run.hash(),
-    );
+
     Rehearsal {
         seed: plan.seed,
         crash: plan.crash,
         phases,
-        violations,
+        violations: run.observer().invariants().violations().to_vec(),
         remarks: run.remarks(),
-        hash,
+        hash: run.hash(),
         written_records: (log_end(&runner) - given_end).max(0).unsigned_abs(),
         script: runner.cluster.into_script().0,
     }
@@ -118,7 +115,7 @@ fn copy_after<'a>(
     }
     let (mut copy, mut auditor) = origin.clone();
     for at in 0..=last {
-        phase(&mut copy, &mut auditor, at, operator);
+        run_phase(&mut copy, &mut auditor, at, operator);
     }
     copy.run().require_same_as(runner.run());
     copy
@@ -133,7 +130,7 @@ pub fn first_leader(plan: &Plan) -> Option<NodeId> {
 }
 
 /// The state at the beginning of a phase.
-struct Before {
+struct PhaseStart {
     at: Time,
     logs: LogsByNode,
     /// The length of the journal.
@@ -141,13 +138,13 @@ struct Before {
 }
 
 /// Phase 0 is the first start, phase 1 the first step.
-fn phase(
+fn run_phase(
     runner: &mut PlanRunner<'_>,
     auditor: &mut Auditor<'_>,
     at: usize,
     operator: Option<Operator<'_>>,
 ) -> PhaseOutcome {
-    let before = Before {
+    let before = PhaseStart {
         at: runner.run().now(),
         logs: runner.logs(),
         journal: runner.run().observer().journal().len(),
@@ -158,7 +155,7 @@ fn phase(
         audit.before(&mut runner.cluster, step);
     }
     if let Some(fault) = fault {
-        runner.begin(fault);
+        runner.begin_fault(fault);
     }
     let faults_before = runner.cluster.director.faults_done();
     let crashes = runner.run().observer().crashes_at_disk();
@@ -168,17 +165,15 @@ fn phase(
     let mut quiet = match operator {
         None => runner.run_phase(step),
         Some(operator) => {
-            runner
-                .plan
-                .steps
-                .iter()
-                .for_each(|step| auditor.record_step(step));
+            for step in &runner.plan.steps {
+                auditor.record_step(step);
+            }
             let is_done = operator(runner);
             runner.stopped_after = runner.cluster.ids().pop().filter(|_| !is_done);
             is_done && runner.settle()
         }
     };
-    let has_fired = fault.is_some_and(|fault| runner.end(fault, faults_before));
+    let has_fired = fault.is_some_and(|fault| runner.end_fault(fault, faults_before));
     if has_fired {
         quiet = runner.settle();
     }
@@ -214,25 +209,25 @@ fn phase(
 /// Removes the directory id after a replica id, as in `2@…`, because it is random and differs between runs.
 fn without_directory_ids(text: &str) -> String {
     let mut parts = text.split('@');
-    let mut shown = parts.next().unwrap_or_default().to_owned();
+    let mut stripped = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        let is_of_id = |c: &char| c.is_ascii_alphanumeric() || "-_".contains(*c);
-        let length = part.chars().take_while(is_of_id).count();
+        let is_id_char = |c: &char| c.is_ascii_alphanumeric() || "-_".contains(*c);
+        let length = part.chars().take_while(is_id_char).count();
         if length == Uuid::ZERO.to_string().len() {
-            shown.push_str(&part[length..]);
+            stripped.push_str(&part[length..]);
         } else {
-            shown.push('@');
-            shown.push_str(part);
+            stripped.push('@');
+            stripped.push_str(part);
         }
     }
-    shown
+    stripped
 }
 
 fn observe_phase(
     runner: &PlanRunner<'_>,
-    before: &Before,
+    before: &PhaseStart,
     quiet: bool,
-    given: &Inventory,
+    inventory: &Inventory,
 ) -> PhaseOutcome {
     let run = runner.run();
     let (world, leader) = (run.world(), run.active());
@@ -264,7 +259,7 @@ fn observe_phase(
         findings: findings(world),
         facts: QuorumFacts::of(run),
         replaced: replaced(run),
-        losses: losses(&before.logs, run, leader, given),
+        losses: losses(&before.logs, run, leader, inventory),
         answers: responses,
         codes,
         stopped_after: runner.stopped_after,
@@ -274,12 +269,12 @@ fn observe_phase(
         troubled: false,
         nodes: world
             .machines()
-            .map(|machine| outcome(world, machine))
+            .map(|machine| node_outcome(world, machine))
             .collect(),
     }
 }
 
-fn outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
+fn node_outcome(world: &World, machine: &Machine) -> (NodeId, NodeOutcome) {
     let process = machine.last_process();
     let activations = process.map_or(&[][..], NodeView::activations);
     let warnings = process.map_or(&[][..], NodeView::warnings);
@@ -341,7 +336,7 @@ mod tests {
 
     #[test]
     fn responses_of_different_runs_are_equal() {
-        for (response, shown) in [
+        for (response, stripped) in [
             (
                 "2@pNeJbCeRQlGQ0mtC-0B31A is not caught up",
                 "2 is not caught up",
@@ -352,7 +347,7 @@ mod tests {
             ),
             ("none", "none"),
         ] {
-            assert_eq!(without_directory_ids(response), shown);
+            assert_eq!(without_directory_ids(response), stripped);
         }
     }
 }

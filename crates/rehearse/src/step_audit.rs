@@ -8,32 +8,32 @@ use search::cluster::Cluster;
 
 use super::plan::Step;
 
-const REQUESTS_IN_A_STEP: u64 = 12;
+const REQUESTS_PER_STEP: u64 = 12;
 /// Enough for every follower to fetch and load the last change.
-const SETTLING: Time = Time::from_millis(600);
+const SETTLE_TIME: Time = Time::from_millis(600);
 
 #[derive(Clone, Debug)]
 pub(crate) struct StepAudit {
     /// `None` if the path has real brokers, which produce metadata changes themselves.
-    requests: Option<Rng>,
+    request_rng: Option<Rng>,
 }
 
 impl StepAudit {
     pub(crate) fn new(seed: u64, has_brokers: bool) -> Self {
-        let requests = (!has_brokers).then(|| Rng::from_seed(seed).fork("audit"));
-        StepAudit { requests }
+        let request_rng = (!has_brokers).then(|| Rng::from_seed(seed).fork("audit"));
+        StepAudit { request_rng }
     }
 
     /// The scripted brokers are upgraded with the controllers, or they would prevent the update of a feature.
     pub(crate) fn before(&self, cluster: &mut Cluster, step: &Step) {
         if matches!(step, Step::UpdateFeature { .. }) {
-            self.amend_brokers(cluster);
+            self.upgrade_brokers(cluster);
         }
     }
 
-    fn amend_brokers(&self, cluster: &mut Cluster) {
+    fn upgrade_brokers(&self, cluster: &mut Cluster) {
         let leader = cluster.run.active_process();
-        if let Some(node) = leader.filter(|_| self.requests.is_some()) {
+        if let Some(node) = leader.filter(|_| self.request_rng.is_some()) {
             cluster.request(ClientAction::AmendBrokers(node.rules().release));
         }
     }
@@ -42,7 +42,7 @@ impl StepAudit {
         cluster.audit();
         if is_last && cluster.run.active().is_some() {
             // Few paths enable this feature. Enabling it changes configs, and a controller that does not support it rejects the request.
-            self.amend_brokers(cluster);
+            self.upgrade_brokers(cluster);
             let [feature, level] = ["eligible.leader.replicas.version", "1"]
                 .map(|word| Spanned::made(word.to_owned()));
             cluster.request(ClientAction::UpdateFeature {
@@ -52,10 +52,10 @@ impl StepAudit {
                 execution: Execution::Apply,
             });
         }
-        if let Some(rng) = &mut self.requests {
-            cluster.change_metadata(rng, REQUESTS_IN_A_STEP);
+        if let Some(rng) = &mut self.request_rng {
+            cluster.change_metadata(rng, REQUESTS_PER_STEP);
         }
-        cluster.run_for(SETTLING);
+        cluster.run_for(SETTLE_TIME);
         cluster.audit();
     }
 }

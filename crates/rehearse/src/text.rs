@@ -82,14 +82,14 @@ pub fn describe_releases(releases: &BTreeMap<NodeId, Release>) -> String {
     entries.collect::<Vec<_>>().join(", ")
 }
 
-/// `2, 3, 1`
+/// Joins node ids with commas, in the given order.
 pub fn sequence(ids: &[NodeId]) -> String {
     let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
     ids.join(", ")
 }
 
-/// `orders-0, orders-1, …`
-pub(crate) fn first_of(names: &[String]) -> String {
+/// Joins the first few names with commas, and adds an ellipsis if there are more.
+pub(crate) fn abbreviated(names: &[String]) -> String {
     const MAX_NAMED: usize = 6;
     let more = if names.len() > MAX_NAMED { ", …" } else { "" };
     names[..names.len().min(MAX_NAMED)].join(", ") + more

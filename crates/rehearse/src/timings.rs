@@ -38,15 +38,6 @@ pub struct RunKey {
     pub crash: Option<CrashPoint>,
 }
 
-impl RunKey {
-    fn of(rehearsal: &Rehearsal) -> Self {
-        RunKey {
-            seed: rehearsal.seed,
-            crash: rehearsal.crash,
-        }
-    }
-}
-
 impl Timings {
     /// Groups rehearsals of the same plan.
     pub fn of(rehearsals: impl IntoIterator<Item = Rehearsal>) -> Self {
@@ -68,22 +59,22 @@ impl Timings {
         for (counts, phase) in self.active.iter_mut().zip(&rehearsal.phases) {
             *counts.entry(phase.leader).or_default() += 1;
         }
+        let Rehearsal { seed, crash, .. } = rehearsal;
         let signature = Signature::of(&rehearsal);
-        match self
-            .endings
-            .iter()
-            .position(|group| group.signature == signature)
-        {
-            Some(mut at) => {
-                self.endings[at].runs.push(RunKey::of(&rehearsal));
-                // The most frequent ones stay first.
-                while at > 0 && self.endings[at - 1].runs.len() < self.endings[at].runs.len() {
-                    self.endings.swap(at - 1, at);
-                    at -= 1;
+        let mut groups = self.endings.iter();
+        match groups.position(|group| group.signature == signature) {
+            Some(mut index) => {
+                self.endings[index].runs.push(RunKey { seed, crash });
+                // Keep the groups sorted by size.
+                while index > 0
+                    && self.endings[index - 1].runs.len() < self.endings[index].runs.len()
+                {
+                    self.endings.swap(index - 1, index);
+                    index -= 1;
                 }
             }
             None => self.endings.push(RunGroup {
-                runs: vec![RunKey::of(&rehearsal)],
+                runs: vec![RunKey { seed, crash }],
                 example: rehearsal,
                 signature,
             }),
@@ -103,6 +94,12 @@ impl Timings {
             }
         });
         audits.collect()
+    }
+
+    /// The phase with this index in one run of each group.
+    pub(crate) fn phase_outcomes(&self, index: usize) -> impl Iterator<Item = &PhaseOutcome> {
+        let groups = self.endings.iter();
+        groups.map(move |group| &group.example.phases[index])
     }
 
     /// The total number of runs.

@@ -52,13 +52,13 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
         .iter()
         .find(|voter| voter.replica.id.0 == quorum.leader_id)?;
     // If several voters lag equally, Kafka uses the first.
-    let last = voters.iter().min_by_key(|voter| voter.log_end_offset)?;
-    let behind_ms = if last.replica.id == leader.replica.id {
+    let slowest = voters.iter().min_by_key(|voter| voter.log_end_offset)?;
+    let lag_ms = if slowest.replica.id == leader.replica.id {
         0
-    } else if last.last_caught_up_timestamp < 0 {
+    } else if slowest.last_caught_up_timestamp < 0 {
         -1
     } else {
-        leader.last_caught_up_timestamp - last.last_caught_up_timestamp
+        leader.last_caught_up_timestamp - slowest.last_caught_up_timestamp
     };
     let machine = run.world().machine(leader.replica.id)?;
     let cluster_id = machine.process()?.cluster_id();
@@ -69,53 +69,54 @@ fn status(run: &Run, response: &DescribeQuorumResponse) -> Option<Vec<String>> {
         ("HighWatermark", quorum.high_watermark.to_string()),
         (
             "MaxFollowerLag",
-            (leader.log_end_offset - last.log_end_offset).to_string(),
+            (leader.log_end_offset - slowest.log_end_offset).to_string(),
         ),
-        ("MaxFollowerLagTimeMs", behind_ms.to_string()),
-        ("CurrentVoters", listed(voters, &response.nodes)),
+        ("MaxFollowerLagTimeMs", lag_ms.to_string()),
+        ("CurrentVoters", replicas_json(voters, &response.nodes)),
         (
             "CurrentObservers",
-            listed(&quorum.observers, &response.nodes),
+            replicas_json(&quorum.observers, &response.nodes),
         ),
     ];
     let lines = lines.map(|(name, value)| format!("{:24}{value}", format!("{name}:")));
     Some(lines.to_vec())
 }
 
-fn listed(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
+fn replicas_json(replicas: &[ReplicaStateInfo], nodes: &[VoterListeners]) -> String {
     let rows = replicas.iter().map(|state| {
         let id = state.replica.id;
-        let directory = match known(state) {
+        let directory = match directory_id(state) {
             Some(directory) => format!("\"{directory}\""),
             None => "null".to_owned(),
         };
         let node = nodes.iter().find(|node| node.node_id == id);
-        let at = node.into_iter().flat_map(|node| node.listeners.iter());
-        let at = at.map(|(name, at)| format!("\"{}://{at}\"", name.as_str()));
-        let at: Vec<String> = at.collect();
-        let endpoints = if at.is_empty() {
+        let addresses = node.into_iter().flat_map(|node| node.listeners.iter());
+        let addresses =
+            addresses.map(|(name, address)| format!("\"{}://{address}\"", name.as_str()));
+        let addresses: Vec<String> = addresses.collect();
+        let endpoints = if addresses.is_empty() {
             String::new()
         } else {
-            format!(", \"endpoints\": [{}]", at.join(", "))
+            format!(", \"endpoints\": [{}]", addresses.join(", "))
         };
         format!("{{\"id\": {id}, \"directoryId\": {directory}{endpoints}}}")
     });
     format!("[{}]", rows.collect::<Vec<_>>().join(", "))
 }
 
-fn known(state: &ReplicaStateInfo) -> Option<Uuid> {
+fn directory_id(state: &ReplicaStateInfo) -> Option<Uuid> {
     state.replica.directory_id.filter(|id| *id != Uuid::ZERO)
 }
 
 /// `tools/…/MetadataQuorumCommand.java`, `handleDescribeReplication`; the columns are those of `ToolsUtils.prettyPrintTable`.
 fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
     let quorum = response.partition.as_ref()?;
-    let leads = |state: &&ReplicaStateInfo| state.replica.id == NodeId(quorum.leader_id);
-    let leader = quorum.current_voters.iter().find(leads)?;
+    let is_leader = |state: &&ReplicaStateInfo| state.replica.id == NodeId(quorum.leader_id);
+    let leader = quorum.current_voters.iter().find(is_leader)?;
     let row = |state: &ReplicaStateInfo, status: &str| {
         [
             state.replica.id.to_string(),
-            known(state).unwrap_or(Uuid::ZERO).to_string(),
+            directory_id(state).unwrap_or(Uuid::ZERO).to_string(),
             state.log_end_offset.to_string(),
             (leader.log_end_offset - state.log_end_offset).to_string(),
             state.last_fetch_timestamp.to_string(),
@@ -123,7 +124,7 @@ fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
             status.to_owned(),
         ]
     };
-    let head = [
+    let header = [
         "NodeId",
         "DirectoryId",
         "LogEndOffset",
@@ -132,12 +133,15 @@ fn replication(response: &DescribeQuorumResponse) -> Option<Vec<String>> {
         "LastCaughtUpTimestamp",
         "Status",
     ];
-    let followers = quorum.current_voters.iter().filter(|state| !leads(state));
-    let mut rows = vec![head.map(str::to_owned), row(leader, "Leader")];
+    let followers = quorum
+        .current_voters
+        .iter()
+        .filter(|state| !is_leader(state));
+    let mut rows = vec![header.map(str::to_owned), row(leader, "Leader")];
     rows.extend(followers.map(|state| row(state, "Follower")));
     rows.extend(quorum.observers.iter().map(|state| row(state, "Observer")));
-    let width = |at: usize| rows.iter().map(|row| row[at].len()).max().unwrap_or(0);
-    let widths: Vec<usize> = (0..head.len()).map(width).collect();
+    let width = |column: usize| rows.iter().map(|row| row[column].len()).max().unwrap_or(0);
+    let widths: Vec<usize> = (0..header.len()).map(width).collect();
     let line = |row: &[String; 7]| {
         let cells = row.iter().zip(&widths);
         let cells = cells.map(|(cell, width)| format!("{cell:width$}\t"));

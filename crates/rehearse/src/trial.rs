@@ -23,7 +23,7 @@ pub struct Trial {
     pub losses: Vec<Loss>,
     /// Entities that are lost in some run.
     pub missing: BTreeSet<Entity>,
-    /// What any run loses or leaves unchecked of the topics.
+    /// The topic messages that any run loses or leaves unchecked.
     pub messages: Messages,
     /// The largest number of partitions without a leader at the end of a run.
     pub offline: usize,
@@ -78,12 +78,12 @@ impl Trial {
 
     /// Whether this result justifies a recovery procedure: every run has a leader, and something improved since `before`.
     pub fn helps_after(&self, before: &Trial) -> bool {
-        let more = !before.always_leads()
+        let has_improved = !before.always_leads()
             || before.without_version > 0
             || self.left_out.len() < before.left_out.len()
             || self.missing.len() < before.missing.len()
             || (before.has_losses() && !self.has_losses());
-        self.always_leads() && self.without_version == 0 && more
+        self.always_leads() && self.without_version == 0 && has_improved
     }
 
     pub fn has_losses(&self) -> bool {

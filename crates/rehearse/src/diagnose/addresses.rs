@@ -11,7 +11,7 @@ use records::NodeId;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::created::moved;
+use super::created::listeners_with_address;
 use super::directories::{VOTERS, set};
 use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
@@ -22,21 +22,19 @@ use world::Machine;
 /// The voters as one node knows them.
 type Voters = [(NodeId, Address)];
 
-pub(super) fn known_by(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
+pub(super) fn voter_addresses(node: NodeView<'_>) -> Vec<(NodeId, Address)> {
     let listener = node.config().controller_listener();
     let voters = node.voters().iter();
     voters
         .filter_map(|voter| {
-            Some((
-                voter.voter_key.id,
-                voter.listeners.address(&listener)?.clone(),
-            ))
+            let address = voter.listeners.address(&listener)?;
+            Some((voter.voter_key.id, address.clone()))
         })
         .collect()
 }
 
 /// The voters that a start of this node reads.
-fn at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
+fn voters_at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
     let server = config.server();
     let Some((_, voters)) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0) else {
         let voters = server.quorum_voters.iter();
@@ -49,22 +47,17 @@ fn at_start(facts: &NodeFacts, config: &NodeConfig) -> Vec<(NodeId, Address)> {
         let mut endpoints = voter.endpoints.iter();
         let at =
             endpoints.find(|at| name.is_some_and(|name| name.eq_ignore_ascii_case(&at.name)))?;
-        Some((
-            NodeId(voter.voter_id),
-            Address::new(at.host.as_str(), at.port),
-        ))
+        let address = Address::new(at.host.as_str(), at.port);
+        Some((NodeId(voter.voter_id), address))
     });
     addresses.collect()
 }
 
 fn ip(host: &str) -> Option<IpAddr> {
-    if host == "localhost" {
-        "127.0.0.1"
-    } else {
-        host
+    match host {
+        "localhost" => "127.0.0.1".parse().ok(),
+        _ => host.parse().ok(),
     }
-    .parse()
-    .ok()
 }
 
 /// Whether a controller listener is bound to an address or advertises it. An entry in the voter set does not prove either.
@@ -88,7 +81,7 @@ fn has_address(config: &NodeConfig, address: &Address) -> bool {
 /// How well an address matches the configuration of its voter.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum AddressMatch {
-    Own,
+    Verified,
     /// The address works only through name resolution or port forwarding that the given files do not show.
     Assumed,
     /// The voter is bound to another loopback address.
@@ -102,7 +95,7 @@ fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
         // An advertised port needs port forwarding. The simulation itself shows the effect of any other wrong port.
         None if config.reached_at(address) != Reach::No => return AddressMatch::Assumed,
         Some(listener) if !has_address(config, address) => listener,
-        _ => return AddressMatch::Own,
+        _ => return AddressMatch::Verified,
     };
     let bound = listener
         .host
@@ -110,20 +103,20 @@ fn address_match(config: &NodeConfig, address: &Address) -> AddressMatch {
         .filter(|_| !listener.binds_everywhere())
         .and_then(ip);
     match (bound, ip(&address.host)) {
-        (Some(own), Some(sought)) if own.is_loopback() && sought.is_loopback() => {
+        (Some(own), Some(target)) if own.is_loopback() && target.is_loopback() => {
             AddressMatch::Wrong
         }
-        (Some(own), sought) if own.is_loopback() || sought.is_some() => AddressMatch::Assumed,
-        (None, Some(sought)) if sought.is_loopback() && listener.binds_everywhere() => {
-            AddressMatch::Own
+        (Some(own), target) if own.is_loopback() || target.is_some() => AddressMatch::Assumed,
+        (None, Some(target)) if target.is_loopback() && listener.binds_everywhere() => {
+            AddressMatch::Verified
         }
-        _ if config.reached_at(address) == Reach::Exact => AddressMatch::Own,
+        _ if config.reached_at(address) == Reach::Exact => AddressMatch::Verified,
         _ => AddressMatch::Assumed,
     }
 }
 
-/// Whether no request to this address reaches the controller. A single voter's port may be forwarded, unless its broker has it.
-fn is_closed(own: &NodeConfig, address: &Address, voters: usize) -> bool {
+/// Whether no request to this address reaches the controller. A sole voter's port may be forwarded, unless its broker listener uses it.
+fn is_unreachable(own: &NodeConfig, address: &Address, voters: usize) -> bool {
     let is_taken = own
         .server()
         .listeners
@@ -143,12 +136,12 @@ fn other_owner<'a>(quorum: &Quorum<'a>, (id, address): &(NodeId, Address)) -> Op
     machines.find(|machine| !is_own && has_address(machine.config(), address))
 }
 
-/// Checks the addresses before a start. `later` returns a node's configuration if it differs from that of its machine.
+/// Checks the addresses before a start. `config_override` returns a node's configuration if it differs from that of its machine.
 pub(super) fn before_start<'a>(
     quorum: &Quorum<'a>,
-    later: impl Fn(NodeId) -> Option<&'a NodeConfig>,
+    config_override: impl Fn(NodeId) -> Option<&'a NodeConfig>,
 ) -> (Vec<Finding>, Option<Assumption>) {
-    let config = |id| later(id).or_else(|| Some(quorum.world.machine(id)?.config()));
+    let config = |id| config_override(id).or_else(|| Some(quorum.world.machine(id)?.config()));
     let (mut faults, mut assumed, mut decides_leader) = (Vec::new(), BTreeSet::new(), false);
     let longest = quorum.longest().map(|facts| facts.node);
     // A node with outdated stored voters learns the current ones from the leader.
@@ -157,44 +150,44 @@ pub(super) fn before_start<'a>(
         .values()
         .filter(|facts| facts.kraft_version == 0 || Some(facts.node) == longest)
     {
-        let voters = config(facts.node).map_or(Vec::new(), |config| at_start(facts, config));
+        let voters = config(facts.node).map_or(Vec::new(), |config| voters_at_start(facts, config));
         let match_of = |(id, address): &(NodeId, Address)| {
-            config(*id).map_or(AddressMatch::Own, |config| address_match(config, address))
+            config(*id).map_or(AddressMatch::Verified, |config| {
+                address_match(config, address)
+            })
         };
         let verified = voters
             .iter()
-            .filter(|voter| match_of(voter) == AddressMatch::Own)
+            .filter(|voter| match_of(voter) == AddressMatch::Verified)
             .count();
-        let decides = voters.len() > 1 && verified <= voters.len() / 2;
+        let lacks_verified_majority = voters.len() > 1 && verified <= voters.len() / 2;
         for voter in &voters {
             // A leader of a dynamic quorum stores the new address of a voter.
-            let is_wrong =
-                match_of(voter) == AddressMatch::Wrong && (decides || facts.kraft_version == 0);
+            let is_wrong = match_of(voter) == AddressMatch::Wrong
+                && (lacks_verified_majority || facts.kraft_version == 0);
             // The others can elect a leader without this voter, until it wins an election itself.
-            let is_closed = facts.kraft_version == 0
-                && config(voter.0).is_some_and(|own| is_closed(own, &voter.1, voters.len()));
-            let is_wrong = is_wrong || is_closed;
+            let is_unreachable = facts.kraft_version == 0
+                && config(voter.0).is_some_and(|own| is_unreachable(own, &voter.1, voters.len()));
+            let is_wrong = is_wrong || is_unreachable;
             if is_wrong || other_owner(quorum, voter).is_some() {
                 faults.push(finding(quorum, facts, &voters, voter));
-            } else if match_of(voter) != AddressMatch::Own && quorum.facts.len() > 1 {
+            } else if match_of(voter) != AddressMatch::Verified && quorum.facts.len() > 1 {
                 assumed.insert((voter.0, voter.1.to_string()));
-                decides_leader |= decides;
+                decides_leader |= lacks_verified_majority;
             }
         }
     }
     let addresses: Vec<_> = assumed.into_iter().collect();
-    (
-        faults,
-        (!addresses.is_empty()).then_some(Assumption::VoterAddresses {
-            addresses,
-            decides_leader,
-        }),
-    )
+    let assumption = (!addresses.is_empty()).then_some(Assumption::VoterAddresses {
+        addresses,
+        decides_leader,
+    });
+    (faults, assumption)
 }
 
 /// The voters that a node without a leader cannot reach. Voters that are not given are skipped, because they may be running.
 pub(super) fn unreachable(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
-    let voters = known_by(node);
+    let voters = voter_addresses(node);
     let wrong = voters.iter().filter(|voter| is_misplaced(quorum, voter));
     wrong
         .map(|voter| finding(quorum, &quorum.facts[&node.id()], &voters, voter))
@@ -221,7 +214,7 @@ fn finding(
         |other| format!("where node {} listens", other.id()),
     );
     let description = format!("voter {} is expected at {}, {instead}", voter.0, voter.1);
-    let finding = Finding::new(Cause::OtherAddress, description).about(Some(voter.0), "");
+    let finding = Finding::new(Cause::OtherAddress, description).with_key(Some(voter.0), "");
     if quorum.is_static(source.node) && source.kraft_version == 0 {
         // If the list has an unknown id, the node that listens at that address is probably meant.
         let intended = voters.iter().map(|voter| {
@@ -230,7 +223,11 @@ fn finding(
             other.map_or(voter.0, Machine::id)
         });
         let intended: BTreeSet<NodeId> = intended.collect();
-        return finding.with_procedures(list(quorum, voters, &Vec::from_iter(intended)));
+        return finding.with_procedures(set_static_voters(
+            quorum,
+            voters,
+            &Vec::from_iter(intended),
+        ));
     }
     let place = source.voters.as_ref().map(|(place, _)| place.clone());
     finding
@@ -238,8 +235,8 @@ fn finding(
         .with_procedures([move_listeners(quorum, voters)])
 }
 
-/// `controller.quorum.voters` with these voters, at the addresses of the given nodes; `None` if one of them has no known address.
-pub(super) fn list(
+/// A procedure that sets `controller.quorum.voters` to `voters`; `None` if a voter has no known address.
+pub(super) fn set_static_voters(
     quorum: &Quorum<'_>,
     known: &Voters,
     voters: &[NodeId],
@@ -289,7 +286,8 @@ fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
         if let Some(machine) = quorum.world.machine(*id) {
             title.push(format!("node {id} at {address}"));
             for key in ["listeners", "advertised.listeners"] {
-                let value = moved(machine.config().server(), key, &address.to_string());
+                let value =
+                    listeners_with_address(machine.config().server(), key, &address.to_string());
                 edits.extend(value.map(|value| set(*id, key, Some(value))));
             }
         }
@@ -301,13 +299,11 @@ fn move_listeners(quorum: &Quorum<'_>, voters: &Voters) -> RecoveryProcedure {
     RecoveryProcedure::new(title, edits)
 }
 
-/// The controllers of a static quorum that advertise their machine's name, which only other machines may fail to resolve.
+/// The controllers of a static quorum that advertise their host name, which resolves locally but may not resolve on their peers.
 pub(super) fn with_machine_names(quorum: &Quorum<'_>) -> Vec<NodeId> {
     let is_affected = |machine: &&Machine| {
-        let (server, rule) = (
-            machine.config().server(),
-            machine.rules().config.unadvertised_controller,
-        );
+        let server = machine.config().server();
+        let rule = machine.rules().config.unadvertised_controller;
         let listeners = server.effective_advertised_controller_listeners(rule);
         let own = server.quorum_voter(machine.id());
         rule == releases::config::UnadvertisedController::AtMachineName

@@ -10,11 +10,11 @@ use releases::Release;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum Assumption {
-    /// Each of these addresses reaches its voter, although the voter's listener has another.
+    /// Each of these addresses reaches its voter, although the voter listens on a different address.
     #[non_exhaustive]
     VoterAddresses {
         addresses: Vec<(NodeId, String)>,
-        /// Whether the other voters are not a majority.
+        /// Whether a majority needs these voters.
         decides_leader: bool,
     },
     /// The other nodes can resolve the machine names that these controllers advertise (KAFKA-20380).
@@ -27,7 +27,7 @@ pub enum Assumption {
     #[non_exhaustive]
     Deployment {
         what: String,
-        /// Whether the controllers without such parts are not a majority.
+        /// Whether a majority needs the affected controllers.
         decides_leader: bool,
     },
     /// Each of these advertised addresses leads to where its broker listens for other brokers.
@@ -63,7 +63,7 @@ impl Assumption {
         }]
     }
 
-    /// Whether there is no leader if it is wrong.
+    /// Whether no leader can be elected if the assumption is wrong.
     pub fn decides_leader(&self) -> bool {
         matches!(
             self,

@@ -8,9 +8,9 @@ use records::NodeId;
 
 use super::cause::Cause;
 use super::directories::{log_elsewhere, resync, set};
-use super::facts::{Place, Position};
+use super::facts::Place;
 use super::finding::{Finding, RecoveryProcedure};
-use super::logs::{copied, differing, restored};
+use super::logs::{copy_log, log_difference_findings, restore_log};
 use super::quorum::Quorum;
 use super::shared_procedures::{move_away, newest_release};
 use crate::inventory::{DamageKind, Inventory, Source, original_segment};
@@ -36,30 +36,28 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     }
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
-    findings.extend(
-        clusters
-            .iter()
-            .filter_map(|cluster| other_cluster(&quorum, inventory, cluster)),
-    );
+    for cluster in clusters {
+        findings.extend(other_cluster(&quorum, inventory, cluster));
+    }
     for log in suspects {
         let Some(machine) = quorum.world.machine(log.node) else {
             continue;
         };
-        findings.extend(corrupt(inventory, machine, log));
+        findings.extend(corrupt_files(inventory, machine, log));
         if log.name != METADATA_LOG_DIR_NAME {
-            findings.extend(renamed(inventory, machine, log));
+            findings.extend(renamed_log(inventory, machine, log));
         } else if !log.is_configured {
             let fact = format!(
                 "has a metadata log in {}, but looks for it in {}",
                 log.dir,
                 machine.metadata_dir()
             );
-            let finding = Finding::of(Cause::LogElsewhere, log.node, &fact)
-                .with_evidence(Some(whole(log.folder())));
+            let finding = Finding::for_node(Cause::LogElsewhere, log.node, &fact)
+                .with_evidence(Some(Place::whole_file(log.folder())));
             findings.push(
                 finding
                     .with_procedures(log_elsewhere(&quorum, machine, &log.dir))
-                    .with_procedures(leftover(inventory, log)),
+                    .with_procedures(remove_leftover_log(inventory, log)),
             );
         }
     }
@@ -67,7 +65,7 @@ pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
 }
 
 /// Reports a renamed metadata log, unless the node's own log continues it: then it is only a backup.
-fn renamed(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Finding> {
+fn renamed_log(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Finding> {
     let (node, from) = (log.node, log.folder());
     let to = path::join(machine.metadata_dir(), METADATA_LOG_DIR_NAME);
     let fact = format!("has a metadata log under the name {}", log.name);
@@ -75,9 +73,9 @@ fn renamed(inventory: &Inventory, machine: &Machine, log: &Source) -> Option<Fin
         format!("rename {from} of node {node} to {to}"),
         vec![Edit::Move { node, from, to }],
     );
-    leftover(inventory, log)
+    remove_leftover_log(inventory, log)
         .is_none()
-        .then(|| Finding::of(Cause::LogElsewhere, node, &fact).with_procedures([procedure]))
+        .then(|| Finding::for_node(Cause::LogElsewhere, node, &fact).with_procedures([procedure]))
 }
 
 /// Reports the nodes that do not belong to `cluster`. The cluster that has the metadata is not always the one with most nodes.
@@ -93,7 +91,7 @@ fn other_cluster(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> O
         .max_by_key(|log| log.position())?;
     let others: Vec<NodeId> = others.iter().map(|log| log.node).collect();
     others.first()?;
-    let procedure = restored(quorum, best.node, &others);
+    let procedure = restore_log(quorum, best.node, &others);
     let description = format!(
         "node {} has the metadata of cluster {cluster}, which is not the cluster of {}",
         best.node,
@@ -101,13 +99,13 @@ fn other_cluster(quorum: &Quorum<'_>, inventory: &Inventory, cluster: &str) -> O
     );
     Some(
         Finding::new(Cause::OtherClusterId, description)
-            .about(Some(best.node), "source")
+            .with_key(Some(best.node), "source")
             .with_procedures(procedure),
     )
 }
 
 fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Finding> {
-    let (id, server) = (node.config.node_id(), node.config.server());
+    let (id, server) = (node.id(), node.server());
     let mut unread = inventory.partition_dirs(id);
     unread.retain(|dir| {
         server
@@ -132,28 +130,21 @@ fn partitions_elsewhere(inventory: &Inventory, node: &PlannedNode) -> Option<Fin
     let value = kept.chain(unread).collect::<Vec<_>>().join(",");
     let title = format!("set log.dirs={value} in the configuration of node {id}");
     Some(
-        Finding::of(Cause::PartitionsElsewhere, id, &fact).with_procedures([
+        Finding::for_node(Cause::PartitionsElsewhere, id, &fact).with_procedures([
             RecoveryProcedure::new(title, vec![set(id, "log.dirs", Some(value))]),
         ]),
     )
 }
 
-fn whole(file: String) -> Place {
-    Place {
-        file,
-        at: Position::Whole,
-    }
-}
-
 /// A procedure for a log that was copied to its new location instead of moved.
-fn leftover(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
+fn remove_leftover_log(inventory: &Inventory, log: &Source) -> Option<RecoveryProcedure> {
     let own = inventory.configured().find(|own| own.node == log.node)?;
     let why = format!("the log in {} holds all of it", own.dir);
     (own.end >= log.end && crate::inventory::Relation::of(own, log).fork.is_none())
         .then(|| move_away(log.node, &log.folder(), &why))
 }
 
-fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Finding> {
+fn corrupt_files(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Finding> {
     let intact = inventory
         .configured()
         .filter(|other| !other.is_corrupt() && other.end > 0);
@@ -167,31 +158,23 @@ fn corrupt(inventory: &Inventory, machine: &Machine, log: &Source) -> Vec<Findin
     let findings = damage.map(|damage| {
         let kind = FileKind::of_name(path::file_name(&damage.file));
         let is_snapshot = matches!(kind, FileKind::Checkpoint | FileKind::Legacy) && log.end > 0;
-        let aside = is_snapshot.then(|| {
-            move_away(
-                log.node,
-                &damage.file,
-                "the node starts from its other files",
-            )
-        });
+        let why = "the node starts from its other files";
+        let move_aside = is_snapshot.then(|| move_away(log.node, &damage.file, why));
         let replaced = best.filter(|_| kind != FileKind::Legacy);
-        let replaced = replaced.map(|best| [copied(best.node, &[log.node]), resync(machine)]);
+        let replaced = replaced.map(|best| [copy_log(best.node, &[log.node]), resync(machine)]);
         let renamed = original_segment(path::file_name(&damage.file)).map(|name| {
-            let (node, from, to) = (
-                log.node,
-                damage.file.clone(),
-                path::join(&log.folder(), name),
-            );
+            let (node, from) = (log.node, damage.file.clone());
+            let to = path::join(&log.folder(), name);
             RecoveryProcedure::new(
                 format!("rename {from} of node {node} to {name}"),
                 vec![Edit::Move { node, from, to }],
             )
         });
         Finding::new(Cause::DamagedFile, damage.to_string())
-            .about(Some(log.node), "")
-            .with_evidence(Some(whole(damage.file.clone())))
+            .with_key(Some(log.node), "")
+            .with_evidence(Some(Place::whole_file(damage.file.clone())))
             .with_procedures(renamed)
-            .with_procedures(aside)
+            .with_procedures(move_aside)
             .with_procedures(replaced.into_iter().flatten())
     });
     findings.collect()
@@ -207,5 +190,5 @@ pub fn causes_of_loss(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
                 .with_procedures(release.and_then(newest_release)),
         ];
     }
-    differing(plan, inventory)
+    log_difference_findings(plan, inventory)
 }

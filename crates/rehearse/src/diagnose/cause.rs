@@ -10,6 +10,7 @@ pub enum Cause {
     UnsupportedMetadataVersion,
     NoMetadataVersion,
     StartedTooEarly,
+    /// The logs of the nodes differ, so an election may lose records.
     LogsApart,
     /// Only the error message of the process is known.
     OwnWords,
@@ -64,7 +65,7 @@ impl Cause {
         ])
     }
 
-    /// Its name in `--json` and on the page of causes.
+    /// Its name in `--json` and in the manual.
     pub fn name(self) -> &'static str {
         TEXTS[self as usize].0
     }

@@ -10,20 +10,20 @@ use records::NodeId;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::created::moved;
+use super::created::listeners_with_address;
 use super::directories::set;
 use super::finding::{Finding, RecoveryProcedure};
 
-/// The `isolated` nodes have a loopback interface of their own.
+/// Finds nodes that cannot connect to a peer. The `isolated` nodes, such as containers, each have their own loopback interface.
 pub(super) fn faults(all: &[&ServerConfig], isolated: &[NodeId]) -> Vec<Finding> {
     let findings = all.iter().filter_map(|from| {
         let mut others = all.iter().filter(|to| to.node_id != from.node_id);
         let fact = others.find_map(|to| {
-            rejected(from, to)
+            controller_rejection(from, to)
                 .or_else(|| cannot_replicate(from, to, isolated))
                 .or_else(|| shares_port(from, to, isolated))
         })?;
-        Some(Finding::of(Cause::Configuration, from.node_id, &fact))
+        Some(Finding::for_node(Cause::Configuration, from.node_id, &fact))
     });
     findings
         .chain(
@@ -72,21 +72,21 @@ fn advertised_loopback(
     } else {
         format!("{}:{}", voter.host, voter.port)
     };
-    let procedure = moved(server, KEY, &address).map(|value| {
+    let procedure = listeners_with_address(server, KEY, &address).map(|value| {
         RecoveryProcedure::new(
             format!("advertise {name}://{address} on node {id}"),
             vec![set(id, KEY, Some(value))],
         )
     });
     Some(
-        Finding::of(Cause::Configuration, id, &fact)
+        Finding::for_node(Cause::Configuration, id, &fact)
             .with_headline("a controller advertises a loopback address to other hosts".to_owned())
             .with_procedures(procedure),
     )
 }
 
 /// A connection failure that no ACL or credential in the metadata can fix. The preflight check reports the same between controllers.
-fn rejected(from: &ServerConfig, to: &ServerConfig) -> Option<String> {
+fn controller_rejection(from: &ServerConfig, to: &ServerConfig) -> Option<String> {
     if from.has_role(ProcessRole::Controller) || !to.has_role(ProcessRole::Controller) {
         return None;
     }
@@ -140,12 +140,8 @@ fn has_local_quorum(server: &ServerConfig) -> bool {
 /// Whether both are static voters at different IP addresses.
 fn are_on_different_hosts(first: &ServerConfig, other: &ServerConfig) -> bool {
     let ip = |id| {
-        first
-            .quorum_voter(id)?
-            .host
-            .parse()
-            .ok()
-            .filter(|ip: &IpAddr| !ip.is_loopback())
+        let ip: IpAddr = first.quorum_voter(id)?.host.parse().ok()?;
+        (!ip.is_loopback()).then_some(ip)
     };
     ip(first.node_id)
         .zip(ip(other.node_id))
@@ -171,7 +167,7 @@ pub(super) fn useless_bootstrap_servers(all: &[&NodeConfig]) -> Vec<Finding> {
     });
     let fact = "has no given controller in controller.quorum.bootstrap.servers, and may not find a new leader";
     servers
-        .map(|server| Finding::of(Cause::OtherAddress, server.node_id, fact))
+        .map(|server| Finding::for_node(Cause::OtherAddress, server.node_id, fact))
         .collect()
 }
 
@@ -180,12 +176,8 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
     let is_local =
         |server: &ServerConfig| !isolated.contains(&server.node_id) && has_local_quorum(server);
     let ip = |listener: &Listener| {
-        listener
-            .host
-            .as_deref()?
-            .replace("localhost", "127.0.0.1")
-            .parse::<IpAddr>()
-            .ok()
+        let host = listener.host.as_deref()?.replace("localhost", "127.0.0.1");
+        host.parse::<IpAddr>().ok()
     };
     let collide = |own: &Listener, other: &Listener| {
         let same = ip(own).filter(|own| Some(*own) == ip(other) && !own.is_unspecified());
@@ -196,13 +188,13 @@ fn shares_port(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId]) -> O
                 || same.is_some_and(|ip| !ip.is_loopback()))
     };
     // The preflight check reports two controllers at one address.
-    let is_of_broker = |server: &ServerConfig, listener: &Listener| {
+    let is_broker_listener = |server: &ServerConfig, listener: &Listener| {
         !server.controller_listener_names.contains(&listener.name)
     };
     let mut own = from
         .listeners
         .iter()
-        .filter(|listener| is_of_broker(from, listener));
+        .filter(|listener| is_broker_listener(from, listener));
     let port = own
         .find(|own| to.listeners.iter().any(|other| collide(own, other)))?
         .port;
@@ -246,13 +238,14 @@ fn cannot_replicate(from: &ServerConfig, to: &ServerConfig, isolated: &[NodeId])
             "cannot replicate from broker {id}, which advertises {name} at its controller listener, {at}: correct advertised.listeners"
         ));
     }
-    let is_own = address(own).as_ref() == Some(&at)
+    let loops_back = address(own).as_ref() == Some(&at)
         || (isolated.contains(&from.node_id) || are_on_different_hosts(from, to))
             && theirs.host.as_deref().is_some_and(is_loopback);
-    is_own.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
+    loops_back.then(|| format!("cannot replicate, because another broker advertises its listener {name} at an address that leads back to this node: give each broker its own address in advertised.listeners"))
 }
 
-/// The brokers that advertise to the others an address at which they do not listen, or a loopback address although the quorum has none.
+/// Assumes port forwarding for brokers that advertise an address at which they do not listen, or a loopback address in a cluster that
+/// is not local.
 pub(super) fn forwarded(all: &[&ServerConfig]) -> Option<Assumption> {
     let brokers = all
         .iter()

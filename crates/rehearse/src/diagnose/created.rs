@@ -22,14 +22,13 @@ pub struct CreatedNode {
 impl CreatedNode {
     /// The node before its first start, or `None` if the plan lacks the node whose configuration it copies.
     pub(super) fn planned(&self, plan: &Plan) -> Option<PlannedNode> {
-        let mut nodes = plan.nodes.iter();
-        let template = nodes.find(|node| node.config.node_id() == self.like)?;
-        let server = template.config.server();
+        let template = plan.node(self.like)?;
+        let server = template.server();
         let mut lines = server.lines.clone();
         lines.insert("node.id".to_owned(), self.node.to_string());
         lines.insert(
             "listeners".to_owned(),
-            moved(server, "listeners", &self.address)?,
+            listeners_with_address(server, "listeners", &self.address)?,
         );
         lines.remove("advertised.listeners");
         lines.remove("broker.id");
@@ -50,7 +49,11 @@ impl CreatedNode {
 }
 
 /// The listeners in `key`, with the controller listener moved to `address`.
-pub(super) fn moved(server: &ServerConfig, key: &str, address: &str) -> Option<String> {
+pub(super) fn listeners_with_address(
+    server: &ServerConfig,
+    key: &str,
+    address: &str,
+) -> Option<String> {
     let name = server.controller_listener_names.first()?;
     let own = server.lines.get(key)?.split(',');
     let moved = own.map(|listener| match listener.trim().split_once("://") {

@@ -46,7 +46,7 @@ fn low_limits(plan: &Plan) -> Option<Assumption> {
 }
 
 impl CrossCheck {
-    /// The name service of a Compose project resolves the machine names of its `containers`.
+    /// Runs the checks. The host names of `containers` need no assumption, because Compose's DNS resolves them.
     pub(crate) fn of(plan: &Plan, inventory: &Inventory, containers: &[NodeId]) -> Self {
         let mut runner = PlanRunner::new(plan);
         runner.prepare();
@@ -71,18 +71,15 @@ impl CrossCheck {
         }
         assumptions.extend(low_limits(plan));
         faults.extend(duplicate_directories(&quorum, inventory));
-        faults.extend(
-            quorum
-                .facts
-                .values()
-                .filter_map(|facts| own_quorum(&quorum, facts)),
-        );
-        faults.extend(super::logs::lasting_fork(&quorum, inventory));
+        for facts in quorum.facts.values() {
+            faults.extend(separate_quorum(&quorum, facts));
+        }
+        faults.extend(super::logs::permanent_fork(&quorum, inventory));
         faults.extend(quorum.world.machines().filter_map(|machine| {
-            epoch_checkpoint::contradicted(machine, quorum.facts.get(&machine.id())?)
+            epoch_checkpoint::check(machine, quorum.facts.get(&machine.id())?)
         }));
         faults.extend(missing_roles(&quorum, inventory));
-        faults.extend(quorum.world.machines().filter_map(small_index));
+        faults.extend(quorum.world.machines().filter_map(undersized_index));
         faults.extend(replicas_behind(plan, inventory));
         faults.extend(damaged_files(plan, inventory));
         let mut warnings = renamed_folders(inventory);
@@ -96,9 +93,9 @@ impl CrossCheck {
     }
 
     /// Checks the connections of brokers, with the configurations of the start and of each later step.
-    pub(crate) fn add_connections(&mut self, plan: &Plan, given: usize, isolated: &[NodeId]) {
-        // The operator configures the nodes that a procedure creates, which follow the given ones.
-        let edited = plan.nodes.iter().take(given).map(|node| {
+    pub(crate) fn add_connections(&mut self, plan: &Plan, given_count: usize, isolated: &[NodeId]) {
+        // Skip the nodes that a procedure appended to the plan: the operator has yet to write their configurations.
+        let edited = plan.nodes.iter().take(given_count).map(|node| {
             plan.edited_config(node)
                 .unwrap_or_else(|| node.config.clone())
         });
@@ -168,22 +165,22 @@ fn duplicate_directories(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Find
         );
         Some(
             Finding::new(Cause::DuplicateDirectoryId, description)
-                .about(Some(*owner), "")
+                .with_key(Some(*owner), "")
                 .with_procedures([procedure]),
         )
     });
     findings.collect()
 }
 
-/// A node that was formatted with other voters than the others have.
-fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
+/// Reports a node that was formatted with its own voter set, and so forms a second quorum.
+fn separate_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
     let (place, _) = facts.voters.as_ref().filter(|_| facts.kraft_version > 0)?;
     let (id, own) = (facts.node, facts.voter_ids());
     let is_formatted =
         matches!(place.at, Position::Offset(..=LAST_FORMATTED_OFFSET)) && facts.log.0 == 0;
-    let has_others =
+    let is_in_other_quorum =
         |other: &&NodeFacts| !own.contains(&other.node) && other.voter_ids().contains(&other.node);
-    let others: Vec<&NodeFacts> = quorum.facts.values().filter(has_others).collect();
+    let others: Vec<&NodeFacts> = quorum.facts.values().filter(is_in_other_quorum).collect();
     let theirs = others
         .first()
         .filter(|_| is_formatted && own.contains(&id))?
@@ -214,7 +211,7 @@ fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
         nodes(&others.iter().map(|other| other.node).collect::<Vec<_>>()),
         sequence(&theirs)
     );
-    let finding = Finding::new(Cause::OtherVoters, description).about(Some(id), "");
+    let finding = Finding::new(Cause::OtherVoters, description).with_key(Some(id), "");
     Some(
         finding
             .with_evidence(Some(place.clone()))
@@ -223,21 +220,15 @@ fn own_quorum(quorum: &Quorum<'_>, facts: &NodeFacts) -> Option<Finding> {
 }
 
 /// Kafka accepts a size that is too small for one entry of a time index, and fails when it writes one.
-fn small_index(machine: &world::Machine) -> Option<Finding> {
+fn undersized_index(machine: &world::Machine) -> Option<Finding> {
     const ENTRY_BYTES: u32 = 12;
-    let size: u32 = machine
-        .config()
-        .server()
-        .lines
-        .get("log.index.size.max.bytes")?
-        .trim()
-        .parse()
-        .ok()?;
+    let lines = &machine.config().server().lines;
+    let size: u32 = lines.get("log.index.size.max.bytes")?.trim().parse().ok()?;
     let fact = format!(
         "exits when it recovers a partition: raise log.index.size.max.bytes to at least {ENTRY_BYTES}"
     );
     (size < ENTRY_BYTES && machine.has_role(ProcessRole::Broker))
-        .then(|| Finding::of(Cause::Configuration, machine.id(), &fact))
+        .then(|| Finding::for_node(Cause::Configuration, machine.id(), &fact))
 }
 
 /// A stored voter may be a broker that was added by mistake. The quorum can need its vote to remove it.
@@ -261,10 +252,8 @@ fn role_advice(quorum: &Quorum<'_>, id: NodeId) -> String {
 }
 
 fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
-    let (voters, brokers) = (
-        quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids),
-        inventory.brokers(),
-    );
+    let voters = quorum.longest().map_or(Vec::new(), NodeFacts::voter_ids);
+    let brokers = inventory.brokers();
     let findings = quorum.world.machines().filter_map(|machine| {
         let id = machine.id();
         if voters.contains(&id) && !machine.has_role(ProcessRole::Controller) {
@@ -272,13 +261,13 @@ fn missing_roles(quorum: &Quorum<'_>, inventory: &Inventory) -> Vec<Finding> {
                 "is a voter, but process.roles does not contain controller: {}",
                 role_advice(quorum, id)
             );
-            return Some(Finding::of(Cause::OtherVoters, id, &fact));
+            return Some(Finding::for_node(Cause::OtherVoters, id, &fact));
         }
         let was_broker = brokers.contains(&id) && !inventory.partition_dirs(id).is_empty();
         let fact = "has partition folders, but process.roles does not contain broker: \
                 add that role and its listeners again";
         (was_broker && !machine.has_role(ProcessRole::Broker))
-            .then(|| Finding::of(Cause::PartitionsElsewhere, id, fact))
+            .then(|| Finding::for_node(Cause::PartitionsElsewhere, id, fact))
     });
     findings.collect()
 }

@@ -74,11 +74,8 @@ pub(super) fn restore_node_ids(quorum: &Quorum<'_>) -> Vec<RecoveryProcedure> {
         {
             let voters = server.quorum_voters.iter();
             let voters = voters.map(|(id, at)| format!("{}@{at}", old.get(id).unwrap_or(id)));
-            lists.push(set(
-                node,
-                VOTERS,
-                Some(voters.collect::<Vec<_>>().join(",")),
-            ));
+            let value = voters.collect::<Vec<_>>().join(",");
+            lists.push(set(node, VOTERS, Some(value)));
         }
     }
     let changes = old
@@ -107,29 +104,31 @@ pub(super) fn log_elsewhere(
     dir: &str,
 ) -> Vec<RecoveryProcedure> {
     let (node, server) = (machine.id(), machine.config().server());
-    let place = server
+    let index = server
         .log_dirs
         .iter()
         .position(|log_dir| path::clean(log_dir) == dir);
-    let undo = |key: &str, value: Option<&str>| {
+    let set_property = |key: &str, value: Option<&str>| {
         let title = match value {
             Some(value) => format!("set {key}={value} in the configuration of node {node}"),
             None => format!("undo the setting: remove {key} from the configuration of node {node}"),
         };
         RecoveryProcedure::new(title, vec![set(node, key, value.map(str::to_owned))])
     };
-    let mut procedures = vec![match place {
-        Some(0) => undo(METADATA_LOG_DIR, None),
-        None if !server.lines.contains_key(METADATA_LOG_DIR) => undo(LOG_DIRS, Some(dir)),
-        _ => undo(METADATA_LOG_DIR, Some(dir)),
+    let mut procedures = vec![match index {
+        Some(0) => set_property(METADATA_LOG_DIR, None),
+        None if !server.lines.contains_key(METADATA_LOG_DIR) => set_property(LOG_DIRS, Some(dir)),
+        _ => set_property(METADATA_LOG_DIR, Some(dir)),
     }];
-    if place.is_none() && !server.lines.contains_key(METADATA_LOG_DIR) {
-        procedures.push(undo(METADATA_LOG_DIR, Some(dir)));
+    if index.is_none() && !server.lines.contains_key(METADATA_LOG_DIR) {
+        procedures.push(set_property(METADATA_LOG_DIR, Some(dir)));
     }
     // A voter of a dynamic quorum is known by its directory id. So are the partitions in a broker's directory, which must keep it.
-    let holds_partitions = place.is_some() && server.has_role(ProcessRole::Broker);
-    let takes_id = !quorum.is_static(node) && !holds_partitions;
-    let names = [Some(LOG), takes_id.then_some(META)].into_iter().flatten();
+    let holds_partitions = index.is_some() && server.has_role(ProcessRole::Broker);
+    let moves_directory_id = !quorum.is_static(node) && !holds_partitions;
+    let names = [Some(LOG), moves_directory_id.then_some(META)]
+        .into_iter()
+        .flatten();
     let to = machine.metadata_dir();
     let title = format!(
         "move {} of node {node} from {dir} into {to}, and run kafka-storage format --ignore-formatted",
@@ -177,10 +176,8 @@ pub(super) fn format_of(quorum: &Quorum<'_>, machine: &Machine) -> Format {
 
 /// Takes directories out of `log.dirs`, if others remain.
 pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<RecoveryProcedure> {
-    let (id, all) = (
-        machine.id(),
-        machine.config().server().log_dirs.iter().cloned(),
-    );
+    let id = machine.id();
+    let all = machine.config().server().log_dirs.iter().cloned();
     let (removed, kept): (Vec<String>, Vec<String>) = all.partition(|dir| dirs.contains(dir));
     let title = format!(
         "undo the setting: remove {} from {LOG_DIRS} of node {id}",
@@ -194,11 +191,8 @@ pub(super) fn without_dirs(machine: &Machine, dirs: &[String]) -> Option<Recover
 pub(super) fn unformatted(quorum: &Quorum<'_>, machine: &Machine) -> Vec<RecoveryProcedure> {
     let (id, server) = (machine.id(), machine.config().server());
     let is_new = |dir: &String| machine.disk().look(&path::join(dir, META)).is_none();
-    let new: Vec<String> = server
-        .all_directories()
-        .into_iter()
-        .filter(is_new)
-        .collect();
+    let mut new = server.all_directories();
+    new.retain(is_new);
     if new.is_empty() {
         return Vec::new();
     }
@@ -279,11 +273,11 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     for machine in quorum.world.machines() {
         let (id, server) = (machine.id(), machine.config().server());
         let voters = quorum.facts[&id].voter_ids();
-        let is_whole = voters.iter().all(|voter| ids.contains(voter))
+        let has_all_voters = voters.iter().all(|voter| ids.contains(voter))
             && server.quorum_bootstrap_servers.len() <= ids.len();
-        // A broker's log is a copy.
+        // A broker's metadata log is a copy from which the cluster could be restored instead.
         let has_copy = !ids.contains(&id) && quorum.facts[&id].holds_metadata;
-        if !is_whole || has_copy || other_node_id(machine).is_some() {
+        if !has_all_voters || has_copy || other_node_id(machine).is_some() {
             return None;
         }
         if !ids.contains(&id) {
@@ -314,8 +308,8 @@ pub(super) fn reformat(quorum: &Quorum<'_>) -> Option<RecoveryProcedure> {
     })
 }
 
-/// Moves the folders away that keep a broker from starting, such as `lost+found`. One with a topic id may be the only copy of a
-/// partition, unless the folder that it is named after is there too.
+/// Moves away the folders that keep a broker from starting, such as `lost+found`. A folder with a topic id may be the only copy of a
+/// partition, so it stays unless the partition's original folder exists too.
 pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProcedure> {
     let is_foreign = |name: &str| {
         let renamed = ["-delete", "-future", "-stray"]
@@ -334,19 +328,16 @@ pub(super) fn without_foreign_folders(machine: &Machine) -> Option<RecoveryProce
             .filter(|entry| entry.kind == EntryKind::Directory)
             .map(|entry| entry.name);
         let (foreign, known): (Vec<String>, Vec<String>) = names.partition(|name| is_foreign(name));
-        let is_spare = |name: &&String| {
+        let is_expendable = |name: &&String| {
             let topic_id = path::join(
                 &path::join(dir, name),
                 raft_log::partition_metadata::FILE_NAME,
             );
             disk.look(&topic_id).is_none() || known.iter().any(|original| name.contains(original))
         };
-        folders.extend(
-            foreign
-                .iter()
-                .filter(is_spare)
-                .map(|name| path::join(dir, name)),
-        );
+        for name in foreign.iter().filter(is_expendable) {
+            folders.push(path::join(dir, name));
+        }
     }
     let title = format!(
         "move {} of node {id} out of {LOG_DIRS}",

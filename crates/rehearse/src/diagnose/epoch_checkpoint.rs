@@ -9,11 +9,11 @@ use raft_log::leader_epochs::{self, EpochEntry, LeaderEpochs};
 use world::Machine;
 
 use super::cause::Cause;
-use super::facts::{NodeFacts, Place, Position};
+use super::facts::{NodeFacts, Place};
 use super::finding::{Finding, RecoveryProcedure};
 use crate::plan::Edit;
 
-pub(super) fn contradicted(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
+pub(super) fn check(machine: &Machine, facts: &NodeFacts) -> Option<Finding> {
     let (disk, node) = (machine.disk(), facts.node);
     let file = path::join(machine.partition_dir(), leader_epochs::FILE_NAME);
     let entries = leader_epochs::parse(&file, &disk.look(&file)?).ok()?;
@@ -22,26 +22,21 @@ pub(super) fn contradicted(machine: &Machine, facts: &NodeFacts) -> Option<Findi
         .filter_map(|file| parse_name(file.name).ok()?)
         .filter(|name| name.state == SnapshotState::Frozen)
         .map(|name| name.id.offset);
-    let (offset, epoch) = first_wrong(&entries, &facts.batches.epochs(), snapshots)?;
+    let (offset, epoch) = first_mismatch(&entries, &facts.batches.epochs(), snapshots)?;
     let name = leader_epochs::FILE_NAME;
     let fact = format!(
         "has a {name} that does not give epoch {epoch} for offset {offset} of its metadata log, so replicas can diverge unnoticed"
     );
-    let remove = Edit::Remove {
-        node,
-        file: file.clone(),
-    };
-    let procedure =
-        RecoveryProcedure::new(format!("move {file} of node {node} aside"), vec![remove]);
-    let at = Position::Whole;
-    let finding =
-        Finding::of(Cause::DamagedFile, node, &fact).with_evidence(Some(Place { file, at }));
+    let evidence = Place::whole_file(file.clone());
+    let title = format!("move {file} of node {node} aside");
+    let procedure = RecoveryProcedure::new(title, vec![Edit::Remove { node, file }]);
+    let finding = Finding::for_node(Cause::DamagedFile, node, &fact).with_evidence(Some(evidence));
     Some(finding.with_procedures([procedure]))
 }
 
 /// An offset, with its epoch, that the entries get wrong after a start. A start adds later epochs, and removes entries beyond the end of
 /// the log. Records before the oldest snapshot in the log need no entry.
-fn first_wrong(
+fn first_mismatch(
     entries: &[EpochEntry],
     epochs: &[(i32, Range<i64>)],
     snapshots: impl Iterator<Item = i64>,
@@ -74,35 +69,35 @@ fn first_wrong(
 mod tests {
     use super::*;
 
-    fn wrong(entries: &[(i32, i64)], snapshots: &[i64]) -> Option<(i64, i32)> {
+    fn mismatch(entries: &[(i32, i64)], snapshots: &[i64]) -> Option<(i64, i32)> {
         let entry = |&(epoch, start_offset): &(i32, i64)| EpochEntry {
             epoch,
             start_offset,
         };
         let entries: Vec<_> = entries.iter().map(entry).collect();
         let epochs = [(1, 0..10), (3, 10..20), (4, 20..30)];
-        first_wrong(&entries, &epochs, snapshots.iter().copied())
+        first_mismatch(&entries, &epochs, snapshots.iter().copied())
     }
 
     #[test]
-    fn what_a_start_repairs_is_not_wrong() {
-        assert_eq!(wrong(&[(1, 0), (3, 10), (4, 20)], &[15]), None);
+    fn entries_that_startup_repairs_are_accepted() {
+        assert_eq!(mismatch(&[(1, 0), (3, 10), (4, 20)], &[15]), None);
         assert_eq!(
-            wrong(&[(1, 0), (2, 10), (3, 10), (4, 20), (9, 30)], &[]),
+            mismatch(&[(1, 0), (2, 10), (3, 10), (4, 20), (9, 30)], &[]),
             None
         );
-        assert_eq!(wrong(&[(3, 15), (4, 20)], &[15, 25]), None);
-        assert_eq!(wrong(&[(3, 15), (4, 20)], &[5, 15]), None);
-        assert_eq!(wrong(&[(1, 0)], &[]), None);
-        assert_eq!(wrong(&[], &[]), None);
+        assert_eq!(mismatch(&[(3, 15), (4, 20)], &[15, 25]), None);
+        assert_eq!(mismatch(&[(3, 15), (4, 20)], &[5, 15]), None);
+        assert_eq!(mismatch(&[(1, 0)], &[]), None);
+        assert_eq!(mismatch(&[], &[]), None);
     }
 
     #[test]
     fn missing_shifted_and_foreign_epochs_are_wrong() {
-        assert_eq!(wrong(&[(99, 0)], &[]), Some((0, 1)));
-        assert_eq!(wrong(&[(1, 0), (4, 20)], &[]), Some((10, 3)));
-        assert_eq!(wrong(&[(1, 0), (3, 8)], &[]), Some((9, 1)));
-        assert_eq!(wrong(&[(1, 0), (3, 12)], &[]), Some((10, 3)));
-        assert_eq!(wrong(&[(3, 16), (4, 20)], &[5, 15]), Some((5, 1)));
+        assert_eq!(mismatch(&[(99, 0)], &[]), Some((0, 1)));
+        assert_eq!(mismatch(&[(1, 0), (4, 20)], &[]), Some((10, 3)));
+        assert_eq!(mismatch(&[(1, 0), (3, 8)], &[]), Some((9, 1)));
+        assert_eq!(mismatch(&[(1, 0), (3, 12)], &[]), Some((10, 3)));
+        assert_eq!(mismatch(&[(3, 16), (4, 20)], &[5, 15]), Some((5, 1)));
     }
 }

@@ -29,11 +29,12 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
     let facts = &quorum.facts[&machine.id()];
     let (id, release) = (machine.id(), machine.rules().release);
     let verb = if down.hangs() { "hangs" } else { "exits" };
-    let because =
-        |cause: Cause, why: &str| Finding::of(cause, id, &format!("{verb} on {release}: {why}"));
+    let exit_finding = |cause: Cause, why: &str| {
+        Finding::for_node(cause, id, &format!("{verb} on {release}: {why}"))
+    };
     if let Some((cause, why, procedure)) = listed_twice(machine).or_else(|| misnamed_files(machine))
     {
-        return Some(because(cause, &why).with_procedures([procedure]));
+        return Some(exit_finding(cause, &why).with_procedures([procedure]));
     }
     // No change of the metadata log helps here.
     if let Some(
@@ -42,48 +43,49 @@ pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding>
         && let Down::Ended(Ended::Fault { reason, .. }) = down
     {
         return Some(
-            because(Cause::BrokerExits, reason).with_procedures(without_foreign_folders(machine)),
+            exit_finding(Cause::BrokerExits, reason)
+                .with_procedures(without_foreign_folders(machine)),
         );
     }
     if let Down::Refused(StartRefusal::Directories(refusal)) = down
-        && let Some(finding) = of_directories(quorum, machine, refusal, &because)
+        && let Some(finding) = directory_finding(quorum, machine, refusal, &exit_finding)
     {
         return Some(finding);
     }
     let finding = match reason(quorum, machine, facts, down) {
         Reason::Damage(place, why) => {
             let file = path::file_name(&place.file);
-            because(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).with_evidence(Some(place.clone()))
+            exit_finding(Cause::DamagedFile, &format!("{file} cannot be used: {why}")).with_evidence(Some(place.clone()))
         }
         Reason::Level(place, _, why) => {
             let file = path::file_name(&place.file);
-            because(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).with_evidence(Some(place.clone()))
+            exit_finding(Cause::UnsupportedMetadataVersion, &format!("{file} has {why}")).with_evidence(Some(place.clone()))
         }
-        Reason::TooEarly => because(
+        Reason::TooEarly => exit_finding(
             Cause::StartedTooEarly,
             "its log is empty, and it learned of a leader before it knew the voters: it has to start after the others",
 ),
-        Reason::NoMetadataVersion => because(
+        Reason::NoMetadataVersion => exit_finding(
             Cause::NoMetadataVersion,
             "its log holds metadata records but no metadata.version, since a controller was interrupted at its first activation",
 )
         .with_evidence(Some(facts.log_place())),
-        Reason::Other => because(Cause::OwnWords, &down.to_string()),
+        Reason::Other => exit_finding(Cause::OwnWords, &down.to_string()),
     };
     Some(finding.with_procedures(recovery_procedures(quorum, machine, facts, down)))
 }
 
-fn of_directories(
+fn directory_finding(
     quorum: &Quorum<'_>,
     machine: &Machine,
     refusal: &DirectoryRefusal,
-    because: &dyn Fn(Cause, &str) -> Finding,
+    exit_finding: &dyn Fn(Cause, &str) -> Finding,
 ) -> Option<Finding> {
     let (id, error) = (machine.id(), machine.down()?.to_string());
     match refusal {
         // `before_start` has the procedures: it also finds logs that Kafka does not notice.
         DirectoryRefusal::MetadataLogElsewhere { .. } => {
-            return Some(because(Cause::LogElsewhere, &error));
+            return Some(exit_finding(Cause::LogElsewhere, &error));
         }
         DirectoryRefusal::OtherNode { dir, found, .. } => {
             let why = format!(
@@ -99,22 +101,23 @@ fn of_directories(
                 }
             );
             let finding =
-                because(Cause::OtherNodeId, &why).with_procedures(restore_node_ids(quorum));
-            return Some(finding.with_procedures(identity(quorum, machine)));
+                exit_finding(Cause::OtherNodeId, &why).with_procedures(restore_node_ids(quorum));
+            return Some(finding.with_procedures(rewrite_meta_properties(quorum, machine)));
         }
         DirectoryRefusal::NotFormatted { dir } if dir != machine.metadata_dir() => {
             return Some(
-                because(Cause::NotFormatted, &error).with_procedures(unformatted(quorum, machine)),
+                exit_finding(Cause::NotFormatted, &error)
+                    .with_procedures(unformatted(quorum, machine)),
             );
         }
         DirectoryRefusal::DuplicateDirectoryId { first, second, .. } => {
             let procedures = [second, first]
                 .into_iter()
                 .filter_map(|dir| without_dirs(machine, std::slice::from_ref(dir)));
-            return Some(because(Cause::OwnWords, &error).with_procedures(procedures));
+            return Some(exit_finding(Cause::OwnWords, &error).with_procedures(procedures));
         }
         DirectoryRefusal::OtherCluster { dir, .. } => {
-            let finding = because(Cause::OtherClusterId, &error);
+            let finding = exit_finding(Cause::OtherClusterId, &error);
             return Some(finding.with_procedures(without_dirs(machine, std::slice::from_ref(dir))));
         }
         _ => {}
@@ -124,16 +127,11 @@ fn of_directories(
 
 fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)> {
     let (id, mut dirs) = (machine.id(), Vec::new());
-    let mut twice = None;
-    for dir in machine
-        .config()
-        .server()
-        .log_dirs
-        .iter()
-        .map(|dir| path::clean(dir))
-    {
+    let mut duplicate = None;
+    for dir in &machine.config().server().log_dirs {
+        let dir = path::clean(dir);
         if dirs.contains(&dir) {
-            twice = Some(dir);
+            duplicate = Some(dir);
         } else {
             dirs.push(dir);
         }
@@ -145,7 +143,7 @@ fn listed_twice(machine: &Machine) -> Option<(Cause, String, RecoveryProcedure)>
     );
     Some((
         Cause::Configuration,
-        format!("{LOG_DIRS} has {} twice", twice?),
+        format!("{LOG_DIRS} has {} twice", duplicate?),
         procedure,
     ))
 }
@@ -180,7 +178,7 @@ enum Reason<'a> {
     Level(&'a Place, i16, String),
     /// The log is empty, and the other nodes already have a leader.
     TooEarly,
-    /// Metadata without the record that has to come first.
+    /// The log has metadata records but no `metadata.version`.
     NoMetadataVersion,
     Other,
 }
@@ -192,7 +190,7 @@ fn reason<'a>(
     down: &Down,
 ) -> Reason<'a> {
     let error = down.to_string();
-    let named = |place: &Place| error.contains(path::file_name(&place.file));
+    let is_in_error = |place: &Place| error.contains(path::file_name(&place.file));
     let is_checkpoint = |place: &Place| place.file.ends_with(".checkpoint");
     let damage = |is_selected: &dyn Fn(&Place) -> bool| {
         let mut damage = facts.damage.iter();
@@ -206,7 +204,7 @@ fn reason<'a>(
     });
     let is_new = facts.batches.is_empty() && matches!(down, Down::Ended(_));
     let too_early = is_new && quorum.has_leader();
-    damage(&named)
+    damage(&is_in_error)
         .or(unsupported_level)
         .or(too_early.then_some(Reason::TooEarly))
         .or_else(|| damage(&is_checkpoint))
@@ -233,11 +231,11 @@ fn recovery_procedures(
         procedures.extend(raise_before(quorum, release, level));
     }
     for (place, _) in &facts.damage {
-        procedures.extend(without(facts, place));
+        procedures.extend(remove_damaged_file(facts, place));
     }
     if matches!(down, Down::Refused(StartRefusal::Directories(_))) {
         procedures.extend(unformatted(quorum, machine));
-        procedures.extend(identity(quorum, machine));
+        procedures.extend(rewrite_meta_properties(quorum, machine));
     }
     let file = path::join(machine.metadata_dir(), legacy::FILE_NAME);
     if machine.disk().look(&file).is_some() {
@@ -260,7 +258,7 @@ fn recovery_procedures(
 }
 
 /// A new `meta.properties` for the metadata directory, with the ids that are still known.
-fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
+fn rewrite_meta_properties(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure> {
     let (id, dir) = (machine.id(), machine.metadata_dir());
     // Under another id, a broker's partitions become stray. That is harmless only for a clone of a disk that still exists.
     let is_broker = machine.config().server().has_role(ProcessRole::Broker);
@@ -291,7 +289,7 @@ fn identity(quorum: &Quorum<'_>, machine: &Machine) -> Option<RecoveryProcedure>
 }
 
 /// A procedure that moves a damaged file away, if the node can start without it.
-fn without(facts: &NodeFacts, place: &Place) -> Option<RecoveryProcedure> {
+fn remove_damaged_file(facts: &NodeFacts, place: &Place) -> Option<RecoveryProcedure> {
     let name = path::file_name(&place.file);
     let why = match FileKind::of_name(name) {
         FileKind::QuorumState => "the node forgets for whom it voted last",

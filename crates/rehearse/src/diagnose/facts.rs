@@ -65,6 +65,13 @@ pub enum Position {
     Offset(i64),
 }
 
+impl Place {
+    pub(super) fn whole_file(file: String) -> Self {
+        let at = Position::Whole;
+        Place { file, at }
+    }
+}
+
 impl std::fmt::Display for Place {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&self.file)?;
@@ -100,70 +107,59 @@ impl NodeFacts {
     fn read(config: &NodeConfig, disk: &SimDisk) -> Self {
         let metadata_dir = config.server().metadata_log_dir.clone();
         let partition = path::join(&metadata_dir, METADATA_LOG_DIR_NAME);
+        let voters = &config.server().quorum_voters;
         let mut facts = NodeFacts {
             node: config.node_id(),
-            configured_voters: config
-                .server()
-                .quorum_voters
-                .iter()
-                .map(|(id, _)| *id)
-                .collect(),
+            configured_voters: voters.iter().map(|(id, _)| *id).collect(),
             ..NodeFacts::default()
         };
         facts.read_meta_properties(disk, &path::join(&metadata_dir, meta_properties::FILE_NAME));
-        facts.snapshots(disk, &partition);
-        facts.segments(disk, &partition);
-        facts.quorum_state(disk, &path::join(&partition, quorum_state::FILE_NAME));
+        facts.read_snapshots(disk, &partition);
+        facts.read_segments(disk, &partition);
+        facts.read_quorum_state(disk, &path::join(&partition, quorum_state::FILE_NAME));
         // The location that was written last takes precedence, and `bootstrap.checkpoint` has the lowest precedence.
         facts.metadata_versions.reverse();
-        facts.legacy(disk, &path::join(&metadata_dir, legacy::FILE_NAME));
+        let bootstrap = path::join(&metadata_dir, legacy::FILE_NAME);
+        if let Some(bytes) = disk.look(&bootstrap) {
+            facts.read_checkpoint(disk, &bootstrap, &bytes);
+        }
         facts.metadata_dir = metadata_dir;
         facts
     }
 
-    /// The location of the node's `meta.properties`.
     pub(super) fn meta_properties(&self) -> Place {
-        Place {
-            file: path::join(&self.metadata_dir, meta_properties::FILE_NAME),
-            at: Position::Whole,
-        }
+        Place::whole_file(path::join(&self.metadata_dir, meta_properties::FILE_NAME))
     }
 
     /// The directory of the metadata log.
     pub(super) fn log_place(&self) -> Place {
-        Place {
-            file: path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME),
-            at: Position::Whole,
-        }
+        Place::whole_file(path::join(&self.metadata_dir, METADATA_LOG_DIR_NAME))
     }
 
     /// The level that is in effect in the log and its snapshots. A zero checkpoint counts only for an empty log.
     pub fn finalized(&self) -> Option<&(Place, i16)> {
-        let zero = snapshot_file_name(OffsetAndEpoch::new(0, 0));
-        let counts = |place: &Place| {
-            let is_zero = place.file.ends_with(&zero);
+        let zero_checkpoint = snapshot_file_name(OffsetAndEpoch::new(0, 0));
+        let is_effective = |place: &Place| {
+            let is_zero = place.file.ends_with(&zero_checkpoint);
             !is_legacy(place) && (!is_zero || !self.holds_metadata)
         };
         let mut versions = self.metadata_versions.iter();
-        versions.find(|(place, _)| counts(place))
+        versions.find(|(place, _)| is_effective(place))
     }
 
-    fn corrupt(&mut self, corrupt: &Corrupt) {
+    fn add_corruption(&mut self, corrupt: &Corrupt) {
         let why = format!("expected {}, found {}", corrupt.expected, corrupt.found);
-        self.damaged(&corrupt.file, Position::Byte(corrupt.position), why);
+        self.add_damage(&corrupt.file, Position::Byte(corrupt.position), why);
     }
 
-    fn damaged(&mut self, file: &str, at: Position, why: impl Into<String>) {
-        let place = Place {
-            file: file.to_owned(),
-            at,
-        };
-        self.damage.push((place, why.into()));
+    fn add_damage(&mut self, file: &str, at: Position, why: impl Into<String>) {
+        let file = file.to_owned();
+        self.damage.push((Place { file, at }, why.into()));
     }
 
     fn read_meta_properties(&mut self, disk: &SimDisk, file: &str) {
         let Some(bytes) = disk.look(file) else {
-            return self.damaged(file, Position::Whole, "no such file");
+            return self.add_damage(file, Position::Whole, "no such file");
         };
         match MetaProperties::parse(file, &bytes) {
             Ok(meta) => {
@@ -175,29 +171,29 @@ impl NodeFacts {
                 let properties = Properties::parse(file, &bytes).ok();
                 let id = properties.as_ref().and_then(|all| all.get("cluster.id"));
                 self.cluster_id = id.map(str::to_owned);
-                self.corrupt(&corrupt);
+                self.add_corruption(&corrupt);
             }
         }
     }
 
-    fn quorum_state(&mut self, disk: &SimDisk, file: &str) {
+    fn read_quorum_state(&mut self, disk: &SimDisk, file: &str) {
         let Some(bytes) = disk.look(file) else {
             return;
         };
         match QuorumStateFile::parse(file, &bytes) {
             Ok(state) => self.vote = state.voted_key().map(|key| (key, state.leader_epoch)),
-            Err(corrupt) => self.corrupt(&corrupt),
+            Err(corrupt) => self.add_corruption(&corrupt),
         }
     }
 
     /// Reads the snapshots in order of name, which is also the order of their offsets.
-    fn snapshots(&mut self, disk: &SimDisk, partition: &str) {
+    fn read_snapshots(&mut self, disk: &SimDisk, partition: &str) {
         for entry in disk.files_in(partition) {
             let (name, file) = (entry.name, path::join(partition, entry.name));
             if name.rsplit('.').next() == Some("swap") {
                 let why =
                     "a log that was compacted leaves such a file, and a start uses it as a segment";
-                self.damaged(&file, Position::Whole, why);
+                self.add_damage(&file, Position::Whole, why);
             }
             if name.rsplit('.').next() != Some("checkpoint") {
                 continue;
@@ -205,15 +201,15 @@ impl NodeFacts {
             match parse_name(name) {
                 Ok(Some(parsed)) if snapshot_file_name(parsed.id) == name => {
                     let bytes = entry.content();
-                    self.checkpoint(disk, &file, &bytes);
+                    self.read_checkpoint(disk, &file, &bytes);
                 }
-                Ok(_) => self.damaged(&file, Position::Whole, "its name is not a snapshot's, but begins like one, and a start treats it as one"),
-                Err(error) => self.damaged(&file, Position::Whole, error.to_string()),
+                Ok(_) => self.add_damage(&file, Position::Whole, "its name is not a snapshot's, but begins like one, and a start treats it as one"),
+                Err(error) => self.add_damage(&file, Position::Whole, error.to_string()),
             }
         }
     }
 
-    fn segments(&mut self, disk: &SimDisk, partition: &str) {
+    fn read_segments(&mut self, disk: &SimDisk, partition: &str) {
         let segments = disk.files_in(partition).filter_map(|file| {
             let base: i64 = file.name.strip_suffix(".log")?.parse().ok()?;
             Some((base, path::join(partition, file.name)))
@@ -229,23 +225,17 @@ impl NodeFacts {
                     "it begins at offset {base}, and the log before it ends at {}",
                     self.log.1
                 );
-                self.damaged(&file, Position::Whole, why);
+                self.add_damage(&file, Position::Whole, why);
                 continue;
             }
-            self.segment(disk, &file);
+            self.read_segment(disk, &file);
         }
     }
 
-    fn legacy(&mut self, disk: &SimDisk, file: &str) {
-        if let Some(bytes) = disk.look(file) {
-            self.checkpoint(disk, file, &bytes);
-        }
-    }
-
-    fn segment(&mut self, disk: &SimDisk, file: &str) {
+    fn read_segment(&mut self, disk: &SimDisk, file: &str) {
         let mut batches = LogBatches::default();
         if let Some(corrupt) = disk.file(file).and_then(|file| batches.push_segment(&file)) {
-            self.corrupt(&Corrupt {
+            self.add_corruption(&Corrupt {
                 file: file.to_owned(),
                 ..corrupt
             });
@@ -265,7 +255,7 @@ impl NodeFacts {
         self.batches.append(batches);
     }
 
-    fn checkpoint(&mut self, disk: &SimDisk, file: &str, bytes: &bytes::Bytes) {
+    fn read_checkpoint(&mut self, disk: &SimDisk, file: &str, bytes: &bytes::Bytes) {
         let read = disk.shared_files().cached(bytes, (), || {
             let mut changes = QuorumChanges::default();
             let damage = read_batches("", bytes, 0)
@@ -276,7 +266,7 @@ impl NodeFacts {
         let (changes, damage) = &*read;
         self.apply(file, changes);
         if let Some(corrupt) = damage {
-            self.corrupt(&Corrupt {
+            self.add_corruption(&Corrupt {
                 file: file.to_owned(),
                 ..corrupt.clone()
             });
@@ -312,7 +302,7 @@ pub(super) fn is_legacy(place: &Place) -> bool {
     path::file_name(&place.file) == legacy::FILE_NAME
 }
 
-/// The records of a file that concern the facts.
+/// The control records and `metadata.version` changes of one file.
 #[derive(Default)]
 struct QuorumChanges {
     /// Each with the base offset of its batch.

@@ -17,9 +17,9 @@ pub struct Finding {
     pub(super) subject: Option<NodeId>,
     /// What is true of `subject`, as a verb phrase. Findings with equal facts are merged.
     fact: Option<String>,
-    /// A node and the name of a kind, which distinguish it from other findings with the same cause and evidence.
-    about: (Option<NodeId>, &'static str),
-    /// Replaces the general description of the cause in a first line.
+    /// A node and a tag that distinguish findings with the same cause and evidence. `--assume` matches the tag.
+    key: (Option<NodeId>, &'static str),
+    /// Replaces the general description of the cause in the report's first line.
     headline: Option<String>,
     pub cause: Cause,
     /// The description: the node, the fact and its consequence.
@@ -37,25 +37,25 @@ impl Finding {
             subject: None,
             fact: None,
             headline: None,
-            about: (None, ""),
+            key: (None, ""),
             sentence: with_short_zero_runs(sentence.into()),
             evidence: None,
             ways_out: Vec::new(),
         }
     }
 
-    /// `node 1 …`
-    pub(crate) fn of(cause: Cause, node: NodeId, fact: &str) -> Self {
+    /// A finding that reads `node {node} {fact}`.
+    pub(crate) fn for_node(cause: Cause, node: NodeId, fact: &str) -> Self {
         Finding {
             subject: Some(node),
             fact: Some(with_short_zero_runs(fact.to_owned())),
-            about: (Some(node), ""),
+            key: (Some(node), ""),
             ..Finding::new(cause, format!("node {node} {fact}"))
         }
     }
 
-    pub(crate) fn about(mut self, node: Option<NodeId>, kind: &'static str) -> Self {
-        self.about = (node, kind);
+    pub(crate) fn with_key(mut self, node: Option<NodeId>, tag: &'static str) -> Self {
+        self.key = (node, tag);
         self
     }
 
@@ -71,12 +71,12 @@ impl Finding {
 
     /// Whether `--assume` with this name dismisses it.
     pub(crate) fn is_dismissed_by(&self, name: &str) -> bool {
-        super::Assumption::NAMES.contains(&name) && self.about.1 == name
+        super::Assumption::NAMES.contains(&name) && self.key.1 == name
     }
 
     /// Whether both have the same cause, node and location, regardless of their descriptions.
     pub(crate) fn is_same(&self, other: &Finding) -> bool {
-        (self.cause, self.about, &self.evidence) == (other.cause, other.about, &other.evidence)
+        (self.cause, self.key, &self.evidence) == (other.cause, other.key, &other.evidence)
     }
 
     pub(super) fn with_evidence(mut self, place: Option<Place>) -> Self {

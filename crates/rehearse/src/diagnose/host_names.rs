@@ -1,4 +1,4 @@
-//! Host names of controllers that no service of a Compose project has.
+//! Reports controller host names that match no service of a Compose project.
 
 use std::collections::BTreeSet;
 
@@ -25,6 +25,6 @@ pub(crate) fn finding<'a>(unknown: impl Iterator<Item = &'a (String, String)>) -
         "{headline}, where the nodes look for controllers: write {}; if your DNS resolves such names, add --assume {ASSUMPTION}",
         fixes.join(", ")
     );
-    let finding = Finding::new(Cause::OtherAddress, description).about(None, ASSUMPTION);
+    let finding = Finding::new(Cause::OtherAddress, description).with_key(None, ASSUMPTION);
     (!hosts.is_empty()).then(|| finding.with_headline(headline))
 }

@@ -9,11 +9,11 @@ use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 
-use super::addresses::{known_by, list, unreachable};
+use super::addresses::{set_static_voters, unreachable, voter_addresses};
 use super::cause::Cause;
 use super::directories::{VOTERS, reformat, replace_voter, resync, start_last};
 use super::finding::{Finding, RecoveryProcedure, restart_with};
-use super::logs::copied;
+use super::logs::copy_log;
 use super::lost_voters::recreate_voters;
 use super::quorum::{Quorum, stored_in};
 use super::shared_procedures::{meta_properties, published};
@@ -24,11 +24,13 @@ use scenario::action::Change;
 use world::{Machine, World};
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
-    let lost = quorum
+    let leaderless = quorum
         .live
         .iter()
         .filter(|node| !has_running_leader(quorum.world, **node));
-    lost.flat_map(|node| of_node(quorum, *node)).collect()
+    leaderless
+        .flat_map(|node| node_findings(quorum, *node))
+        .collect()
 }
 
 /// Nodes that follow the leader, but only as observers: the voter with their id has another directory id.
@@ -43,12 +45,12 @@ pub(super) fn replaced(world: &World) -> Vec<Finding> {
     let findings = voters.filter(is_replaced).map(|voter| {
         let id = voter.voter_key.id;
         let fact = "is no longer a voter: the voters contain its old directory id. Remove that voter (kafka-metadata-quorum remove-controller), and add the node (add-controller)";
-        Finding::of(Cause::OtherDirectoryId, id, fact).with_procedures([replace_voter(id)])
+        Finding::for_node(Cause::OtherDirectoryId, id, fact).with_procedures([replace_voter(id)])
     });
     findings.collect()
 }
 
-fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
+fn node_findings(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
     let mut findings: Vec<Finding> = other_cluster(quorum, node).into_iter().collect();
     let voters = node.voters();
     // Without a leader, a broker just waits for one.
@@ -60,18 +62,16 @@ fn of_node(quorum: &Quorum<'_>, node: NodeView<'_>) -> Vec<Finding> {
         return findings;
     }
     findings.extend(unreachable(quorum, node));
-    findings.extend(
-        voters
-            .iter()
-            .filter_map(|voter| other_directory(quorum, voter)),
-    );
+    for voter in voters.iter() {
+        findings.extend(other_directory(quorum, voter));
+    }
     let running = voters
         .iter()
         .filter(|voter| quorum.is_running(voter))
         .count();
     let (all, needed) = (voters.len(), voters.len() / 2 + 1);
     if running < needed {
-        findings.push(too_few(quorum, node, (running, all, needed)));
+        findings.push(too_few_voters(quorum, node, running, all, needed));
     }
     findings
 }
@@ -92,17 +92,17 @@ fn other_cluster(quorum: &Quorum<'_>, node: NodeView<'_>) -> Option<Finding> {
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherClusterId, description);
     let finding = finding
-        .about(Some(id), "")
+        .with_key(Some(id), "")
         .with_evidence(Some(facts.meta_properties()));
     let is_in_minority = quorum.cluster_id() != Some(own);
     let machine = quorum.world.machine(id)?;
-    let join = joining(machine, quorum.cluster_id()).filter(|_| is_in_minority);
+    let join = rewrite_cluster_id(machine, quorum.cluster_id()).filter(|_| is_in_minority);
     let procedures = join.map(|join| [join.clone(), join.and(&resync(machine))]);
     Some(finding.with_procedures(procedures.into_iter().flatten()))
 }
 
 /// A procedure that rewrites the cluster id in all directories of a node.
-fn joining(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
+fn rewrite_cluster_id(machine: &Machine, cluster: Option<&str>) -> Option<RecoveryProcedure> {
     let dirs = machine.config().server().all_directories();
     let procedures = dirs.iter().filter_map(|dir| {
         let directory = stored_in(machine, dir, "directory.id")?.parse().ok()?;
@@ -123,7 +123,7 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
         let fact =
             &format!("knows no voter: {state}, and no controller that it can reach reported one");
         let procedures = (quorum.facts.len() > 1).then(|| start_last(id));
-        let finding = Finding::of(Cause::NoVoterKnown, id, fact);
+        let finding = Finding::for_node(Cause::NoVoterKnown, id, fact);
         return finding
             .with_evidence(Some(log))
             .with_procedures(procedures)
@@ -140,28 +140,34 @@ fn no_voter(quorum: &Quorum<'_>, node: NodeView<'_>) -> Finding {
     {
         voters = quorum.controllers();
     }
-    let put_back = list(quorum, &known_by(node), &voters);
-    let procedures = put_back.map(|restore| [restore.clone(), raised(quorum, &restore)]);
-    let finding = Finding::of(Cause::NoVoterKnown, id, &fact).with_evidence(Some(log));
+    let restore_voters = set_static_voters(quorum, &voter_addresses(node), &voters);
+    let procedures = restore_voters
+        .map(|restore| [restore.clone(), upgrade_to_dynamic_quorum(quorum, &restore)]);
+    let finding = Finding::for_node(Cause::NoVoterKnown, id, &fact).with_evidence(Some(log));
     finding.with_procedures(procedures.into_iter().flatten())
 }
 
 /// A procedure that restores the voter list only until the voters are stored in the log.
-fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedure {
+fn upgrade_to_dynamic_quorum(
+    quorum: &Quorum<'_>,
+    restore_voters: &RecoveryProcedure,
+) -> RecoveryProcedure {
     // Before 4.1, the upgrade succeeds but has no effect.
     let can_upgrade = |release: &Release| {
         release.rules().raft.kraft_version_upgrade == KRaftVersionUpgrade::Online
     };
-    let runs = quorum.releases().into_values().max();
-    let mut later = published().skip_while(|release| Some(*release) != runs);
-    let first = later.find(can_upgrade).filter(|first| Some(*first) != runs);
+    let current = quorum.releases().into_values().max();
+    let mut later = published().skip_while(|release| Some(*release) != current);
+    let first = later
+        .find(can_upgrade)
+        .filter(|first| Some(*first) != current);
     let start = first.map_or_else(String::new, |first| {
         format!(" and start all nodes on {first}")
     });
     let title = format!(
         "{}{start}, raise kraft.version with `kafka-features upgrade --feature {KRAFT_VERSION}=1`, and restart the nodes without \
          the list: from then on controller.quorum.bootstrap.servers is enough",
-        put_back.words
+        restore_voters.words
     );
     let raise = Step::UpdateFeature {
         feature: KRAFT_VERSION.to_owned(),
@@ -170,7 +176,7 @@ fn raised(quorum: &Quorum<'_>, put_back: &RecoveryProcedure) -> RecoveryProcedur
     };
     let configs = quorum.world.machines();
     let configs = configs.map(|machine| (machine.id(), machine.config().clone()));
-    let procedure = RecoveryProcedure::new(title, put_back.edits.clone()).then(raise);
+    let procedure = RecoveryProcedure::new(title, restore_voters.edits.clone()).then(raise);
     let procedure = match first {
         Some(first) => procedure.starting_on(first),
         None => procedure,
@@ -190,13 +196,13 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
     }
     let description = format!(
         "voter {id} is known under another directory id, {}, than node {id} has now, {}",
-        shown(voter.voter_key.directory_id),
-        shown(found.directory_id)
+        display_id(voter.voter_key.directory_id),
+        display_id(found.directory_id)
     );
     let facts = &quorum.facts[&id];
     let finding = Finding::new(Cause::OtherDirectoryId, description);
     let finding = finding
-        .about(Some(id), "")
+        .with_key(Some(id), "")
         .with_evidence(Some(facts.meta_properties()));
     let procedure = meta_properties(
         id,
@@ -205,10 +211,10 @@ fn other_directory(quorum: &Quorum<'_>, voter: &VoterNode) -> Option<Finding> {
         Some(voter.voter_key.directory_id?),
     );
     let procedure = if facts.log.1 == 0 && voter_count(quorum) > 1 {
-        // Two empty logs could elect one of them.
+        // Copy a log first, or two voters with empty logs could elect a leader without metadata.
         let source = quorum.longest().filter(|source| source.log.1 > 0);
         let procedure = source.map_or(procedure.clone(), |source| {
-            procedure.and(&copied(source.node, &[id]))
+            procedure.and(&copy_log(source.node, &[id]))
         });
         procedure.only_if(format!(
             "no disk that is not given holds newer metadata, since the log of node {id} is gone"
@@ -224,10 +230,12 @@ fn voter_count(quorum: &Quorum<'_>) -> usize {
     counts.max().unwrap_or(0)
 }
 
-fn too_few(
+fn too_few_voters(
     quorum: &Quorum<'_>,
     node: NodeView<'_>,
-    (running, all, needed): (usize, usize, usize),
+    running: usize,
+    all: usize,
+    needed: usize,
 ) -> Finding {
     let is = |count: usize| if count == 1 { "is" } else { "are" };
     let missing = node.voters().iter();
@@ -240,11 +248,8 @@ fn too_few(
     };
     let states: BTreeSet<&str> = missing.iter().map(state).collect();
     let states = states.into_iter().map(|wanted| {
-        let ids: Vec<NodeId> = missing
-            .iter()
-            .copied()
-            .filter(|id| state(id) == wanted)
-            .collect();
+        let mut ids = missing.clone();
+        ids.retain(|id| state(id) == wanted);
         format!("{} {} {wanted}", nodes(&ids), is(ids.len()))
     });
     let description = format!(
@@ -259,7 +264,7 @@ fn too_few(
     let voters = node.voters();
     let running = voters.iter().filter(|voter| quorum.is_running(voter));
     let running: Vec<NodeId> = running.map(|voter| voter.voter_key.id).collect();
-    let procedure = list(quorum, &known_by(node), &running);
+    let procedure = set_static_voters(quorum, &voter_addresses(node), &running);
     let procedure = procedure.map(|procedure| {
         procedure.only_if(
             "the other voters never start with their present directories and configurations again",
@@ -268,6 +273,6 @@ fn too_few(
     finding.with_procedures(procedure)
 }
 
-fn shown(id: Option<Uuid>) -> String {
+fn display_id(id: Option<Uuid>) -> String {
     id.map_or_else(|| "none".to_owned(), |id| id.to_string())
 }

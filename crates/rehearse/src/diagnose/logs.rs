@@ -34,10 +34,10 @@ pub fn majority_end(nodes: &[NodeFacts]) -> i64 {
 /// Reports the records that some logs hold and others lack. The procedures copy one log to the nodes that lack a part of it, because a
 /// shorter log might otherwise win an election.
 pub fn differing_logs(plan: &Plan) -> Vec<Finding> {
-    differing(plan, &Inventory::of(plan))
+    log_difference_findings(plan, &Inventory::of(plan))
 }
 
-pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
+pub(super) fn log_difference_findings(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
     let runner = PlanRunner::new(plan);
     let quorum = Quorum::of(runner.run().world());
     let mut copies: Vec<(Vec<NodeId>, [RecoveryProcedure; 2])> = Vec::new();
@@ -45,24 +45,24 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         .configured()
         .filter(|log| !log.is_corrupt() && log.end > 0)
         .collect();
-    intact.sort_by_key(|log| !log.is_of_controller);
+    intact.sort_by_key(|log| !log.is_controller);
     for from in intact {
         // A broker fetches what it lacks.
-        let lacks = |log: &&Source| {
-            (log.is_of_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
+        let needs_copy = |log: &&Source| {
+            (log.is_controller && log.end < from.end) || Relation::of(log, from).fork.is_some()
         };
         let to: Vec<NodeId> = inventory
             .configured()
-            .filter(lacks)
+            .filter(needs_copy)
             .map(|log| log.node)
             .collect();
         if !to.is_empty() && copies.iter().all(|(known, _)| *known != to) {
-            let procedure = restored(&quorum, from.node, &to);
+            let procedure = restore_log(&quorum, from.node, &to);
             copies.push((to, procedure));
         }
     }
-    let sentences = inventory.differences().into_iter();
-    sentences
+    let descriptions = inventory.differences().into_iter();
+    descriptions
         .map(|description| {
             Finding::new(Cause::LogsApart, description)
                 .with_procedures(copies.drain(..).flat_map(|(_, procedures)| procedures))
@@ -70,23 +70,19 @@ pub(super) fn differing(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
         .collect()
 }
 
-/// Logs that have the same epoch at or after different records. Raft compares only their ends, so it never repairs this.
-pub(super) fn lasting_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Option<Finding> {
+/// Reports logs that diverge but later share an epoch. Raft compares only the last epoch and offset, so it never repairs them.
+pub(super) fn permanent_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Option<Finding> {
     // The edits of a procedure can remove a fork, so the logs are read again.
     let machines = quorum.world.machines().filter(|_| inventory.has_fork());
     let logs = machines.filter_map(|machine| {
         let dir = disk::path::clean(machine.metadata_dir());
-        Source::read(
-            machine.config(),
-            machine.disk(),
-            &dir,
-            METADATA_LOG_DIR_NAME,
-        )
+        let (config, disk) = (machine.config(), machine.disk());
+        Source::read(config, disk, &dir, METADATA_LOG_DIR_NAME)
     });
     let logs: Vec<Source> = logs.collect();
     let sources = logs
         .iter()
-        .filter(|log| log.is_of_controller)
+        .filter(|log| log.is_controller)
         .filter_map(|from| {
             let forked = |log: &Source| Some((log.node, undetected_fork(log, from)?));
             let found: Vec<(NodeId, i64)> = logs.iter().filter_map(forked).collect();
@@ -99,15 +95,19 @@ pub(super) fn lasting_fork(quorum: &Quorum<'_>, inventory: &Inventory) -> Option
         nodes(&to),
         offsets.iter().min()?
     );
-    Some(Finding::new(Cause::DamagedFile, description).with_procedures(restored(quorum, from, &to)))
+    Some(
+        Finding::new(Cause::DamagedFile, description)
+            .with_procedures(restore_log(quorum, from, &to)),
+    )
 }
 
-/// The fork, if `log` has no newer epoch there than `other`, and both have the same epoch at that offset or a later one.
+/// The offset at which the logs diverge, if Raft cannot detect it: `log` has no newer epoch there than `other`, and both have the same
+/// epoch at that offset or later.
 fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
     let fork = Relation::of(log, other).fork?;
     let share_an_epoch = log.known_epochs().any(|(own, epoch)| {
-        other.known_epochs().any(|(theirs, same)| {
-            epoch == same && own.start.max(theirs.start).max(fork) < own.end.min(theirs.end)
+        other.known_epochs().any(|(theirs, their_epoch)| {
+            epoch == their_epoch && own.start.max(theirs.start).max(fork) < own.end.min(theirs.end)
         })
     });
     // Logs that differ from their first batch on are those of different clusters, which has its own finding.
@@ -119,11 +119,15 @@ fn undetected_fork(log: &Source, other: &Source) -> Option<i64> {
 /// Copies the log of one node to others, and gives them the cluster id and the directory ids that this log records for them.
 ///
 /// The second procedure also removes `quorum-state`: a former leader that lost this file exits when another node names it as leader.
-pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [RecoveryProcedure; 2] {
-    let (source, mut procedure) = (&quorum.facts[&from], copied(from, to));
+pub(super) fn restore_log(
+    quorum: &Quorum<'_>,
+    from: NodeId,
+    to: &[NodeId],
+) -> [RecoveryProcedure; 2] {
+    let (source, mut procedure) = (&quorum.facts[&from], copy_log(from, to));
     let (mut before, mut after, mut empty) = (Vec::new(), Vec::new(), Vec::new());
     // If the majority has the same log under another cluster id, then the id of the source is the mistake.
-    let continues = |other: &super::NodeFacts| {
+    let has_same_log = |other: &super::NodeFacts| {
         other.cluster_id.as_deref() == quorum.cluster_id()
             && other.log.1 > 0
             && source
@@ -134,7 +138,7 @@ pub(super) fn restored(quorum: &Quorum<'_>, from: NodeId, to: &[NodeId]) -> [Rec
     let own = source
         .cluster_id
         .as_deref()
-        .filter(|_| !quorum.facts.values().any(continues));
+        .filter(|_| !quorum.facts.values().any(has_same_log));
     let cluster_id = own.or(quorum.cluster_id());
     let damaged = (source.cluster_id.is_none() || source.cluster_id.as_deref() != cluster_id)
         .then_some(&from);
@@ -215,12 +219,12 @@ pub(crate) fn brokers_without_log(plan: &Plan, inventory: &Inventory) -> Option<
         nodes(&empty)
     );
     (!empty.is_empty()).then(|| {
-        Finding::new(Cause::EmptyLog, description).with_procedures([copied(source, &empty)])
+        Finding::new(Cause::EmptyLog, description).with_procedures([copy_log(source, &empty)])
     })
 }
 
 /// A procedure that copies the log of one node to others.
-pub(super) fn copied(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
+pub(super) fn copy_log(from: NodeId, to: &[NodeId]) -> RecoveryProcedure {
     let copy = |node: &NodeId| Edit::CopyLog { from, to: *node };
     let title = format!(
         "copy {METADATA_LOG_DIR_NAME} of node {from}, without {}, to {}, before any of them starts",

@@ -37,9 +37,8 @@ pub(super) fn recreate_voters(
         })
     });
     let created: Vec<CreatedNode> = created.collect::<Option<_>>()?;
-    let (first, _) = created.split_first()?;
-    let ids = created.iter();
-    let ids = ids.map(|node| {
+    let first = created.first()?;
+    let ids = created.iter().map(|node| {
         format!(
             "node.id={} and directory.id={} at {}",
             node.node, node.directory, node.address
@@ -59,9 +58,11 @@ pub(super) fn recreate_voters(
         to: *to,
     };
     // A former leader that has lost its election state exits when another node names it as leader.
-    let forget = forget_votes(quorum);
-    let mut procedure =
-        RecoveryProcedure::new(title, absent.iter().map(copy).chain(forget).collect());
+    let vote_removals = forget_votes(quorum);
+    let mut procedure = RecoveryProcedure::new(
+        title,
+        absent.iter().map(copy).chain(vote_removals).collect(),
+    );
     if node.config().server().all_directories().len() > 1 {
         procedure.edits.push(Edit::Format(Format {
             nodes: Nodes::some(absent.iter().copied()),

@@ -58,12 +58,12 @@ use world::{Machine, World};
 /// The current problems of the nodes in a world. Empty if every node is running and has a working leader.
 pub fn findings(world: &World) -> Vec<Finding> {
     let (mut findings, explained) = configuration::findings(world);
-    let follows = |machine: &Machine| {
+    let has_leader = |machine: &Machine| {
         machine
             .process()
             .is_some_and(|node| has_running_leader(world, node))
     };
-    if world.machines().all(follows) {
+    if world.machines().all(has_leader) {
         findings.extend(stuck::finding(world));
     } else {
         let quorum = Quorum::of(world);

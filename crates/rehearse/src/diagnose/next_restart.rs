@@ -11,7 +11,7 @@ use crate::inventory::replay_hazards::{
 };
 use crate::inventory::{Inventory, Source};
 use crate::plan::{Plan, Step};
-use crate::text::first_of;
+use crate::text::abbreviated;
 
 const SNAPSHOT: &str = "let the node write a snapshot before it stops, which takes up to an hour";
 
@@ -20,17 +20,17 @@ const SNAPSHOT: &str = "let the node write a snapshot before it stops, which tak
 pub(crate) struct NextRestart {
     pub(crate) faults: Vec<Finding>,
     pub(crate) warnings: Vec<Finding>,
-    /// The bugs that they report in full, so that the runs need not fail for them.
+    /// The bugs that these findings already cover, so that the runs need not report them as violations.
     pub(crate) reported_bugs: BTreeSet<&'static str>,
     /// The nodes whose logs cannot be replayed even without these bugs.
     pub(crate) unchecked: BTreeSet<NodeId>,
 }
 
-fn listed(configs: &BTreeSet<(String, String)>) -> String {
+fn config_list(configs: &BTreeSet<(String, String)>) -> String {
     let names = configs
         .iter()
         .map(|(topic, key)| format!("{key} of {topic}"));
-    first_of(&names.collect::<Vec<_>>())
+    abbreviated(&names.collect::<Vec<_>>())
 }
 
 fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
@@ -40,10 +40,7 @@ fn steps(plans: &[Plan]) -> impl Iterator<Item = &Step> {
 /// The releases on which the selected nodes start.
 fn releases(plans: &[Plan], is_selected: impl Fn(NodeId) -> bool) -> BTreeSet<Release> {
     let starts = plans.iter().flat_map(|plan| {
-        let nodes = plan
-            .nodes
-            .iter()
-            .filter(|node| is_selected(node.config.node_id()));
+        let nodes = plan.nodes.iter().filter(|node| is_selected(node.id()));
         nodes.flat_map(|node| plan.starts(node))
     });
     starts.map(|(_, release)| release.base()).collect()
@@ -59,8 +56,12 @@ fn hazards(plans: &[Plan], replay: &Replay<'_>, release: Release) -> Option<Repl
     Some(hazards)
 }
 
-/// Each node writes its own snapshots, so the given ones say nothing about the others.
-fn of_absent_nodes(plans: &[Plan], inventory: &Inventory, longest: &Source) -> Option<Finding> {
+/// Warns about the nodes that are not given. Each node writes its own snapshots, so the given snapshots do not show that they are safe.
+fn absent_nodes_warning(
+    plans: &[Plan],
+    inventory: &Inventory,
+    longest: &Source,
+) -> Option<Finding> {
     let absent = Some(inventory.absent_nodes()).filter(|ids| !ids.is_empty())?;
     let replay = Replay::of_absent_node(longest)?;
     let mut releases = releases(plans, |_| true);
@@ -108,19 +109,19 @@ impl NextRestart {
         if found.faults.is_empty() {
             found
                 .warnings
-                .extend(of_absent_nodes(plans, inventory, longest));
+                .extend(absent_nodes_warning(plans, inventory, longest));
         }
         found
     }
 
     fn add(&mut self, node: NodeId, release: Release, hazards: ReplayHazards) {
         let finding = |headline: &'static str, fact: String| {
-            Finding::of(Cause::UnsafeRestart, node, &fact)
-                .about(Some(node), headline)
+            Finding::for_node(Cause::UnsafeRestart, node, &fact)
+                .with_key(Some(node), headline)
                 .with_headline(headline.to_owned())
         };
         if !hazards.inherited.is_empty() {
-            let configs = listed(&hazards.inherited);
+            let configs = config_list(&hazards.inherited);
             self.reported_bugs.insert(RETURNING_CONFIG);
             let mut keys = hazards.inherited.iter().map(|(_, key)| key);
             let headline = if keys.any(|key| key.contains("retention") || key == "cleanup.policy") {
@@ -137,7 +138,7 @@ impl NextRestart {
             ));
         }
         if !hazards.orphaned.is_empty() {
-            let configs = listed(&hazards.orphaned);
+            let configs = config_list(&hazards.orphaned);
             self.reported_bugs.insert(RETURNING_CONFIG);
             self.warnings.push(finding(
                 "a restart brings back the config of a deleted topic",
@@ -146,7 +147,7 @@ impl NextRestart {
             ));
         }
         if !hazards.lost_users.is_empty() {
-            let users = first_of(&Vec::from_iter(hazards.lost_users));
+            let users = abbreviated(&Vec::from_iter(hazards.lost_users));
             self.reported_bugs.insert(LOST_USERS);
             self.faults.push(finding(
                 "a restart loses SCRAM users",

@@ -13,15 +13,12 @@ use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
 use crate::messages::{Candidacy, Placement};
 use crate::plan::{Edit, Plan};
-use crate::text::first_of;
+use crate::text::abbreviated;
 
-/// Which of the in-sync replicas is elected after a shutdown depends on the order in which their sessions expire.
+/// Reports electable replicas that lack records. A run can miss them, because the winner depends on the order in which sessions expire.
 pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let behind = inventory
-        .partitions
-        .wrongly_electable(&Placement::of(plan))
-        .into_iter();
-    let findings = behind.map(|((id, candidacy), names)| {
+    let behind = inventory.partitions.wrongly_electable(&Placement::of(plan));
+    let findings = behind.into_iter().map(|((id, candidacy), names)| {
         let (role, condition) = match candidacy {
             Candidacy::InSync => ("in the ISR", ""),
             Candidacy::Eligible => ("an eligible leader replica", ""),
@@ -30,19 +27,18 @@ pub(super) fn replicas_behind(plan: &Plan, inventory: &Inventory) -> Vec<Finding
         let fact = format!(
             "is {role} of {} ({}), but lacks records that other replicas have: if it is elected, they truncate their logs{condition}",
             counted(names.len() as u64, "partition"),
-            first_of(&names)
+            abbreviated(&names)
         );
-        Finding::of(Cause::ReplicaBehind, id, &fact).with_procedures([RecoveryProcedure::default()])
+        Finding::for_node(Cause::ReplicaBehind, id, &fact).with_procedures([RecoveryProcedure::default()])
     });
     findings.collect()
 }
 
-/// A broker takes the whole directory offline if it cannot read one of these (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
+/// Reports damaged checkpoints and segments. An unreadable checkpoint takes its whole directory offline
+/// (`4.4:storage/…/CheckpointFileWithFailureHandler.java`).
 pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {
-    let (mut by_node, placement) = (
-        BTreeMap::<NodeId, Vec<(&String, &Corrupt)>>::new(),
-        Placement::of(plan),
-    );
+    let mut by_node: BTreeMap<NodeId, Vec<(&String, &Corrupt)>> = BTreeMap::new();
+    let placement = Placement::of(plan);
     for (node, file, damage) in &inventory.partitions.irregular.damaged {
         if placement.reads(*node, file) {
             by_node.entry(*node).or_default().push((file, damage));
@@ -51,42 +47,32 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
     let findings = by_node.into_iter().map(|(node, damaged)| {
         let files: Vec<String> = damaged.iter().map(|(file, _)| (*file).clone()).collect();
         let fact = format!("cannot load a log directory because of {}", damaged[0].1);
-        let title = format!("move {} of node {node} away", first_of(&files));
+        let title = format!("move {} of node {node} away", abbreviated(&files));
         let edits = files.into_iter().map(|file| Edit::Remove { node, file });
-        Finding::of(Cause::DamagedFile, node, &fact)
+        Finding::for_node(Cause::DamagedFile, node, &fact)
             .with_procedures([RecoveryProcedure::new(title, edits.collect())])
     });
-    let padded = inventory
-        .partitions
-        .irregular
-        .padded
-        .iter()
-        .filter(|(node, file, _)| placement.reads(*node, file));
+    let padded = inventory.partitions.irregular.padded.iter();
+    let padded = padded.filter(|(node, file, _)| placement.reads(*node, file));
     let padded = padded.map(|(node, file, bytes)| {
         let fact = format!("has {bytes} invalid bytes at the end of {file}, so it can exit, or delete the segments after it: back the file up, and remove them with `truncate -s -{bytes}`");
-        Finding::of(Cause::DamagedFile, *node, &fact)
+        Finding::for_node(Cause::DamagedFile, *node, &fact)
     });
     findings.chain(padded).collect()
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {
-    let findings =
-        inventory
-            .partitions
-            .irregular
-            .renamed
-            .iter()
-            .cloned()
-            .map(|(node, from, to)| {
-                let fact = format!(
-                    "has the partition {} under the name {}",
-                    path::file_name(&to),
-                    path::file_name(&from)
-                );
-                let title = format!("rename {from} of node {node} to {to}");
-                let procedure = RecoveryProcedure::new(title, vec![Edit::Move { node, from, to }]);
-                Finding::of(Cause::PartitionsElsewhere, node, &fact).with_procedures([procedure])
-            });
+    let renamed = &inventory.partitions.irregular.renamed;
+    let findings = renamed.iter().cloned().map(|(node, from, to)| {
+        let fact = format!(
+            "has the partition {} under the name {}",
+            path::file_name(&to),
+            path::file_name(&from)
+        );
+        let title = format!("rename {from} of node {node} to {to}");
+        let procedure = RecoveryProcedure::new(title, vec![Edit::Move { node, from, to }]);
+        Finding::for_node(Cause::PartitionsElsewhere, node, &fact).with_procedures([procedure])
+    });
     findings.collect()
 }
 
@@ -96,13 +82,13 @@ pub(super) fn with_holes(inventory: &Inventory) -> Vec<Finding> {
         by_node.entry(node).or_default().push(folder);
     }
     let findings = by_node.into_iter().map(|(node, folders)| {
-        let names = first_of(&folders);
+        let names = abbreviated(&folders);
         let fact =
             format!("lacks older segments of {names}, which a follower does not fetch again");
         let title =
             format!("move {names} of node {node} away, so that it fetches all records again");
         let edits = folders.into_iter().map(|file| Edit::Remove { node, file });
-        Finding::of(Cause::ReplicaBehind, node, &fact)
+        Finding::for_node(Cause::ReplicaBehind, node, &fact)
             .with_procedures([RecoveryProcedure::new(title, edits.collect())])
     });
     findings.collect()
@@ -112,7 +98,8 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
     let mut by_node: BTreeMap<(NodeId, bool), (Vec<String>, Vec<Edit>)> = BTreeMap::new();
     let mut known_topics = BTreeMap::new();
     for (node, folder, topic_id) in inventory.partitions.without_topic_id() {
-        // A broker that missed the recreation of a topic has the old records, which the new id would put in place of the new ones.
+        // A broker that missed the recreation of a topic has the old topic's records. Writing the new topic id would make them look
+        // current.
         let is_current = known_topics
             .entry(node)
             .or_insert_with(|| inventory.topics_known_to(node))
@@ -131,17 +118,17 @@ pub(super) fn without_topic_id(inventory: &Inventory) -> Vec<Finding> {
         });
     }
     let findings = by_node.into_iter().map(|((node, is_doubtful), (names, edits))| {
-        let names = first_of(&names);
+        let names = abbreviated(&names);
         let fact = format!(
             "has no readable partition.metadata in {names}: a broker renames a folder without that file to -stray and starts it empty, and exits if the file is damaged"
         );
         if is_doubtful {
             let fact = format!("{fact}; its own metadata log lacks that topic, so the folder may be left from a deleted one");
-            return Finding::of(Cause::PartitionWithoutTopicId, node, &fact).about(Some(node), "unknown topic");
+            return Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_key(Some(node), "unknown topic");
         }
         let procedure = RecoveryProcedure::new(format!("write partition.metadata of {names} on node {node}"), edits);
         let procedure = procedure.only_if("these folders are not left from deleted topics of the same names");
-        Finding::of(Cause::PartitionWithoutTopicId, node, &fact).with_procedures([procedure])
+        Finding::for_node(Cause::PartitionWithoutTopicId, node, &fact).with_procedures([procedure])
     });
     findings.collect()
 }

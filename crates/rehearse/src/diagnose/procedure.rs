@@ -125,7 +125,7 @@ impl RecoveryProcedure {
     /// The nodes that it changes, by the ids that they have afterwards.
     pub fn touched(&self, plan: &Plan) -> BTreeSet<NodeId> {
         let plan = self.applied_to(plan);
-        let all = plan.nodes.iter().map(|node| node.config.node_id());
+        let all = plan.node_ids();
         let edited = self.edits.iter().flat_map(Edit::nodes);
         let ids = all.filter(|_| self.first.is_some()).chain(edited);
         ids.map(|id| plan.renumbered(id)).collect()
@@ -144,23 +144,22 @@ impl RecoveryProcedure {
         })
     }
 
-    /// The procedure once for each largest minority of the nodes, which starts after the others have had time for an election.
-    /// Random start times can miss the one majority that lacks records.
+    /// One plan for each smallest majority of the controllers, which starts first and has time for an election. Random start times can
+    /// miss the one majority that lacks records.
     pub fn with_each_majority_first(&self, plan: &Plan) -> Vec<Plan> {
         let plan = self.applied_to(plan);
         let ids: Vec<NodeId> = plan
             .configured()
-            .nodes
-            .iter()
-            .filter(|node| node.config.server().has_role(ProcessRole::Controller))
-            .map(|node| node.config.node_id())
+            .servers()
+            .filter(|server| server.has_role(ProcessRole::Controller))
+            .map(|server| server.node_id)
             .collect();
-        let sets = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))
-            .filter(|late| late.count_ones() as usize == ids.len().saturating_sub(1) / 2);
-        let orders = sets.map(|late| {
+        let minorities = (0..1_u32 << ids.len().min(MAX_PERMUTED_NODES))
+            .filter(|late_mask| late_mask.count_ones() as usize == ids.len().saturating_sub(1) / 2);
+        let orders = minorities.map(|late_mask| {
             let first = (0..)
                 .zip(&ids)
-                .filter(|(at, _)| late.unbounded_shr(*at) & 1 == 0);
+                .filter(|(at, _)| late_mask.unbounded_shr(*at) & 1 == 0);
             first
                 .map(|(_, id)| StartEvent::Start(*id))
                 .chain([StartEvent::Wait(plan.phase_limit)])
@@ -177,9 +176,9 @@ impl RecoveryProcedure {
     /// Whether every release accepts its edited configuration, and no part of the procedure contradicts another.
     pub fn is_possible_on(&self, plan: &Plan) -> bool {
         let plan = self.applied_to(plan);
-        let given = || plan.nodes.iter().map(|node| node.config.node_id());
+        let given = || plan.node_ids();
         let ids: BTreeSet<NodeId> = given().map(|id| plan.renumbered(id)).collect();
-        let stays = |id: &NodeId| {
+        let is_started = |id: &NodeId| {
             given().any(|node| node == *id) && !self.edits.contains(&Edit::KeepStopped(*id))
         };
         ids.len() == plan.nodes.len()
@@ -190,8 +189,8 @@ impl RecoveryProcedure {
                 .all(|node| plan.edited_config(node).is_some())
             && self.edits.iter().all(|edit| match edit {
                 Edit::Set { node, .. } | Edit::KeepStopped(node) => given().any(|id| id == *node),
-                Edit::CopyLog { from, to } => stays(from) && stays(to),
-                _ => edit.nodes().iter().all(stays),
+                Edit::CopyLog { from, to } => is_started(from) && is_started(to),
+                _ => edit.nodes().iter().all(is_started),
             })
     }
 }

@@ -24,11 +24,11 @@ pub(super) struct Quorum<'a> {
 
 impl<'a> Quorum<'a> {
     pub(super) fn of(world: &'a World) -> Self {
-        let facts = world.machines();
         Quorum {
             world,
             live: world.machines().filter_map(Machine::process).collect(),
-            facts: facts
+            facts: world
+                .machines()
                 .map(|machine| (machine.id(), NodeFacts::of(machine)))
                 .collect(),
         }
@@ -46,7 +46,6 @@ impl<'a> Quorum<'a> {
             .collect()
     }
 
-    /// The release of each node.
     pub(super) fn releases(&self) -> BTreeMap<NodeId, Release> {
         let machines = self.world.machines();
         machines
@@ -54,7 +53,6 @@ impl<'a> Quorum<'a> {
             .collect()
     }
 
-    /// Whether some node leads.
     pub(super) fn has_leader(&self) -> bool {
         self.live
             .iter()

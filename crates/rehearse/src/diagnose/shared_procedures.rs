@@ -18,14 +18,9 @@ use scenario::action::Change;
 
 /// A procedure that moves a file away. `why` explains what the node does without it.
 pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedure {
-    let edit = Edit::Remove {
-        node,
-        file: file.to_owned(),
-    };
-    RecoveryProcedure::new(
-        format!("move {file} of node {node} away: {why}"),
-        vec![edit],
-    )
+    let title = format!("move {file} of node {node} away: {why}");
+    let file = file.to_owned();
+    RecoveryProcedure::new(title, vec![Edit::Remove { node, file }])
 }
 
 /// A procedure that rewrites the `meta.properties` of a directory. Kafka generates a directory id if there is none.
@@ -83,15 +78,19 @@ pub(super) fn raise_before(
 ) -> Option<RecoveryProcedure> {
     let older = published().take_while(|release| *release != current);
     let last = older.filter(|release| supports(*release, level)).last()?;
-    raised_on(quorum, last)
+    raise_on(quorum, last)
 }
 
 /// Like `raise_before`, on a specific release. A level in the log is replayed at every start until a snapshot covers it, so the older
 /// release must write one.
-fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
+fn raise_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
     let to = supported(METADATA_VERSION, &older.rules())?.max;
     let releases: BTreeMap<NodeId, Release> = quorum.releases();
-    let mut edits: Vec<Edit> = quorum.facts.values().filter_map(without_legacy).collect();
+    let mut edits: Vec<Edit> = quorum
+        .facts
+        .values()
+        .filter_map(remove_bootstrap_checkpoint)
+        .collect();
     let move_step = if edits.is_empty() {
         ""
     } else {
@@ -125,7 +124,7 @@ fn raised_on(quorum: &Quorum<'_>, older: Release) -> Option<RecoveryProcedure> {
 
 const SNAPSHOT_BYTES: &str = "metadata.log.max.record.bytes.between.snapshots";
 
-fn without_legacy(facts: &NodeFacts) -> Option<Edit> {
+fn remove_bootstrap_checkpoint(facts: &NodeFacts) -> Option<Edit> {
     let (place, _) = facts
         .metadata_versions
         .iter()
@@ -144,16 +143,14 @@ pub(super) fn without_version(
 ) -> impl Iterator<Item = RecoveryProcedure> {
     newest_release(current)
         .into_iter()
-        .chain(raised_on(quorum, Release::V3_9_2))
+        .chain(raise_on(quorum, Release::V3_9_2))
 }
 
 /// A procedure that starts all nodes on the newest published release.
 pub(super) fn newest_release(current: Release) -> Option<RecoveryProcedure> {
     let newest = published().last().filter(|newest| *newest != current)?;
-    Some(
-        RecoveryProcedure::new(format!("start all nodes on {newest}"), Vec::new())
-            .starting_on(newest),
-    )
+    let title = format!("start all nodes on {newest}");
+    Some(RecoveryProcedure::new(title, Vec::new()).starting_on(newest))
 }
 
 pub(super) fn supports(release: Release, level: i16) -> bool {

@@ -11,13 +11,13 @@ use world::{Machine, World};
 
 /// A committed log with metadata and without metadata.version, which no release repairs by itself (KAFKA-20839).
 pub(super) fn finding(world: &World) -> Option<Finding> {
-    let leads = |machine: &&Machine| {
+    let leads_without_version = |machine: &&Machine| {
         let node = machine.process();
         node.is_some_and(|node| {
             node.is_active() && node.image().features().metadata_version().is_none()
         })
     };
-    let leader = world.machines().find(leads)?;
+    let leader = world.machines().find(leads_without_version)?;
     let facts = NodeFacts::of(leader);
     if !facts.holds_metadata || facts.finalized().is_some() {
         return None;
@@ -35,9 +35,10 @@ pub(super) fn finding(world: &World) -> Option<Finding> {
     )
 }
 
-/// A controller that has resigned over the empty last part of a write (KAFKA-21129). This matters only if the cluster has not recovered.
+/// Reports a controller that resigned because the last batch of a split write was empty (KAFKA-21129). This matters only if the cluster
+/// has not recovered.
 pub(crate) fn resigning(world: &World) -> Option<Finding> {
-    // A counted fault keeps only the text of its error. A real node has its faults among its warnings instead.
+    // The model stores only the error text of a fault. A real node reports its faults as warnings instead.
     let empty_append = AppendError::NoRecords.to_string();
     let controllers = world
         .machines()

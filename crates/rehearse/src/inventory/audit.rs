@@ -50,7 +50,7 @@ pub(crate) struct Auditor<'a> {
     pub(crate) inventory: &'a Inventory,
     plan: &'a Plan,
     /// Entities that were reported, or that a step changed on purpose.
-    settled: BTreeSet<Entity>,
+    accounted_for: BTreeSet<Entity>,
     /// Nodes whose disks a step replaced.
     wiped: BTreeSet<NodeId>,
     has_compared_logs: bool,
@@ -63,7 +63,7 @@ impl<'a> Auditor<'a> {
         Auditor {
             inventory,
             plan,
-            settled: BTreeSet::new(),
+            accounted_for: BTreeSet::new(),
             wiped: BTreeSet::new(),
             has_compared_logs: false,
             requests_elr: false,
@@ -74,11 +74,12 @@ impl<'a> Auditor<'a> {
         match step {
             Step::UpdateFeature { .. } => {
                 for (feature, level) in requested_levels(step) {
-                    self.settled.insert(Entity::Feature(feature.to_owned()));
+                    self.accounted_for
+                        .insert(Entity::Feature(feature.to_owned()));
                     self.requests_elr |= feature == ELIGIBLE_LEADER_REPLICAS_VERSION && level > 0;
                 }
             }
-            Step::UnregisterBroker(id) => _ = self.settled.insert(Entity::Broker(*id)),
+            Step::UnregisterBroker(id) => _ = self.accounted_for.insert(Entity::Broker(*id)),
             Step::Reformat(id) => _ = self.wiped.insert(*id),
             _ => {}
         }
@@ -131,7 +132,7 @@ impl<'a> Auditor<'a> {
             && image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0;
         // With ELR, Kafka sets a cluster-wide `min.insync.replicas` if there is none, and removes those of single brokers.
         let (removed_configs, missing) = missing
-            .filter(|entity| self.settled.insert(entity.clone()))
+            .filter(|entity| self.accounted_for.insert(entity.clone()))
             .filter(|entity| {
                 !(enables_elr
                     && matches!(entity, Entity::Deletion(config) if min_isr_of(config) == Some("")))
@@ -148,14 +149,13 @@ impl<'a> Auditor<'a> {
         }
     }
 
-    /// No assignment names these folders, so the comparison of the replicas does not see them.
+    /// Marks the folders of topics that vanished in a gap between logs as unknown. They are unassigned, so the replica comparison
+    /// misses them.
     pub(crate) fn add_doubtful_folders(&self, messages: &mut Messages) {
         for folder in &self.inventory.doubtful_folders {
             if let Entity::PartitionFolder { name, node } = folder {
-                let is_new = messages
-                    .unknown
-                    .iter()
-                    .all(|known| known.partition != *name);
+                let mut known = messages.unknown.iter();
+                let is_new = known.all(|replica| replica.partition != *name);
                 messages.unchecked += usize::from(is_new);
                 messages.unknown.insert(UnknownReplica {
                     partition: name.clone(),
@@ -186,9 +186,9 @@ impl<'a> Auditor<'a> {
                 .iter_mut()
                 .find(|loss| (loss.offsets, loss.epoch) == (offsets, epoch))
             {
-                Some(same) => {
-                    same.held_by.push(source.node);
-                    same.held_by.sort_unstable();
+                Some(existing) => {
+                    existing.held_by.push(source.node);
+                    existing.held_by.sort_unstable();
                 }
                 None => losses.push(Loss {
                     held_by: vec![source.node],
@@ -219,7 +219,7 @@ fn min_isr_of(entity: &Entity) -> Option<&str> {
     }
 }
 
-/// The loader of a controller that became active a moment ago is still behind.
+/// Whether the metadata loader has caught up. Just after an activation, it is still behind.
 fn has_loaded(node: NodeView<'_>) -> bool {
     node.loader().is_some_and(|loader| !loader.is_catching_up)
 }
@@ -253,8 +253,8 @@ pub(crate) fn losses(
             continue;
         };
         let epoch = first.leader_epoch();
-        let same = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
-        match losses.iter_mut().find(same) {
+        let existing = |loss: &&mut Loss| (loss.offsets, loss.epoch) == (offsets, epoch);
+        match losses.iter_mut().find(existing) {
             Some(known) => known.held_by.push(*node),
             None => losses.push(Loss {
                 held_by: vec![*node],

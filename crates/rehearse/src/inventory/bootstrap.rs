@@ -9,7 +9,7 @@ use super::entity::Entity;
 use super::history::History;
 use super::source::{Snapshot, Source};
 
-/// What the bootstrap files add to the expectations of the logs, whose `contents` are given.
+/// The entities that must exist because of the bootstrap files, and that the logs' `contents` do not have.
 pub(super) fn expected(
     sources: &[Source],
     histories: &[History],
@@ -18,17 +18,17 @@ pub(super) fn expected(
     let in_a_log = |entity: &Entity| {
         contents
             .iter()
-            .any(|held| held.entities.contains_key(entity))
+            .any(|replayed| replayed.entities.contains_key(entity))
     };
     let is_bootstrapped = in_a_log(&Entity::Feature(METADATA_VERSION.to_owned()));
     let mut formatted: BTreeMap<Entity, Vec<i64>> = BTreeMap::new();
     let mut has_whole_copy = false;
     let files = || sources.iter().flat_map(|source| &source.bootstrap);
     for file in files() {
-        let mut held = Contents::default();
-        held.replay(0, &file.batches);
-        has_whole_copy |= file.is_whole && !held.entities.is_empty();
-        for (entity, (_, expected)) in held.entities {
+        let mut replayed = Contents::default();
+        replayed.replay(0, &file.batches);
+        has_whole_copy |= file.is_whole && !replayed.entities.is_empty();
+        for (entity, (_, expected)) in replayed.entities {
             if let Expected::Exactly(value) = expected {
                 formatted.entry(entity).or_default().push(value);
             }

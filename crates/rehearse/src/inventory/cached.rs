@@ -1,4 +1,4 @@
-//! Keeps the last inventory with the given files, so that rehearsing a plan under many seeds reads it once.
+//! Caches the last inventory, so that rehearsing a plan under many seeds reads the files only once.
 
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -28,7 +28,7 @@ impl Cached {
         }
     }
 
-    fn is_of(&self, plan: &Plan) -> bool {
+    fn matches(&self, plan: &Plan) -> bool {
         let is_same = |(a, b): (&PlannedNode, &PlannedNode)| {
             a.disk.is_unchanged_clone_of(&b.disk)
                 && (a.release, &a.config) == (b.release, &b.config)
@@ -42,18 +42,14 @@ impl Inventory {
     /// Like [`Self::of`], but reuses the previous inventory if the inputs are unchanged.
     pub(crate) fn cached(plan: &Plan) -> Arc<Self> {
         let slot = plan.nodes.iter().find_map(|node| {
-            Some(
-                node.disk
-                    .shared_files()
-                    .any_memo()?
-                    .get_or_compute((), Mutex::<Option<Cached>>::default),
-            )
+            let files = node.disk.shared_files();
+            let memo = files.any_memo()?;
+            Some(memo.get_or_compute((), Mutex::<Option<Cached>>::default))
         });
         let slot = slot.unwrap_or_default();
         let mut last = slot.lock().unwrap_or_else(PoisonError::into_inner);
-        last.take_if(|last| !last.is_of(plan));
-        last.get_or_insert_with(|| Cached::of(plan))
-            .inventory
-            .clone()
+        last.take_if(|last| !last.matches(plan));
+        let cached = last.get_or_insert_with(|| Cached::of(plan));
+        cached.inventory.clone()
     }
 }

@@ -40,6 +40,7 @@ pub(super) struct Contents {
     /// The last voter set, with the directory ids. It is empty in a static quorum.
     pub(super) voters: BTreeMap<NodeId, Uuid>,
     pub(super) topic_names: BTreeMap<Uuid, String>,
+    /// For each topic id, the offset of its last partition record and its highest partition number.
     last_partitions: BTreeMap<Uuid, (i64, i32)>,
     tokens: BTreeMap<String, Entity>,
     pub(super) deleted_topics: BTreeSet<Uuid>,
@@ -68,15 +69,14 @@ impl Contents {
             match (versioned.record, &mut self.transaction) {
                 (MetadataRecord::BeginTransaction(_), open) => *open = Some(Vec::new()),
                 (MetadataRecord::AbortTransaction(_), open) => *open = None,
-                (MetadataRecord::EndTransaction(_), _) => self.commit(offset),
+                (MetadataRecord::EndTransaction(_), _) => self.commit_open_transaction(offset),
                 (record, Some(open)) => open.push(record),
                 (record, None) => self.apply(offset, record),
             }
         }
     }
 
-    /// Ends the open transaction, if there is one.
-    pub(super) fn commit(&mut self, offset: i64) {
+    pub(super) fn commit_open_transaction(&mut self, offset: i64) {
         for record in self.transaction.take().unwrap_or_default() {
             self.apply(offset, record);
         }
@@ -128,18 +128,18 @@ impl Contents {
         offset: i64,
         now_ms: i64,
     ) -> impl Iterator<Item = (Entity, Expected)> {
-        for (id, (at, last)) in self.last_partitions {
+        for (id, (changed_at, last)) in self.last_partitions {
             if let Some(topic) = self.topic_names.remove(&id) {
                 self.entities.insert(
                     Entity::Partitions { topic, id },
-                    (at, Expected::AtLeast(last.into())),
+                    (changed_at, Expected::AtLeast(last.into())),
                 );
             }
         }
         let entities = self.entities.into_iter();
-        entities.filter_map(move |(entity, (at, expected))| {
+        entities.filter_map(move |(entity, (changed_at, expected))| {
             let is_expired = matches!(expected, Expected::Until(end) if end <= now_ms);
-            (at >= offset && !is_expired).then_some((entity, expected))
+            (changed_at >= offset && !is_expired).then_some((entity, expected))
         })
     }
 
@@ -171,12 +171,10 @@ impl Contents {
         for (entity, expected) in self.expected(i64::MIN, i64::MIN) {
             let (digest, counter) = match (&entity, expected) {
                 (_, Expected::Deleted) | (Entity::Feature(_), Expected::Exactly(0)) => continue,
-                (Entity::Broker(id), _) => (
-                    0,
-                    registrations
-                        .get(id)
-                        .map_or(0, |record| record.broker_epoch),
-                ),
+                (Entity::Broker(id), _) => {
+                    let registration = registrations.get(id);
+                    (0, registration.map_or(0, |record| record.broker_epoch))
+                }
                 (_, Expected::Exactly(value) | Expected::Until(value)) => (value, 0),
                 (_, Expected::AtLeast(value)) => (0, value),
                 (_, Expected::Present | Expected::OneOf(_)) => (0, 0),
@@ -211,6 +209,7 @@ impl Contents {
         }
     }
 
+    /// Updates the indexes, and returns the entity that the record changes, with its new state; `None` if there is none.
     fn change(&mut self, offset: i64, record: MetadataRecord) -> Option<(Entity, Expected)> {
         use Expected::{AtLeast, Deleted, Exactly, Present, Until};
         Some(match record {
@@ -228,10 +227,8 @@ impl Contents {
                 return None;
             }
             MetadataRecord::PartitionChange(r) => {
-                let known = self
-                    .partitions
-                    .as_mut()?
-                    .get_mut(&(r.topic_id, r.partition_id))?;
+                let partitions = self.partitions.as_mut()?;
+                let known = partitions.get_mut(&(r.topic_id, r.partition_id))?;
                 *known = merge(known, &r);
                 return None;
             }

@@ -66,6 +66,7 @@ impl Entity {
         self.nouns().0
     }
 
+    /// The JSON name of its kind, and the singular and plural labels.
     fn nouns(&self) -> (&'static str, &'static str, &'static str) {
         match self {
             Entity::Topic { .. } => ("topic", "topic", "topics"),
@@ -152,7 +153,7 @@ impl fmt::Display for Entity {
 /// The maximum number of entities of each kind that a list names.
 const MAX_NAMED: usize = 6;
 
-/// `topic orders; 3 ACLs; the SCRAM user alice`
+/// Summarizes entities by kind, for example `topic orders; 3 ACLs; the SCRAM user alice`.
 pub fn entity_list(entities: &BTreeSet<Entity>) -> String {
     let all: Vec<&Entity> = entities.iter().collect();
     let kinds = all.chunk_by(|a, b| a.kind() == b.kind()).map(|kind| {

@@ -27,7 +27,7 @@ pub(super) struct Folder {
 
 /// Lists the partition folders, except those that end in `-delete`, `-stray` or `-future`: the broker has abandoned them, or has the
 /// original.
-pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
+pub(super) fn list(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
     let mut disk = node.disk.clone();
     let mut folders = Vec::new();
     for dir in dirs {
@@ -43,7 +43,7 @@ pub(super) fn of(node: &PlannedNode, dirs: &[String]) -> Vec<Folder> {
                 .look(&file)
                 .and_then(|bytes| PartitionMetadata::parse(&file, &bytes).ok());
             Some(Folder {
-                node: node.config.node_id(),
+                node: node.id(),
                 dir: dir.clone(),
                 topic: topic.to_owned(),
                 partition: partition.parse().ok()?,
@@ -67,7 +67,7 @@ pub(super) fn unlisted(folders: &[Folder], partitions: &Partitions) -> Vec<(Node
         .collect()
 }
 
-/// The node, if its broker has given up a partition that the metadata did not know.
+/// The node's id if it has a `-stray` folder.
 pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
     let mut disk = node.disk.clone();
     let mut entries = dirs
@@ -75,14 +75,14 @@ pub(super) fn strays(node: &PlannedNode, dirs: &[String]) -> Option<NodeId> {
         .flat_map(|dir| disk.list(dir).unwrap_or_default());
     entries
         .any(|entry| entry.name.ends_with("-stray"))
-        .then(|| node.config.node_id())
+        .then(|| node.id())
 }
 
 /// Folders of the metadata topic whose segments were not read or not given, on a node without any other metadata.
 pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDamage> {
-    let id = node.config.node_id();
-    let own = || sources.iter().filter(|source| source.node == id);
-    if own().any(|source| source.end > 0) {
+    let id = node.id();
+    let node_logs = || sources.iter().filter(|source| source.node == id);
+    if node_logs().any(|source| source.end > 0) {
         return Vec::new();
     }
     let files = node
@@ -91,7 +91,7 @@ pub(super) fn unread_logs(node: &PlannedNode, sources: &[Source]) -> Vec<FileDam
         .filter(|file| path::file_name(file.name) == partition_metadata::FILE_NAME);
     let files = files.filter(|file| {
         let folder = path::parent(file.name);
-        let is_read = own().any(|source| source.is_configured && source.folder() == folder)
+        let is_read = node_logs().any(|source| source.is_configured && source.folder() == folder)
             || !super::source::by_offset(&node.disk, folder, ".log").is_empty();
         !is_read
             && PartitionMetadata::parse(file.name, &file.content())
@@ -153,7 +153,7 @@ impl Folder {
         (self.topic_id, self.partition)
     }
 
-    /// Whether a folder of the same partition is kept, as on a cloned disk. The logs of the two are compared as messages.
+    /// Whether another folder of the same partition is kept, as on a cloned disk. The `messages` module compares their contents.
     pub(super) fn is_copy(&self, sorted: &[Folder], is_kept: impl Fn(&Folder) -> bool) -> bool {
         let from = sorted.partition_point(|other| other.key() < self.key());
         let mut same = sorted[from..]

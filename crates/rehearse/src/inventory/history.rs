@@ -11,7 +11,7 @@ use super::contents::Contents;
 use super::relation::Relation;
 use super::source::{Snapshot, Source};
 
-/// The union of logs without a known fork. It defines the expected entities, but does not prove that a log is kept.
+/// The union of logs that are not known to diverge. It defines the expected entities; `comparison` decides whether each log survives.
 #[derive(Clone, Debug, Default)]
 pub(super) struct History {
     /// Indexes into the inventory's sources.
@@ -21,33 +21,35 @@ pub(super) struct History {
     /// The end offset of the newest undamaged snapshot, or 0.
     pub(super) base: i64,
     /// The batches other than no-ops, by base offset.
-    pub(super) content: BTreeMap<i64, Batch>,
+    pub(super) batches: BTreeMap<i64, Batch>,
     /// Offsets from `base` on that no member can read.
     pub(super) holes: Vec<Range<i64>>,
 }
 
 impl History {
-    pub(super) fn all(sources: &[Source]) -> Vec<History> {
+    pub(super) fn group(sources: &[Source]) -> Vec<History> {
         let mut order: Vec<usize> = (0..sources.len())
-            .filter(|at| sources[*at].end > 0)
+            .filter(|index| sources[*index].end > 0)
             .collect();
-        order.sort_by_key(|at| Reverse(sources[*at].position()));
+        order.sort_by_key(|index| Reverse(sources[*index].position()));
         let mut histories: Vec<History> = Vec::new();
-        for at in order {
-            let source = &sources[at];
+        for index in order {
+            let source = &sources[index];
             let fits = |history: &&mut History| history.admits(source, sources);
             if let Some(history) = histories.iter_mut().find(fits) {
-                history.members.push(at);
+                history.members.push(index);
                 continue;
             }
-            let forks = histories.iter().flat_map(|history| history.of(sources));
+            let forks = histories
+                .iter()
+                .flat_map(|history| history.member_sources(sources));
             let forks = forks.filter_map(|other| {
                 let relation = Relation::of(other, source);
                 relation.fork.filter(|_| relation.has_common_prefix())
             });
             histories.push(History {
                 forked_at: forks.max().unwrap_or(0),
-                members: vec![at],
+                members: vec![index],
                 ..History::default()
             });
         }
@@ -58,7 +60,7 @@ impl History {
     }
 
     fn admits(&self, log: &Source, sources: &[Source]) -> bool {
-        for member in self.of(sources) {
+        for member in self.member_sources(sources) {
             let relation = Relation::of(member, log);
             if relation.fork.is_some() {
                 return false;
@@ -71,26 +73,28 @@ impl History {
         true
     }
 
-    /// Adds to the deleted topics those that older files have and the newest snapshot lacks. Returns the ones that only a log behind
-    /// a gap has: they may have been lost instead.
+    /// Marks as deleted the topics that older files have and the newest snapshot lacks. Returns the topics that may have been lost
+    /// instead, because the log that has them is not known to be a prefix of a newer log.
     pub(super) fn add_deleted_topics(
         &self,
         sources: &[Source],
         contents: &mut Contents,
     ) -> BTreeSet<Uuid> {
-        let mut linked =
-            Vec::from_iter(self.of(sources).find(|log| log.snapshot_end() == self.base));
+        let mut verified = Vec::from_iter(
+            self.member_sources(sources)
+                .find(|log| log.snapshot_end() == self.base),
+        );
         let mut doubtful = BTreeSet::new();
-        for log in self.of(sources).filter(|_| self.base > 0) {
-            let is_linked = linked
+        for log in self.member_sources(sources).filter(|_| self.base > 0) {
+            let is_verified = verified
                 .iter()
                 .any(|newer| Relation::of(newer, log).is_prefix());
-            linked.extend(is_linked.then_some(log));
+            verified.extend(is_verified.then_some(log));
             let older = log.mentioned();
             for id in older.topic_names.keys().chain(&older.deleted_topics) {
                 let is_new =
                     !contents.topic_names.contains_key(id) && contents.deleted_topics.insert(*id);
-                if is_new && !is_linked && !older.deleted_topics.contains(id) {
+                if is_new && !is_verified && !older.deleted_topics.contains(id) {
                     doubtful.insert(*id);
                 }
             }
@@ -98,12 +102,17 @@ impl History {
         doubtful
     }
 
-    pub(super) fn of<'a>(&self, sources: &'a [Source]) -> impl Iterator<Item = &'a Source> {
-        self.members.iter().map(|at| &sources[*at])
+    pub(super) fn member_sources<'a>(
+        &self,
+        sources: &'a [Source],
+    ) -> impl Iterator<Item = &'a Source> {
+        self.members.iter().map(|index| &sources[*index])
     }
 
     fn snapshots<'a>(&self, sources: &'a [Source]) -> impl Iterator<Item = (i64, &'a Snapshot)> {
-        let all = self.of(sources).flat_map(|source| &source.snapshots);
+        let all = self
+            .member_sources(sources)
+            .flat_map(|source| &source.snapshots);
         all.map(|(id, snapshot)| (id.offset, snapshot))
     }
 
@@ -112,12 +121,18 @@ impl History {
             .snapshots(sources)
             .filter(|(_, snapshot)| snapshot.is_whole);
         self.base = whole.map(|(offset, _)| offset).max().unwrap_or(0);
-        self.content = self
-            .of(sources)
-            .flat_map(|source| source.content.clone())
+        self.batches = self
+            .member_sources(sources)
+            .flat_map(|source| source.batches.clone())
             .collect();
-        let end = self.of(sources).map(|source| source.end).max().unwrap_or(0);
-        let read = self.of(sources).flat_map(|source| &source.epochs);
+        let end = self
+            .member_sources(sources)
+            .map(|source| source.end)
+            .max()
+            .unwrap_or(0);
+        let read = self
+            .member_sources(sources)
+            .flat_map(|source| &source.epochs);
         let mut read: Vec<(i64, i64)> = read
             .map(|(offsets, _)| (offsets.start, offsets.end))
             .collect();
@@ -131,7 +146,7 @@ impl History {
         }
         // Stray bytes after a log hold no committed record if most logs end right before them.
         let ending = self
-            .of(sources)
+            .member_sources(sources)
             .filter(|source| !source.is_corrupt() && source.end == end - 1);
         if ending.count() > sources.len() / 2 {
             self.holes.pop_if(|hole| hole.start == end - 1);
@@ -158,7 +173,7 @@ impl History {
             .collect();
         parts.extend(self.holes.iter().map(|hole| (hole.start, Part::Hole)));
         let batches = self
-            .content
+            .batches
             .iter()
             .filter(|(_, batch)| batch.next_offset() > self.base);
         parts.extend(batches.map(|(offset, batch)| (self.base.max(*offset), Part::Batch(batch))));
@@ -168,7 +183,7 @@ impl History {
         for (offset, part) in parts {
             match part {
                 Part::Snapshot(snapshot) => contents.replay(offset - 1, &snapshot.batches),
-                Part::Hole => contents.commit(offset),
+                Part::Hole => contents.commit_open_transaction(offset),
                 Part::Batch(batch) => contents.replay(offset, std::slice::from_ref(batch)),
             }
         }

@@ -46,7 +46,7 @@ impl fmt::Display for Skew {
 }
 
 impl Inventory {
-    /// `None` if no log is behind, or if logs conflict. An empty or corrupt log is not explained by the moment of its copy.
+    /// How far the copies lag; `None` if no log is behind, or if logs conflict. Empty and corrupt logs are ignored.
     pub fn skew(&self) -> Option<Skew> {
         let (ahead, behind) = self.lagging()?;
         let earliest = behind.iter().map(|log| log.last_append_ms).min()?;
@@ -85,31 +85,27 @@ pub fn catch_up(plan: &mut Plan, inventory: &Inventory) {
     let Some((ahead, behind)) = inventory.lagging() else {
         return;
     };
-    let leader = plan
-        .nodes
-        .iter()
-        .find(|node| node.config.node_id() == ahead.node);
-    let Some(from) = leader.map(|node| node.disk.clone()) else {
+    let Some(from) = plan.node(ahead.node).map(|node| node.disk.clone()) else {
         return;
     };
     for node in &mut plan.nodes {
-        if let Some(log) = behind.iter().find(|log| log.node == node.config.node_id()) {
-            extend(&mut node.disk, log, &from, ahead);
+        if let Some(log) = behind.iter().find(|log| log.node == node.id()) {
+            extend_log(&mut node.disk, log, &from, ahead);
         }
     }
 }
 
-fn extend(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
+fn extend_log(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Source) {
     let own = by_offset(disk, &log.folder(), ".log").pop();
     if let Some((_, file, bytes)) = own.as_ref().filter(|_| !log.damage.is_empty()) {
-        disk.put(file, bytes.slice(..position(bytes, log.end)));
+        disk.put(file, bytes.slice(..size_below(bytes, log.end)));
     }
     for (base, _, bytes) in by_offset(from, &ahead.folder(), ".log") {
-        // Nodes roll their segments independently. Where they did not, the longer segment replaces its prefix.
+        // Nodes roll their segments independently. If the base offsets match, the longer segment replaces the shorter.
         let is_same = own.as_ref().is_some_and(|(own, ..)| *own == base);
         let first = if is_same { base } else { base.max(log.end) };
-        let rest = bytes.slice(position(&bytes, first)..position(&bytes, ahead.end));
-        if position(&rest, log.end) < rest.len() {
+        let rest = bytes.slice(size_below(&bytes, first)..size_below(&bytes, ahead.end));
+        if size_below(&rest, log.end) < rest.len() {
             disk.put(
                 &path::join(&log.folder(), &format!("{first:020}.log")),
                 rest,
@@ -149,7 +145,7 @@ fn follow_election(disk: &mut SimDisk, log: &Source, from: &SimDisk, ahead: &Sou
 }
 
 /// The size of the valid batches below an offset.
-fn position(segment: &Bytes, offset: i64) -> usize {
+fn size_below(segment: &Bytes, offset: i64) -> usize {
     let batches = read_batches("", segment, 0).map_while(Result::ok);
     batches
         .take_while(|batch| batch.base_offset() < offset)

@@ -2,7 +2,7 @@
 //!
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `source` (one metadata log directory), `history`
 //! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic data),
-//! `state` (a log at one offset), `obligation` (what has to be shown), `comparison` (the witnesses), `audit` (each phase of a run),
+//! `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost), `audit` (each phase of a run),
 //! `live` (copies of running nodes).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
@@ -56,7 +56,7 @@ pub struct Inventory {
     histories: Vec<History>,
     expected: Vec<(Entity, Expected)>,
     pub(crate) uncommitted: Uncommitted,
-    /// The nodes that are known to have been stopped, so that the moment of a copy does not explain their logs.
+    /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
     pub(crate) stopped: BTreeSet<NodeId>,
     obligations: Vec<Obligation>,
     folders: Vec<Folder>,
@@ -72,20 +72,15 @@ pub struct Inventory {
 /// The directories of a node, each with the names of its metadata logs, also those that the configuration lacks.
 fn logs_of(node: &PlannedNode) -> BTreeSet<(String, String)> {
     use disk::path::{clean, file_name, parent};
-    let usual = |dir: &str| (clean(dir), METADATA_LOG_DIR_NAME.to_owned());
-    let mut logs: BTreeSet<_> = node
-        .config
-        .server()
-        .all_directories()
-        .iter()
-        .map(|dir| usual(dir))
-        .collect();
+    let default_log = |dir: &str| (clean(dir), METADATA_LOG_DIR_NAME.to_owned());
+    let dirs = node.server().all_directories();
+    let mut logs: BTreeSet<_> = dirs.iter().map(|dir| default_log(dir)).collect();
     for file in node.disk.files_in("") {
         let folder = parent(file.name);
         if is_metadata_log(file_name(folder)) {
             logs.insert((parent(folder).to_owned(), file_name(folder).to_owned()));
         } else if file_name(file.name) == meta_properties::FILE_NAME {
-            logs.insert(usual(folder));
+            logs.insert(default_log(folder));
         }
     }
     logs
@@ -112,22 +107,19 @@ impl Inventory {
         let (mut folders, mut strays, mut unread) = (Vec::new(), BTreeSet::new(), Vec::new());
         for node in &plan.nodes {
             let logs = logs_of(node);
-            sources.extend(
-                logs.iter()
-                    .filter_map(|(dir, name)| Source::read(&node.config, &node.disk, dir, name)),
-            );
+            for (dir, name) in &logs {
+                sources.extend(Source::read(&node.config, &node.disk, dir, name));
+            }
             let mut dirs: Vec<String> = logs.into_iter().map(|(dir, _)| dir).collect();
             dirs.dedup();
-            folders.extend(folders::of(node, &dirs));
+            folders.extend(folders::list(node, &dirs));
             strays.extend(folders::strays(node, &dirs));
             unread.extend(folders::unread_logs(node, &sources));
             directories.push((node, dirs));
         }
-        let has_broker = plan
-            .nodes
-            .iter()
-            .any(|node| node.config.server().has_role(ProcessRole::Broker));
-        let histories = History::all(&sources);
+        let mut servers = plan.servers();
+        let has_broker = servers.any(|server| server.has_role(ProcessRole::Broker));
+        let histories = History::group(&sources);
         let mut contents: Vec<_> = histories
             .iter()
             .map(|history| history.contents(&sources, has_broker))
@@ -136,11 +128,11 @@ impl Inventory {
         let voters = obligation::voters(plan, &sources, &contents);
         let deleted = contents
             .iter()
-            .flat_map(|held| held.deleted_topics.clone())
+            .flat_map(|replayed| replayed.deleted_topics.clone())
             .collect();
         let mut metadata = Metadata::default();
-        for held in &mut contents {
-            held.add_to(&mut metadata, &deleted);
+        for replayed in &mut contents {
+            replayed.add_to(&mut metadata, &deleted);
         }
         let registered_directories = metadata.directories.clone();
         let intact = sources
@@ -160,7 +152,7 @@ impl Inventory {
         partitions.unlisted = folders::unlisted(&folders, &partitions);
         partitions.not_given = registered_brokers(&expected);
         for node in &plan.nodes {
-            partitions.not_given.remove(&node.config.node_id());
+            partitions.not_given.remove(&node.id());
         }
         let damage = sources.iter().flat_map(|log| log.damage.clone());
         let damage = damage.chain(unread).collect();
@@ -181,7 +173,7 @@ impl Inventory {
         inventory
     }
 
-    /// Lists the obligations from the input alone. All are unknown.
+    /// Lists what the runs must verify. Each obligation starts as unknown.
     fn list_obligations(&self, plan: &Plan, voters: &BTreeSet<NodeId>) -> Vec<Obligation> {
         let logs = self
             .sources
@@ -195,14 +187,14 @@ impl Inventory {
         let given = logs
             .chain([Subject::Image])
             .map(|subject| Obligation::unknown(subject, Doubt::NotCompared));
-        let configs = || plan.nodes.iter().map(|node| node.config.server());
+
         // After a restore of all controllers, only the brokers have the later records.
         let brokers = self.brokers().into_iter().filter(|id| !voters.contains(id));
         let absent = voters
             .iter()
             .map(|id| (*id, Doubt::VoterNotGiven))
             .chain(brokers.map(|id| (id, Doubt::BrokerNotGiven)))
-            .filter(|(id, _)| configs().all(|server| server.node_id != *id))
+            .filter(|(id, _)| plan.node(*id).is_none())
             .map(|(id, doubt)| Obligation::unknown(Subject::Absent(id), doubt));
         let empty = self
             .is_new_cluster()
@@ -321,16 +313,20 @@ fn drop_deleted(
     contents: &mut [Contents],
 ) -> BTreeSet<Entity> {
     let mut doubtful = BTreeSet::new();
-    for (history, held) in histories.iter().zip(&mut *contents) {
+    for (history, replayed) in histories.iter().zip(&mut *contents) {
         let mut ids = folders.iter().filter_map(|folder| folder.topic_id);
-        if ids.any(|id| !held.topic_names.contains_key(&id) && !held.deleted_topics.contains(&id)) {
-            doubtful.extend(history.add_deleted_topics(sources, held));
+        if ids.any(|id| {
+            !replayed.topic_names.contains_key(&id) && !replayed.deleted_topics.contains(&id)
+        }) {
+            doubtful.extend(history.add_deleted_topics(sources, replayed));
         }
     }
     folders.sort_by_key(Folder::key);
     folders
         .extract_if(.., |folder| {
-            contents.iter().any(|held| folder.is_deleted_in(held))
+            contents
+                .iter()
+                .any(|replayed| folder.is_deleted_in(replayed))
         })
         .filter(|folder| folder.topic_id.is_some_and(|id| doubtful.contains(&id)))
         .map(|folder| folder.entity())

@@ -9,7 +9,7 @@ use super::contents::Contents;
 use super::source::Source;
 use crate::Plan;
 
-/// One part of the metadata, and what is known of it.
+/// A proof obligation: a part of the metadata whose survival must be verified, and the result.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Obligation {
     pub(crate) subject: Subject,
@@ -55,12 +55,9 @@ impl Obligation {
 
 /// The voters that the configurations and the logs name, or the bootstrap files if no log has `contents`.
 pub(super) fn voters(plan: &Plan, sources: &[Source], contents: &[Contents]) -> BTreeSet<NodeId> {
-    let listed = plan
-        .nodes
-        .iter()
-        .flat_map(|node| &node.config.server().quorum_voters);
+    let listed = plan.servers().flat_map(|server| &server.quorum_voters);
     let mut voters: BTreeSet<NodeId> = listed.map(|(id, _)| *id).collect();
-    voters.extend(contents.iter().flat_map(|held| held.voters.keys()));
+    voters.extend(contents.iter().flat_map(|replayed| replayed.voters.keys()));
     let files = sources.iter().flat_map(|log| &log.bootstrap);
     for file in files.filter(|_| contents.is_empty()) {
         let mut formatted = Contents::default();

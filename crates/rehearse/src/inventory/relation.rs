@@ -31,14 +31,14 @@ pub(super) enum Witness {
     /// The batches are identical. If a log has lost its start, the metadata at a common offset is equal too.
     Identical,
     /// A log is corrupt, and what can be read of it is identical.
-    Remains,
+    ReadablePart,
     /// The metadata is equal on both sides of a gap.
     EqualAcrossGap,
     /// The metadata after a gap has every change of the log before it, and more.
     ExtendedAcrossGap,
 }
 
-/// The results for one log. All seeds and procedures ask for the same ones, and each can cost the replay of a snapshot.
+/// Cached comparisons of one log. All seeds and procedures repeat them, and each can cost the replay of a snapshot.
 #[derive(Debug, Default)]
 pub(super) struct Cache {
     pub(super) relations: Mutex<BTreeMap<(NodeId, String), Arc<Relation>>>,

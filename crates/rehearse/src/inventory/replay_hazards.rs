@@ -33,13 +33,15 @@ fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
     let is_relevant = |kind| {
         matches!(
             kind,
-            Kind::Topic | Kind::RemoveTopic | Kind::Config | Kind::ClearElr
-        ) || matches!(
-            kind,
-            Kind::UserScramCredential | Kind::RemoveUserScramCredential
-        ) || matches!(
-            kind,
-            Kind::BeginTransaction | Kind::EndTransaction | Kind::AbortTransaction
+            Kind::Topic
+                | Kind::RemoveTopic
+                | Kind::Config
+                | Kind::ClearElr
+                | Kind::UserScramCredential
+                | Kind::RemoveUserScramCredential
+                | Kind::BeginTransaction
+                | Kind::EndTransaction
+                | Kind::AbortTransaction
         )
     };
     let records = batch
@@ -98,14 +100,14 @@ impl<'a> Replay<'a> {
         if log.end == 0 && longest.end > 0 {
             return Self::of(longest, longest);
         }
-        let fetched = longest.content.range(log.end..).filter(|_| is_prefix);
+        let fetched = longest.batches.range(log.end..).filter(|_| is_prefix);
         Self::new(
             latest.map(|(_, snapshot)| snapshot),
-            log.content.range(log.snapshot_end()..).chain(fetched),
+            log.batches.range(log.snapshot_end()..).chain(fetched),
         )
     }
 
-    /// What a node that is not given reads if its snapshot is as old as it can be, as far as `longest` shows that.
+    /// The worst-case replay of a node that is not given: from the oldest snapshot of `longest` that could still be its latest.
     pub(crate) fn of_absent_node(longest: &'a Source) -> Option<Self> {
         let is_old = |batch: &Batch| {
             batch.max_timestamp() < longest.last_append_ms.saturating_sub(SNAPSHOT_INTERVAL_MS)
@@ -125,7 +127,7 @@ impl<'a> Replay<'a> {
         });
         Self::new(
             base.map(|(_, snapshot)| snapshot),
-            longest.content.range(base.map_or(0, |(id, _)| id.offset)..),
+            longest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
         )
     }
 
@@ -172,16 +174,14 @@ impl<'a> Replay<'a> {
 
     /// Compares the replay with one without the bugs. `None` if that fails too, as on a damaged log.
     pub(crate) fn hazards(&self, rules: &Rules) -> Option<ReplayHazards> {
-        let surviving = rules.without(FAILED_REPLAY).ok()?;
-        let fixed = surviving
+        let non_failing = rules.without(FAILED_REPLAY).ok()?;
+        let fixed = non_failing
             .without(RETURNING_CONFIG)
             .ok()?
             .without(LOST_USERS)
             .ok()?;
-        let (expected, found) = (
-            self.image(&fixed, &[])?,
-            self.image(&surviving, &self.orphans)?,
-        );
+        let expected = self.image(&fixed, &[])?;
+        let found = self.image(&non_failing, &self.orphans)?;
         let (inherited, orphaned) = found
             .configs()
             .iter()
@@ -198,7 +198,7 @@ impl<'a> Replay<'a> {
             inherited,
             orphaned,
             lost_users: lost.map(|user| user.name.clone()).collect(),
-            fails: rules.safeguards != surviving.safeguards && self.image(rules, &[]).is_none(),
+            fails: rules.safeguards != non_failing.safeguards && self.image(rules, &[]).is_none(),
         })
     }
 }

@@ -66,11 +66,11 @@ pub(super) fn pieces<'a>(
         if let Some(next) = next {
             reader = read_batches(file, bytes, next as u64);
         }
-        let behind = next.map_or("", |_| "; valid batches follow");
+        let suffix = next.map_or("", |_| "; valid batches follow");
         Some(Err(Gap {
             is_torn_tail: next.is_none() && is_torn(&corrupt, &bytes[from..]),
             reason: format!(
-                "byte {}: expected {}, found {}{behind}",
+                "byte {}: expected {}, found {}{suffix}",
                 corrupt.position, corrupt.expected, corrupt.found
             ),
         }))
@@ -79,14 +79,14 @@ pub(super) fn pieces<'a>(
 
 /// The header's length field. The CRC does not cover it.
 const LENGTH: std::ops::Range<usize> = 8..LOG_OVERHEAD;
-const MAGIC_AT: usize = 16;
+const MAGIC_OFFSET: usize = 16;
 /// Producer id, producer epoch and base sequence, which are all -1 in a metadata log.
 const PRODUCER: std::ops::Range<usize> = 43..57;
 
 /// The fixed fields are compared first, so that random bytes do not cost a checksum at each position.
 fn begins_batch(bytes: &Bytes, at: usize) -> bool {
     bytes.get(at..at + BATCH_OVERHEAD).is_some_and(|header| {
-        header[MAGIC_AT] == 2
+        header[MAGIC_OFFSET] == 2
             && header[PRODUCER].iter().all(|byte| *byte == 0xff)
             && matches!(read_batches("", bytes, at as u64).next(), Some(Ok(_)))
     })

@@ -33,13 +33,13 @@ pub(crate) struct Source {
     pub(crate) name: String,
     /// Whether it has its usual name in the node's `metadata.log.dir`.
     pub(crate) is_configured: bool,
-    pub(crate) is_of_controller: bool,
+    pub(crate) is_controller: bool,
     pub(crate) cluster_id: Option<String>,
     /// The offsets of all valid batches, with their epochs.
     pub(super) epochs: Vec<(Range<i64>, i32)>,
     /// The valid batches other than no-ops, by base offset.
-    pub(crate) content: BTreeMap<i64, Batch>,
-    /// The base offsets and checksums of the other batches.
+    pub(crate) batches: BTreeMap<i64, Batch>,
+    /// The base offsets and checksums of the no-op batches.
     pub(super) no_ops: Vec<(i64, u32)>,
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
@@ -61,7 +61,7 @@ pub(super) struct Snapshot {
     pub(super) bytes: Bytes,
 }
 
-/// The files of a folder that are named by an offset and this suffix, ascending.
+/// The offset, path and content of each file in `folder` that is named by an offset and `suffix`, in ascending order.
 pub(super) fn by_offset(disk: &SimDisk, folder: &str, suffix: &str) -> Vec<(i64, String, Bytes)> {
     let files = disk.files_in(folder).filter_map(|file| {
         let offset = file.name.strip_suffix(suffix)?.parse().ok()?;
@@ -79,7 +79,7 @@ pub(crate) fn original_segment(name: &str) -> Option<&str> {
         && offset.parse::<u64>().is_ok()
         && ![".deleted", ".swap", ".cleaned"]
             .iter()
-            .any(|own| name.ends_with(own));
+            .any(|suffix| name.ends_with(suffix));
     is_renamed.then(|| &name[..offset.len() + ".log".len()])
 }
 
@@ -101,7 +101,7 @@ impl Source {
             dir: dir.to_owned(),
             name: name.to_owned(),
             is_configured,
-            is_of_controller: config.server().has_role(config::ProcessRole::Controller),
+            is_controller: config.server().has_role(config::ProcessRole::Controller),
             cluster_id: meta.and_then(|meta| meta.get("cluster.id").map(str::to_owned)),
             ..Source::default()
         };
@@ -178,7 +178,7 @@ impl Source {
     }
 
     /// Keeps the first fault of each file.
-    fn damaged(&mut self, file: &str, kind: DamageKind, reason: String) {
+    fn add_damage(&mut self, file: &str, kind: DamageKind, reason: String) {
         if self.damage.iter().all(|known| known.file != file) {
             let (node, file) = (self.node, file.to_owned());
             self.damage.push(FileDamage {
@@ -196,7 +196,7 @@ impl Source {
                 "it begins at offset {base}, and the log before it ends at {}",
                 self.end
             );
-            self.damaged(file, DamageKind::Corrupt, reason);
+            self.add_damage(file, DamageKind::Corrupt, reason);
         }
         let (mut next, mut after_gap) = (base, false);
         let mut no_op = Bytes::new();
@@ -205,10 +205,10 @@ impl Source {
             let batch = match piece {
                 Ok(batch) => batch,
                 Err(gap) if gap.is_torn_tail && is_last => {
-                    return self.damaged(file, DamageKind::TornTail, gap.reason);
+                    return self.add_damage(file, DamageKind::TornTail, gap.reason);
                 }
                 Err(gap) => {
-                    self.damaged(file, DamageKind::Corrupt, gap.reason);
+                    self.add_damage(file, DamageKind::Corrupt, gap.reason);
                     (self.end, after_gap) = (self.end.max(next.saturating_add(1)), true);
                     continue;
                 }
@@ -217,12 +217,12 @@ impl Source {
             let (offset, epoch) = (batch.base_offset(), batch.leader_epoch());
             if offset < next || (offset > next && !after_gap) {
                 let reason = format!("expected a batch at offset {next}, found one at {offset}");
-                self.damaged(file, DamageKind::Corrupt, reason);
+                self.add_damage(file, DamageKind::Corrupt, reason);
                 let following = pieces.peek().and_then(|piece| piece.as_ref().ok());
                 let continues = following.map(Batch::base_offset) == Some(batch.next_offset());
                 if offset < next || !continues {
                     let is_repeated =
-                        self.content.get(&offset).map(identity) == Some(identity(&batch));
+                        self.batches.get(&offset).map(identity) == Some(identity(&batch));
                     self.end = self.end.max(next.saturating_add(i64::from(!is_repeated)));
                     after_gap = true;
                     continue;
@@ -230,7 +230,7 @@ impl Source {
             }
             if let Some((_, before)) = self.epochs.last().filter(|(_, before)| *before > epoch) {
                 let reason = format!("epoch {epoch} at offset {offset} follows epoch {before}");
-                self.damaged(file, DamageKind::Corrupt, reason);
+                self.add_damage(file, DamageKind::Corrupt, reason);
             }
             (next, after_gap) = (batch.next_offset(), false);
             self.add(batch, &mut no_op);
@@ -244,12 +244,12 @@ impl Source {
             .filter(|file| original_segment(file.name).is_some())
         {
             let (name, bytes) = (path::join(folder, file.name), file.content());
-            let new = || {
+            let new_batches = || {
                 pieces(&name, &bytes)
                     .flatten()
                     .filter(|batch| batch.base_offset() >= log_end)
             };
-            let Some(last) = new()
+            let Some(last) = new_batches()
                 .last()
                 .map(|batch| batch.last_offset())
                 .filter(|last| *last >= self.end)
@@ -257,14 +257,14 @@ impl Source {
                 continue;
             };
             let mut no_op = Bytes::new();
-            for batch in new() {
+            for batch in new_batches() {
                 self.add(batch, &mut no_op);
             }
             log_end = last + 1;
             let reason = format!(
                 "Kafka does not read a file of this name, and only this one has the log up to offset {last}"
             );
-            self.damaged(&name, DamageKind::Corrupt, reason);
+            self.add_damage(&name, DamageKind::Corrupt, reason);
         }
     }
 
@@ -285,7 +285,7 @@ impl Source {
             self.no_ops.push((offset, batch.stored_checksum()));
             *no_op = batch.bytes().slice(BATCH_OVERHEAD..);
         } else {
-            self.content.insert(offset, batch);
+            self.batches.insert(offset, batch);
         }
     }
 
@@ -336,7 +336,7 @@ impl Source {
         }
         let is_whole = fault.is_none();
         if let Some(reason) = fault {
-            self.damaged(&file, DamageKind::Corrupt, reason);
+            self.add_damage(&file, DamageKind::Corrupt, reason);
         }
         Snapshot {
             file,
@@ -347,7 +347,7 @@ impl Source {
     }
 
     /// The `quorum-state` file, if it names this node as the leader. A leader appends a record at once.
-    fn has_led(&self, disk: &SimDisk, folder: &str) -> Option<String> {
+    fn leader_state_file(&self, disk: &SimDisk, folder: &str) -> Option<String> {
         let file = path::join(folder, quorum_state::FILE_NAME);
         let state = QuorumStateFile::parse(&file, &disk.look(&file)?).ok()?;
         (self.is_configured && state.leader_id == Some(self.node)).then_some(file)
@@ -368,7 +368,7 @@ impl Source {
         let traces = producers
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
-        let traces = traces.chain(self.has_led(disk, folder).map(|file| (1, file)));
+        let traces = traces.chain(self.leader_state_file(disk, folder).map(|file| (1, file)));
         let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
             let (name, end) = (path::file_name(&file), self.end);
@@ -376,7 +376,7 @@ impl Source {
                 let reason = format!(
                     "the log ends at offset {end}, but {name} shows that it reached {offset}"
                 );
-                self.damaged(folder, DamageKind::Corrupt, reason);
+                self.add_damage(folder, DamageKind::Corrupt, reason);
             }
             self.end = offset;
         }
@@ -385,7 +385,7 @@ impl Source {
             let reason = format!(
                 "the log begins at offset {start}, and no snapshot holds the records before it"
             );
-            self.damaged(folder, DamageKind::Corrupt, reason);
+            self.add_damage(folder, DamageKind::Corrupt, reason);
             self.end = self.end.max(start);
         }
     }

@@ -1,4 +1,4 @@
-//! The metadata of one log at one offset, in a form that does not depend on whether a snapshot or the records gave it.
+//! The metadata of one log at one offset, in the same form whether it comes from a snapshot or from replayed records.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
@@ -57,7 +57,7 @@ impl Source {
 
     /// Applies the batches that have offsets in `from..to`.
     pub(super) fn replay(&self, contents: &mut Contents, from: i64, to: i64) {
-        for (offset, batch) in self.content.range(..to) {
+        for (offset, batch) in self.batches.range(..to) {
             if batch.next_offset() > from {
                 contents.replay(*offset, std::slice::from_ref(batch));
             }

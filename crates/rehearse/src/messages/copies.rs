@@ -24,14 +24,9 @@ pub(crate) struct Copies {
 
 impl Copies {
     pub(super) fn is_complete(&self, node: NodeId) -> bool {
+        let (read, unread) = (self.segments.get(&node), self.unread.get(&node));
         self.complete.contains(&node)
-            || self
-                .segments
-                .get(&node)
-                .is_some_and(|folders| !folders.is_empty())
-            || self
-                .unread
-                .get(&node)
-                .is_some_and(|folders| !folders.is_empty())
+            || read.is_some_and(|folders| !folders.is_empty())
+            || unread.is_some_and(|folders| !folders.is_empty())
     }
 }

@@ -69,8 +69,8 @@ impl Partitions {
                 if placement.emptied.contains(&id) {
                     return Some((id, false));
                 }
-                let lack = best.lacking_in(partition.log(origin));
-                match lack.iter().find(|offsets| best.holds(offsets)) {
+                let missing = best.lacking_in(partition.log(origin));
+                match missing.iter().find(|offsets| best.holds(offsets)) {
                     Some(first) => Some((id, first.start < best.high_watermark)),
                     // The follower of an empty partition has a folder without epochs, and is not behind.
                     None => (origin == Origin::Empty && best.has_open_end())
@@ -139,39 +139,44 @@ impl Partitions {
     /// An order in which the brokers can start; empty if any order will do. If every order harms some partition, it is the best
     /// that a greedy choice finds, and the simulation shows what it loses.
     pub(crate) fn stages(&self, placement: &Placement) -> Vec<Stage> {
-        let (mut open, mut stages) = (self.at_risk(placement), Vec::new());
+        let (mut unresolved, mut stages) = (self.at_risk(placement), Vec::new());
         let mut waiting: BTreeSet<NodeId> = placement.brokers.keys().copied().collect();
-        if open.is_empty() {
+        if unresolved.is_empty() {
             return stages;
         }
-        // Brokers that are not given cannot be held.
-        let replicas = open.iter().flat_map(|risk| risk.partition.replicas());
+        // The start of a broker that is not given cannot be delayed.
+        let replicas = unresolved.iter().flat_map(|risk| risk.partition.replicas());
         let others: BTreeSet<NodeId> = replicas
             .filter(|id| !waiting.contains(id) && !placement.emptied.contains(id))
             .collect();
         let (mut others, mut started) = (Vec::from_iter(others), BTreeSet::new());
         loop {
-            let harm = |id: &NodeId| open.iter().filter(|risk| risk.is_harmed_by(*id)).count();
-            let mut brokers: Vec<NodeId> =
-                waiting.iter().copied().filter(|id| harm(id) == 0).collect();
+            let harmed_count = |id: &NodeId| {
+                unresolved
+                    .iter()
+                    .filter(|risk| risk.is_harmed_by(*id))
+                    .count()
+            };
+            let mut brokers: Vec<NodeId> = waiting
+                .iter()
+                .copied()
+                .filter(|id| harmed_count(id) == 0)
+                .collect();
             brokers.append(&mut others);
             if brokers.is_empty() {
-                brokers.extend(waiting.iter().copied().min_by_key(harm));
+                brokers.extend(waiting.iter().copied().min_by_key(harmed_count));
                 if brokers.is_empty() {
                     return stages;
                 }
-                open.retain(|risk| !risk.is_harmed_by(brokers[0]));
+                unresolved.retain(|risk| !risk.is_harmed_by(brokers[0]));
             }
             waiting.retain(|id| !brokers.contains(id));
             started.extend(brokers.iter().copied());
-            let elect = open.extract_if(.., |risk| {
+            let elect = unresolved.extract_if(.., |risk| {
                 risk.elects_best_replica(|id| started.contains(&id))
             });
-            let elect = elect.map(|risk| {
-                (
-                    risk.partition.topic.clone(),
-                    risk.partition.record.partition_id,
-                )
+            let elect = elect.map(|AtRisk { partition, .. }| {
+                (partition.topic.clone(), partition.record.partition_id)
             });
             stages.push(Stage {
                 brokers,

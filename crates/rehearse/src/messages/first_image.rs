@@ -17,7 +17,7 @@ use records::{NodeId, Uuid};
 pub(super) struct FirstImages(BTreeMap<NodeId, (u32, bool)>);
 
 impl FirstImages {
-    /// The brokers that have just got such a snapshot, each with the topic ids and partitions that it assigns to them.
+    /// The at-risk brokers that have just fetched a snapshot, each with the topic ids and partitions that the snapshot assigns to it.
     pub(super) fn observe(&mut self, run: &Run) -> Vec<(NodeId, BTreeSet<(Uuid, i32)>)> {
         let brokers = run.world().machines().filter_map(|machine| {
             let (id, node) = (machine.id(), machine.process()?);
@@ -30,8 +30,8 @@ impl FirstImages {
                 .fetched_snapshot()
                 .filter(|_| *is_at_risk && is_starting)?;
             *is_at_risk = false;
-            let assigned = checkpoint_content(machine, snapshot)
-                .1
+            let (_, records) = checkpoint_content(machine, snapshot);
+            let assigned = records
                 .into_iter()
                 .filter_map(|versioned| match versioned.record {
                     MetadataRecord::Partition(partition) if partition.replicas.contains(&id.0) => {

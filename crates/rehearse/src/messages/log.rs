@@ -18,7 +18,7 @@ pub(super) struct Log {
     segments: Option<Range<i64>>,
     /// The ranges within those offsets that no segment has, although the topic is not compacted.
     gaps: Vec<Range<i64>>,
-    /// A later offset that it may have reached.
+    /// The offset that the log may have reached, if its last batch is incomplete.
     torn_end: Option<i64>,
     /// Whether it was copied while its broker wrote to it, so that a torn end is no sign of a loss.
     pub(super) is_growing: bool,
@@ -67,12 +67,12 @@ impl Log {
             Err(_) => (None, Vec::new(), None),
         };
         let has_records =
-            high_watermark > start || segments.as_ref().is_some_and(|held| !held.is_empty());
+            high_watermark > start || segments.as_ref().is_some_and(|stored| !stored.is_empty());
         // Kafka moves the first epoch whenever it moves the log start (`4.4:storage/…/log/UnifiedLog.java`), and never starts
         // after the end. Any other checkpoint is wrong, and Kafka would delete the records below it.
         let is_start_wrong = |epochs: &[EpochEntry]| {
-            segments.as_ref().is_some_and(|held| {
-                start > held.end || (start > held.start && start > epochs[0].start_offset)
+            segments.as_ref().is_some_and(|stored| {
+                start > stored.end || (start > stored.start && start > epochs[0].start_offset)
             })
         };
         let has_epochs = epochs.as_ref().is_some_and(|epochs| !epochs.is_empty());
@@ -87,7 +87,7 @@ impl Log {
         // Retention advances the first epoch. Segments that are missing after its start were deleted by something else.
         let first_epoch = epochs.as_ref().and_then(|epochs| epochs.first());
         let retained = first_epoch.map(|entry| entry.start_offset);
-        let retained = retained.or(segments.as_ref().map(|held| held.start));
+        let retained = retained.or(segments.as_ref().map(|stored| stored.start));
         Log {
             start: start.max(retained.unwrap_or(0)),
             epochs,
@@ -121,7 +121,7 @@ impl Log {
         self.segments.is_some()
     }
 
-    /// Whether only its segments could show that it has no records.
+    /// Whether the log end offset is unknown.
     pub(super) fn has_open_end(&self) -> bool {
         self.end().is_none()
     }
@@ -137,31 +137,27 @@ impl Log {
 
     /// Whether its segments have one of these offsets, as far as is known.
     pub(super) fn holds(&self, offsets: &Range<i64>) -> bool {
-        let held = self.segments.as_ref();
-        held.is_none_or(|held| {
-            let common = held.start.max(offsets.start)..held.end.min(offsets.end);
-            let is_around = |gap: &Range<i64>| gap.start <= common.start && common.end <= gap.end;
-            !common.is_empty() && !self.gaps.iter().any(is_around)
+        let stored = self.segments.as_ref();
+        stored.is_none_or(|stored| {
+            let common = stored.start.max(offsets.start)..stored.end.min(offsets.end);
+            let covers = |gap: &Range<i64>| gap.start <= common.start && common.end <= gap.end;
+            !common.is_empty() && !self.gaps.iter().any(covers)
         })
     }
 
     /// Logs compare by their last epoch with records, then by their end, and then by the number of their records.
     pub(super) fn position(&self) -> (bool, Option<i32>, i64, i64) {
-        let end = self.end().unwrap_or(self.reach());
+        let end = self.end().unwrap_or(self.max_known_offset());
         let mut epochs = self.epochs.iter().flatten();
         let last = epochs.rfind(|entry| entry.start_offset < end);
         let missing: i64 = self.holes().map(|hole| hole.end - hole.start).sum();
-        (
-            !self.is_empty(),
-            last.map(|entry| entry.epoch),
-            end,
-            -missing,
-        )
+        let last_epoch = last.map(|entry| entry.epoch);
+        (!self.is_empty(), last_epoch, end, -missing)
     }
 
     /// The offsets that it lacks before its last segment. A follower fetches only from its end, so these stay missing.
     pub(super) fn holes(&self) -> impl Iterator<Item = Range<i64>> {
-        let first = self.segments.as_ref().map_or(0, |held| held.start);
+        let first = self.segments.as_ref().map_or(0, |stored| stored.start);
         let all = std::iter::once(0..first).chain(self.gaps.iter().cloned());
         let retained = all.map(|hole| hole.start.max(self.start)..hole.end);
         retained.filter(|hole| !hole.is_empty())
@@ -169,12 +165,12 @@ impl Log {
 
     fn end(&self) -> Option<i64> {
         let without_epochs = self.epochs.as_ref().is_some_and(Vec::is_empty);
-        let end = self.segments.as_ref().map(|held| held.end);
+        let end = self.segments.as_ref().map(|stored| stored.end);
         end.or(without_epochs.then_some(self.start))
     }
 
     /// The offset that it is known to have reached, even if its segments are gone.
-    pub(super) fn reach(&self) -> i64 {
+    pub(super) fn max_known_offset(&self) -> i64 {
         let last_epoch = self.epochs.iter().flatten().last();
         let known = [
             self.end(),
@@ -199,7 +195,8 @@ impl Log {
         };
         let common = own.iter().enumerate().rev().find_map(|(at, entry)| {
             let same = theirs.iter().position(|other| other.epoch == entry.epoch)?;
-            let end = end_of(own, at, self.reach()).min(end_of(theirs, same, leader_end));
+            let end =
+                end_of(own, at, self.max_known_offset()).min(end_of(theirs, same, leader_end));
             // An epoch without records says nothing about the records before it.
             (end.min(leader_end) > entry.start_offset).then_some(end)
         });
@@ -208,12 +205,14 @@ impl Log {
 
     /// The records that this replica has or had, and that `leader` lacks. Records that retention deleted on either side do not count.
     pub(super) fn lacking_in(&self, leader: &Log) -> Vec<Range<i64>> {
-        let (start, reach) = (self.start.max(leader.start), self.reach());
-        let cut = self.truncation_offset(leader).max(start);
+        let (start, max_known_offset) = (self.start.max(leader.start), self.max_known_offset());
+        let truncation = self.truncation_offset(leader).max(start);
         let missing = leader
             .holes()
-            .map(|hole| hole.start.max(start)..hole.end.min(cut).min(reach));
-        let mut offsets: Vec<_> = missing.chain(std::iter::once(cut..reach)).collect();
+            .map(|hole| hole.start.max(start)..hole.end.min(truncation).min(max_known_offset));
+        let mut offsets: Vec<_> = missing
+            .chain(std::iter::once(truncation..max_known_offset))
+            .collect();
         offsets.retain(|range| !range.is_empty());
         offsets
     }
@@ -225,15 +224,16 @@ impl Log {
 
     /// Whether `leader` lacks only records above the high watermark, and has begun a later epoch in their place.
     pub(super) fn has_tail_replaced_in(&self, leader: &Log) -> bool {
-        let (cut, (_, last_epoch, ..)) = (self.truncation_offset(leader), self.position());
+        let (truncation, (_, last_epoch, ..)) = (self.truncation_offset(leader), self.position());
         let mut epochs = leader.epochs.iter().flatten();
-        cut >= self.high_watermark.max(1)
+        truncation >= self.high_watermark.max(1)
             && self
                 .lacking_in(leader)
                 .first()
-                .is_some_and(|offsets| offsets.start == cut)
+                .is_some_and(|offsets| offsets.start == truncation)
             && epochs.any(|entry| {
-                entry.start_offset == cut && last_epoch.is_some_and(|last| entry.epoch > last)
+                entry.start_offset == truncation
+                    && last_epoch.is_some_and(|last| entry.epoch > last)
             })
     }
 }
@@ -246,7 +246,7 @@ mod tests {
 
     use super::*;
 
-    /// A log as the epoch of each record.
+    /// Builds a log from the epoch of each record.
     fn summary(records: &[i32], start: usize) -> Log {
         let begins = |at: &usize| *at == start || records[*at] != records[*at - 1];
         let entry = |at: usize| EpochEntry {
@@ -255,12 +255,8 @@ mod tests {
         };
         let epochs = (start..records.len()).filter(begins).map(entry).collect();
         let start = start as i64;
-        Log::new(
-            Some(epochs),
-            Ok((start..records.len() as i64).into()),
-            start,
-            0,
-        )
+        let offsets = start..records.len() as i64;
+        Log::new(Some(epochs), Ok(offsets.into()), start, 0)
     }
 
     /// Three replicas, of which a random one leads each epoch and appends, and others copy a part of its log.
@@ -278,7 +274,7 @@ mod tests {
     }
 
     #[test]
-    fn the_epoch_rule_finds_the_records_that_a_comparison_of_all_records_finds() {
+    fn epoch_comparison_agrees_with_record_comparison() {
         let mut lossy = 0;
         for seed in 0..3_000 {
             let mut rng = Rng::from_seed(seed);
@@ -288,8 +284,8 @@ mod tests {
             let offsets = own_start.max(their_start)..own.len();
             let expected = offsets.filter(|at| theirs.get(*at) != Some(&own[*at]));
             let expected: BTreeSet<i64> = expected.map(|at| at as i64).collect();
-            let lack = summary(&own, own_start).lacking_in(&summary(&theirs, their_start));
-            let found: BTreeSet<i64> = lack.into_iter().flatten().collect();
+            let missing = summary(&own, own_start).lacking_in(&summary(&theirs, their_start));
+            let found: BTreeSet<i64> = missing.into_iter().flatten().collect();
             assert_eq!(found, expected, "seed {seed}: {own:?} {theirs:?}");
             lossy += usize::from(!found.is_empty());
         }
@@ -313,14 +309,13 @@ mod tests {
     }
 
     #[test]
-    fn deleted_segments_are_missed_and_unknown_ends_are_not_guessed() {
+    fn deleted_segments_are_detected_and_unknown_ends_are_not_guessed() {
         let whole = summary(&[0; 10], 0);
         let log_with = |segments: Option<Range<i64>>, high_watermark| {
+            let segments = segments.ok_or(UnknownReason::SegmentsNotGiven);
             Log::new(
                 whole.epochs.clone(),
-                segments
-                    .map(Into::into)
-                    .ok_or(UnknownReason::SegmentsNotGiven),
+                segments.map(Into::into),
                 0,
                 high_watermark,
             )

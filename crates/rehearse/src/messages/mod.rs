@@ -1,7 +1,7 @@
 //! Tracks what happens to the messages of topics. No message is read, produced or consumed: a replica is a summary of its log.
 //!
 //! Reading order: `log` (the summary, and Kafka's epoch rule), `partition`, `traces`, `shutdown` and `partitions` (the given replicas),
-//! `placement` (who starts with which), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
+//! `placement` (each broker's directories), `replication` (followers take their leader's log), `obligations` (kept, lost or `unknown`),
 //! [`Messages`] (the result), `elections` (an order of broker starts that keeps the most messages).
 
 mod copies;
@@ -61,7 +61,7 @@ pub enum MessageState {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, serde::Serialize)]
 #[non_exhaustive]
 pub struct MessageLoss {
-    /// `orders-0`
+    /// The topic and partition number, such as `orders-0`.
     pub partition: String,
     /// The nodes whose directories hold them. Empty if they were gone before the start.
     #[serde(serialize_with = "crate::serial::ids")]

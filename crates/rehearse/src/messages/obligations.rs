@@ -1,8 +1,7 @@
 //! Decides what a run has done to the messages of one partition.
 //!
-//! Each assigned replica is an obligation, and so is each other folder of the partition. It is unknown until there is a witness. The
-//! witness for "kept" is a serving leader whose known log contains the known log of the replica. The witness for "lost" is a range of
-//! offsets that the leader lacks, or the absence of every replica.
+//! Each assigned replica, and each other folder of the partition, starts as unknown. It is kept if a serving leader's log is known to
+//! contain its log. It is lost if the leader lacks a range of its offsets, or if every replica is gone.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -10,7 +9,7 @@ use std::ops::Range;
 use records::NodeId;
 
 use super::log::{EMPTY, Log};
-use super::partition::{Folder, Origin, Partition, Trace};
+use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::partitions::Partitions;
 use super::placement::Placement;
 use super::shutdown::Shutdown;
@@ -33,15 +32,15 @@ pub(super) struct Comparison<'a> {
     pub(super) has_elr: bool,
 }
 
-/// What the log of a replica and that of its leader prove.
+/// Whether the leader's log contains a replica's log.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Witness {
+enum Containment {
     Contained,
     Lacking,
 }
 
 impl Messages {
-    /// Settles the obligations of all given partitions. Nothing else can produce the state `Kept`.
+    /// Compares all given partitions. Nothing else can produce the state `Kept`.
     pub(super) fn of<'a>(
         given: &Partitions,
         placement: &Placement,
@@ -78,28 +77,26 @@ impl Comparison<'_> {
         let (mut unknown, mut is_lacking) = (BTreeSet::new(), false);
         let assigned = self
             .at_start()
-            .map(|(id, origin)| (id, self.witness_of_replica(id, origin)));
+            .map(|(id, origin)| (id, self.check_replica(id, origin)));
         let folders = partition
-            .traces
+            .on_disk
             .iter()
-            .map(|trace| (trace.node, self.witness_of_folder(trace)));
-        for (node, witness) in assigned.chain(folders) {
-            match witness {
-                Ok(witness) => is_lacking |= witness == Witness::Lacking,
+            .map(|replica| (replica.node, self.check_folder(replica)));
+        for (node, containment) in assigned.chain(folders) {
+            match containment {
+                Ok(containment) => is_lacking |= containment == Containment::Lacking,
                 Err(reason) => _ = unknown.insert((node, reason)),
             }
         }
         let strays = partition
             .strays
             .iter()
-            .filter(|(_, log)| self.witness(log) != Ok(Witness::Contained));
+            .filter(|(_, log)| self.containment(log) != Ok(Containment::Contained));
         unknown.extend(strays.map(|(node, _)| (*node, UnknownReason::StrayFolder)));
         let undecided = self.decided_by_markers();
-        unknown.extend(
-            undecided
-                .iter()
-                .map(|id| (*id, UnknownReason::ShutdownMarkerNotGiven)),
-        );
+        for id in &undecided {
+            unknown.insert((*id, UnknownReason::ShutdownMarkerNotGiven));
+        }
         // This reason only follows from those of other replicas, and differs between seeds.
         let is_cause =
             |(_, reason): &(NodeId, UnknownReason)| *reason != UnknownReason::LeaderLogUnknown;
@@ -114,11 +111,9 @@ impl Comparison<'_> {
             "records that a leader lacks are reported"
         );
         if losses.is_empty() && unknown.is_empty() {
-            unknown.extend(
-                self.behind
-                    .iter()
-                    .map(|(id, _)| (*id, UnknownReason::ReplicaBehind)),
-            );
+            for (id, _) in self.behind {
+                unknown.insert((*id, UnknownReason::ReplicaBehind));
+            }
         }
         if undecided.is_empty() {
             losses.extend(self.losses_after_another_election());
@@ -139,20 +134,20 @@ impl Comparison<'_> {
         self.partition.replicas().map(origin)
     }
 
-    fn witness(&self, log: &Log) -> Result<Witness, UnknownReason> {
+    fn containment(&self, log: &Log) -> Result<Containment, UnknownReason> {
         log.evidence()?;
         let leader = self
             .partition
             .log(self.leader.ok_or(UnknownReason::NoLeader)?);
         leader.evidence().or(Err(UnknownReason::LeaderLogUnknown))?;
         Ok(if log.lacking_in(leader).is_empty() {
-            Witness::Contained
+            Containment::Contained
         } else {
-            Witness::Lacking
+            Containment::Lacking
         })
     }
 
-    fn witness_of_replica(&self, broker: NodeId, origin: Origin) -> Result<Witness, UnknownReason> {
+    fn check_replica(&self, broker: NodeId, origin: Origin) -> Result<Containment, UnknownReason> {
         let placement = self.placement;
         match origin {
             Origin::Unknown if placement.brokers.contains_key(&broker) => {
@@ -166,38 +161,39 @@ impl Comparison<'_> {
             _ if self.partition.is_tiered && placement.without_tiered_storage.contains(&broker) => {
                 Err(UnknownReason::RemoteStorageDisabled)
             }
-            _ => self.witness(self.partition.log(origin)),
+            _ => self.containment(self.partition.log(origin)),
         }
     }
 
-    fn witness_of_folder(&self, trace: &Trace) -> Result<Witness, UnknownReason> {
+    fn check_folder(&self, replica: &ReplicaFiles) -> Result<Containment, UnknownReason> {
         let partition = self.partition;
         if self.given.is_only_restored(partition) {
             return Err(UnknownReason::RestoredDisks);
         }
-        let witness = self.witness(&trace.log)?;
+        let containment = self.containment(&replica.log)?;
         if !partition
-            .traces
+            .on_disk
             .iter()
             .any(|other| other.has_high_watermarks)
         {
             Err(UnknownReason::NoHighWatermarks)
-        } else if partition.has_other_records(trace) {
+        } else if partition.has_other_records(replica) {
             Err(UnknownReason::OtherRecords)
-        } else if !trace.log.is_growing && trace.log.has_epoch_after(partition.record.leader_epoch)
+        } else if !replica.log.is_growing
+            && replica.log.has_epoch_after(partition.record.leader_epoch)
         {
             Err(UnknownReason::NewerThanMetadata)
-        } else if trace.skips_offsets || partition.has_unexplained_gap(trace) {
+        } else if replica.skips_offsets || partition.has_unexplained_gap(replica) {
             Err(UnknownReason::Gap)
         } else if self
             .leader
-            .is_some_and(|leader| partition.has_uncommitted_tail(trace, partition.log(leader)))
+            .is_some_and(|leader| partition.has_uncommitted_tail(replica, partition.log(leader)))
         {
             Err(UnknownReason::UncommittedRecords)
-        } else if self.is_gone() && self.given.shutdown(trace.node).is_unknown() {
+        } else if self.is_gone() && self.given.shutdown(replica.node).is_unknown() {
             Err(UnknownReason::ShutdownMarkerNotGiven)
         } else {
-            Ok(witness)
+            Ok(containment)
         }
     }
 
@@ -248,7 +244,7 @@ impl Comparison<'_> {
 
     fn is_only_on_displaced_brokers(&self) -> bool {
         let is_displaced = |id| self.given.displaced.contains(&id);
-        self.partition.traces.is_empty()
+        self.partition.on_disk.is_empty()
             && self.partition.replicas().any(is_displaced)
             && self
                 .logs
@@ -275,12 +271,12 @@ impl Comparison<'_> {
             return Vec::new();
         }
         // A high watermark shows that a partition was empty only if a shutdown has written it.
-        let is_outdated = |trace: &Trace| {
-            trace.folder == Folder::Gone && self.given.shutdown(trace.node) == Shutdown::Unclean
+        let is_outdated = |replica: &ReplicaFiles| {
+            replica.folder == Folder::Gone && self.given.shutdown(replica.node) == Shutdown::Unclean
         };
         if found.is_empty()
             && self.is_gone()
-            && (partition.traces.is_empty() || partition.traces.iter().any(is_outdated))
+            && (partition.on_disk.is_empty() || partition.on_disk.iter().any(is_outdated))
         {
             found.push(loss(partition, Vec::new(), None, true));
         }
@@ -293,7 +289,7 @@ impl Comparison<'_> {
         // Kafka moves leaderships automatically, so a replica with a hole will eventually lead.
         found.extend(
             self.at_start()
-                .flat_map(|(_, origin)| in_holes(partition, partition.log(origin))),
+                .flat_map(|(_, origin)| losses_in_holes(partition, partition.log(origin))),
         );
         found
     }
@@ -316,7 +312,7 @@ fn loss(
     }
 }
 
-fn in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
+fn losses_in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
     if log.holes().next().is_none() {
         return Vec::new();
     }
@@ -326,38 +322,40 @@ fn in_holes(partition: &Partition, log: &Log) -> Vec<MessageLoss> {
     losses
 }
 
-/// What the traces of a partition show and `leader` lacks, in ranges with the same holders and the same certainty.
+/// The offsets that the replicas' files show and `leader` lacks, in ranges with the same holders and the same certainty.
 fn losses(partition: &Partition, leader: &Log) -> Vec<MessageLoss> {
-    let lacks = partition
-        .traces
+    let missing = partition
+        .on_disk
         .iter()
-        .map(|trace| (trace, trace.log.lacking_in(leader)));
-    let lacks: Vec<_> = lacks
-        .filter(|(trace, lack)| !lack.is_empty() && !partition.has_uncommitted_tail(trace, leader))
+        .map(|replica| (replica, replica.log.lacking_in(leader)));
+    let missing: Vec<_> = missing
+        .filter(|(replica, ranges)| {
+            !ranges.is_empty() && !partition.has_uncommitted_tail(replica, leader)
+        })
         .collect();
     let mut bounds: Vec<i64> = Vec::new();
-    for (trace, lack) in &lacks {
-        bounds.extend(lack.iter().flat_map(|range| [range.start, range.end]));
-        bounds.push(trace.log.high_watermark);
+    for (replica, ranges) in &missing {
+        bounds.extend(ranges.iter().flat_map(|range| [range.start, range.end]));
+        bounds.push(replica.log.high_watermark);
     }
     bounds.sort_unstable();
     bounds.dedup();
     let mut losses: Vec<MessageLoss> = Vec::new();
     for offsets in bounds.windows(2).map(|pair| pair[0]..pair[1]) {
-        let lacking = lacks
+        let lacking = missing
             .iter()
-            .filter(|(_, lack)| lack.iter().any(|range| range.contains(&offsets.start)));
-        let traces = lacking.map(|(trace, _)| *trace);
-        let Some(certain) = traces
+            .filter(|(_, ranges)| ranges.iter().any(|range| range.contains(&offsets.start)));
+        let on_disk = lacking.map(|(replica, _)| *replica);
+        let Some(certain) = on_disk
             .clone()
-            .map(|trace| offsets.start < trace.log.high_watermark)
+            .map(|replica| offsets.start < replica.log.high_watermark)
             .max()
         else {
             continue;
         };
-        let held_by = traces
-            .filter(|trace| trace.log.holds(&offsets))
-            .map(|trace| trace.node)
+        let held_by = on_disk
+            .filter(|replica| replica.log.holds(&offsets))
+            .map(|replica| replica.node)
             .collect();
         let new = loss(partition, held_by, Some(offsets.clone()), certain);
         match losses.last_mut() {

@@ -1,4 +1,4 @@
-//! One partition, with the traces of its replicas on the given disks.
+//! One partition, with the files of its replicas on the given disks.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -14,14 +14,14 @@ pub(super) struct Partition {
     pub(super) record: PartitionRecord,
     pub(super) is_compacted: bool,
     pub(super) is_tiered: bool,
-    pub(super) traces: Vec<Trace>,
+    pub(super) on_disk: Vec<ReplicaFiles>,
     /// Its folders that a broker has set aside and replaced, or no longer needs.
     pub(super) strays: Vec<(NodeId, Log)>,
 }
 
-/// A folder with the name of a partition, or a high watermark that has outlived it.
+/// What one log directory has of a partition: its folder, or only its checkpointed high watermark if the folder is gone.
 #[derive(Clone, Debug)]
-pub(super) struct Trace {
+pub(super) struct ReplicaFiles {
     pub(super) node: NodeId,
     pub(super) dir: String,
     pub(super) folder: Folder,
@@ -30,8 +30,9 @@ pub(super) struct Trace {
     pub(super) has_high_watermarks: bool,
     /// The gaps between the segments of a compacted topic. `log` does not count them as holes.
     pub(super) compacted_gaps: Vec<Range<i64>>,
-    /// This field and the next are those of its segments, unless compaction may have rewritten them.
+    /// Whether its segments skip offsets. False if compaction may have rewritten them.
     pub(super) skips_offsets: bool,
+    /// The offset, leader epoch and checksum of some batches. Empty if compaction may have rewritten them.
     pub(super) samples: Vec<((i64, i32), u16)>,
     /// The offset up to which the cleaner has compacted it.
     pub(super) cleaned: i64,
@@ -51,7 +52,7 @@ pub(super) enum Folder {
 /// The source of the log with which a broker starts.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Origin {
-    /// The index of a trace.
+    /// An index into `Partition::on_disk`.
     Given(usize),
     Empty,
     Unknown,
@@ -79,34 +80,34 @@ impl Partition {
     /// Whether `leader` lacks only records that were in flight when a broker stopped: they are above the high watermark, and an in-sync
     /// replica never got them or a later epoch has replaced them. Only a producer with `acks=1` can have seen them acknowledged, unless
     /// a fault has left no trace.
-    pub(super) fn has_uncommitted_tail(&self, trace: &Trace, leader: &Log) -> bool {
-        let log = &trace.log;
-        let is_above = log
+    pub(super) fn has_uncommitted_tail(&self, replica: &ReplicaFiles, leader: &Log) -> bool {
+        let log = &replica.log;
+        let is_above_high_watermark = log
             .lacking_in(leader)
             .first()
             .is_some_and(|offsets| offsets.start >= log.high_watermark);
-        is_above
+        is_above_high_watermark
             && (leader.is_in_sync
-                || (!self.is_electable(trace.node) && log.has_tail_replaced_in(leader)))
+                || (!self.is_electable(replica.node) && log.has_tail_replaced_in(leader)))
     }
 
     /// Finds the replicas that have every committed record, except on the `distrusted` nodes.
     pub(super) fn find_in_sync(&mut self, distrusted: &BTreeSet<NodeId>) {
-        for at in 0..self.traces.len() {
-            let trace = &self.traces[at];
-            self.traces[at].log.is_in_sync = trace.folder == Folder::Present
-                && trace.has_high_watermarks
-                && self.is_electable(trace.node)
-                && !distrusted.contains(&trace.node)
-                && trace.log.is_undamaged();
+        for index in 0..self.on_disk.len() {
+            let replica = &self.on_disk[index];
+            self.on_disk[index].log.is_in_sync = replica.folder == Folder::Present
+                && replica.has_high_watermarks
+                && self.is_electable(replica.node)
+                && !distrusted.contains(&replica.node)
+                && replica.log.is_undamaged();
         }
     }
 
-    /// Equal offsets and epochs imply equal records only if no file was replaced, and no epoch was given out twice.
-    pub(super) fn has_other_records(&self, trace: &Trace) -> bool {
-        let mut all = self.traces.iter().flat_map(|other| &other.samples);
+    /// Whether another replica has a different batch at the same offset and epoch, as after a file was replaced or an epoch was reused.
+    pub(super) fn has_other_records(&self, replica: &ReplicaFiles) -> bool {
+        let mut all = self.on_disk.iter().flat_map(|other| &other.samples);
         all.any(|(position, checksum)| {
-            trace
+            replica
                 .samples
                 .iter()
                 .any(|own| own.0 == *position && own.1 != *checksum)
@@ -114,17 +115,17 @@ impl Partition {
     }
 
     /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.
-    pub(super) fn has_unexplained_gap(&self, trace: &Trace) -> bool {
-        trace.compacted_gaps.iter().any(|gap| {
+    pub(super) fn has_unexplained_gap(&self, replica: &ReplicaFiles) -> bool {
+        replica.compacted_gaps.iter().any(|gap| {
             let mut cleaned = self
-                .traces
+                .on_disk
                 .iter()
                 .filter(|other| other.cleaned >= gap.end)
                 .peekable();
             let covers = |other: &Range<i64>| other.start <= gap.start && gap.end <= other.end;
             cleaned.peek().is_none()
                 || cleaned.any(|other| {
-                    other.cleaned >= trace.cleaned
+                    other.cleaned >= replica.cleaned
                         && other.log.holds(gap)
                         && !other.compacted_gaps.iter().any(covers)
                 })
@@ -134,27 +135,31 @@ impl Partition {
     /// Lets the running in-sync replicas that are undamaged prefixes of the longest one start with its log. Their own logs remain
     /// what the leader is compared with.
     pub(super) fn catch_up(&mut self, was_running: impl Fn(NodeId) -> bool) {
-        let is_in_sync = |trace: &Trace| {
-            trace.folder == Folder::Present && self.record.isr.contains(&trace.node.0)
+        let is_in_sync = |replica: &ReplicaFiles| {
+            replica.folder == Folder::Present && self.record.isr.contains(&replica.node.0)
         };
-        for trace in &mut self.traces {
-            trace.log.is_growing = was_running(trace.node);
+        for replica in &mut self.on_disk {
+            replica.log.is_growing = was_running(replica.node);
         }
         let in_sync = self
-            .traces
+            .on_disk
             .iter()
             .enumerate()
-            .filter(|(_, trace)| is_in_sync(trace));
-        let logs = in_sync.map(|(at, trace)| (at, trace.log.clone()));
-        let Some((at, longest)) = logs.max_by_key(|(_, log)| log.position()) else {
+            .filter(|(_, replica)| is_in_sync(replica));
+        let logs = in_sync.map(|(index, replica)| (index, replica.log.clone()));
+        let Some((index, longest)) = logs.max_by_key(|(_, log)| log.position()) else {
             return;
         };
-        for trace in self.traces.iter_mut().filter(|trace| is_in_sync(trace)) {
-            let log = &trace.log;
+        for replica in self
+            .on_disk
+            .iter_mut()
+            .filter(|replica| is_in_sync(replica))
+        {
+            let log = &replica.log;
             let is_prefix =
                 log.position() < longest.position() && log.lacking_in(&longest).is_empty();
-            trace.catches_up_with =
-                (log.is_growing && log.is_undamaged() && is_prefix).then_some(at);
+            replica.catches_up_with =
+                (log.is_growing && log.is_undamaged() && is_prefix).then_some(index);
         }
     }
 
@@ -162,22 +167,22 @@ impl Partition {
     /// broker that was stopped early.
     pub(super) fn older_copies(&self) -> impl Iterator<Item = NodeId> {
         let committed = self
-            .traces
+            .on_disk
             .iter()
-            .map(|trace| trace.log.high_watermark)
+            .map(|replica| replica.log.high_watermark)
             .max();
-        let older = self.traces.iter().filter(move |trace| {
-            trace.folder == Folder::Present
-                && trace.log.is_known()
-                && trace.catches_up_with.is_none()
-                && Some(trace.log.reach()) < committed
+        let older = self.on_disk.iter().filter(move |replica| {
+            replica.folder == Folder::Present
+                && replica.log.is_known()
+                && replica.catches_up_with.is_none()
+                && Some(replica.log.max_known_offset()) < committed
         });
-        older.map(|trace| trace.node)
+        older.map(|replica| replica.node)
     }
 
     pub(super) fn log(&self, origin: Origin) -> &Log {
         match origin {
-            Origin::Given(at) => &self.traces[at].log,
+            Origin::Given(index) => &self.on_disk[index].log,
             Origin::Empty => &EMPTY,
             Origin::Unknown => &UNKNOWN,
         }

@@ -8,7 +8,7 @@ use records::metadata::PartitionRecord;
 use records::{NodeId, Uuid};
 
 use super::copies::Copies;
-use super::partition::{Folder, Origin, Partition, Trace};
+use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{MARKER, Shutdown};
 use super::traces::{Irregular, read_directory};
@@ -52,7 +52,7 @@ pub(crate) struct Partitions {
     pub(crate) irregular: Irregular,
     /// Brokers whose disks may be older than the cluster, as after restoring a backup.
     pub(crate) restored: BTreeSet<NodeId>,
-    /// Those of them whose metadata logs end before their own registrations.
+    /// The brokers whose metadata logs end before their own registrations.
     before_registration: BTreeSet<NodeId>,
     shutdowns: BTreeMap<NodeId, Shutdown>,
     /// The nodes that were not running when they were copied, by their shutdown markers or their archives.
@@ -78,14 +78,14 @@ impl Partitions {
                 is_tiered: metadata.tiered.contains(&topic),
                 topic,
                 record,
-                traces: Vec::new(),
+                on_disk: Vec::new(),
                 strays: Vec::new(),
             };
             by_name.insert(partition.name(), partition);
         }
         let (mut irregular, mut shutdowns) = (Irregular::default(), BTreeMap::new());
         for (node, dirs) in dirs {
-            let id = node.config.node_id();
+            let id = node.id();
             if let Some(epoch) = metadata.broker_epochs.get(&id) {
                 shutdowns.insert(id, Shutdown::of(node, *epoch, copies.is_complete(id)));
             }
@@ -94,17 +94,17 @@ impl Partitions {
             }
         }
         // A copy of the metadata alone is indistinguishable from a cluster that has lost every trace of its partitions.
-        let traces = by_name.values().flat_map(|partition| &partition.traces);
-        let with_traces: BTreeSet<NodeId> = traces.map(|trace| trace.node).collect();
-        let without_traces = dirs
+        let on_disk = by_name.values().flat_map(|partition| &partition.on_disk);
+        let with_partitions: BTreeSet<NodeId> = on_disk.map(|replica| replica.node).collect();
+        let without_partitions = dirs
             .iter()
             .filter(|(node, _)| !has_new_disks(node, &metadata.directories))
-            .map(|(node, _)| node.config.node_id())
-            .filter(|id| !with_traces.contains(id));
+            .map(|(node, _)| node.id())
+            .filter(|id| !with_partitions.contains(id));
         let has_log = |id: &NodeId| metadata.log_ends.get(id).is_some_and(|end| *end > 0);
         let owners = dirs
             .iter()
-            .filter_map(|(node, _)| Some((other_owner(node)?, node.config.node_id())));
+            .filter_map(|(node, _)| Some((other_owner(node)?, node.id())));
         let misplaced: BTreeMap<NodeId, NodeId> = owners.collect();
         let given_id = |id| misplaced.get(&id).copied().unwrap_or(id);
         // A broker fetches its own registration before it serves.
@@ -113,10 +113,8 @@ impl Partitions {
             .iter()
             .map(|(id, epoch)| (given_id(*id), *epoch));
         let older = epochs.filter(|(id, epoch)| {
-            metadata
-                .log_ends
-                .get(id)
-                .is_some_and(|end| (1..=*epoch).contains(end))
+            let end = metadata.log_ends.get(id);
+            end.is_some_and(|end| (1..=*epoch).contains(end))
         });
         let clean = shutdowns
             .iter()
@@ -128,8 +126,10 @@ impl Partitions {
                 .copied()
                 .collect(),
             displaced: displaced(&metadata.addresses, &metadata.directories, dirs),
-            only_metadata: without_traces.clone().filter(has_log).collect(),
-            not_copied: without_traces.filter(|_| with_traces.is_empty()).collect(),
+            only_metadata: without_partitions.clone().filter(has_log).collect(),
+            not_copied: without_partitions
+                .filter(|_| with_partitions.is_empty())
+                .collect(),
             before_registration: older.map(|(id, _)| id).collect(),
             shutdowns,
             all: by_name.into_values().collect(),
@@ -174,11 +174,11 @@ impl Partitions {
             .unwrap_or(Shutdown::Unclean)
     }
 
-    /// A run must choose how such a broker has stopped. It has released its locks, so its eligible replicas stay eligible. The messages
-    /// that depend on this choice are reported as unknown.
+    /// Writes a clean shutdown marker for each broker in an ELR whose shutdown is unknown, because it has released its locks. The
+    /// messages that depend on this assumption are reported as unknown.
     pub(crate) fn assume_clean_shutdowns(&self, plan: &mut Plan) {
         for node in &mut plan.nodes {
-            let id = node.config.node_id();
+            let id = node.id();
             if let Shutdown::Unknown(epoch) = self.shutdown(id)
                 && self.all.iter().any(|partition| partition.is_in_elr(id))
             {
@@ -208,8 +208,8 @@ impl Partitions {
 
     /// Whether restored disks are all that is left of a partition, so that nothing shows what it got after their backup.
     pub(super) fn is_only_restored(&self, partition: &Partition) -> bool {
-        let mut nodes = partition.traces.iter().map(|trace| trace.node);
-        !partition.traces.is_empty() && nodes.all(|node| self.restored.contains(&node))
+        let mut nodes = partition.on_disk.iter().map(|replica| replica.node);
+        !partition.on_disk.is_empty() && nodes.all(|node| self.restored.contains(&node))
     }
 
     /// The log with which a broker starts. It renames a folder without a topic id to `-stray`, and creates an empty one.
@@ -227,69 +227,72 @@ impl Partitions {
                 .misplaced
                 .get(&broker)
                 .filter(|node| !self.not_copied.contains(node));
-            let is_gone =
-                disk.is_some_and(|node| partition.traces.iter().all(|trace| trace.node != *node));
+            let is_gone = disk.is_some_and(|node| {
+                partition
+                    .on_disk
+                    .iter()
+                    .all(|replica| replica.node != *node)
+            });
             return if is_gone {
                 Origin::Empty
             } else {
                 Origin::Unknown
             };
         };
-        let is_loaded = |trace: &Trace| {
+        let is_loaded = |replica: &ReplicaFiles| {
             let is_in = |folders: &BTreeSet<(NodeId, String)>| {
                 !folders.is_empty()
-                    && folders.contains(&(*node, path::join(&trace.dir, &partition.name())))
+                    && folders.contains(&(*node, path::join(&replica.dir, &partition.name())))
             };
-            trace.node == *node
-                && dirs.contains(&trace.dir)
-                && (trace.folder == Folder::Present || is_in(&placement.repaired))
+            replica.node == *node
+                && dirs.contains(&replica.dir)
+                && (replica.folder == Folder::Present || is_in(&placement.repaired))
                 && !is_in(&placement.removed)
         };
         // A running broker may have been copied just before the partition was created.
         let is_too_new = self.is_live
             && !self.stopped.contains(node)
             && partition.record.partition_epoch == 0
-            && partition.traces.iter().all(|trace| trace.node != *node);
-        match partition.traces.iter().position(is_loaded) {
-            Some(at) => Origin::Given(partition.traces[at].catches_up_with.unwrap_or(at)),
+            && partition
+                .on_disk
+                .iter()
+                .all(|replica| replica.node != *node);
+        match partition.on_disk.iter().position(is_loaded) {
+            Some(at) => Origin::Given(partition.on_disk[at].catches_up_with.unwrap_or(at)),
             None if is_too_new || self.not_copied.contains(node) => Origin::Unknown,
             None => Origin::Empty,
         }
     }
 
-    /// The given replicas whose log ends were not read from their files, in the partitions that `is_concerned` selects by their names
+    /// The given replicas whose log ends were not read from their files, in the partitions that `is_affected` selects by their names
     /// and by the given nodes that have or should have them.
     pub(crate) fn unread_replicas(
         &self,
         placement: &Placement,
-        is_concerned: impl Fn(&str, NodeId) -> bool,
+        is_affected: impl Fn(&str, NodeId) -> bool,
     ) -> Vec<(NodeId, String)> {
         let mut unread = Vec::new();
         for partition in &self.all {
-            let traces = partition.traces.iter().map(|trace| {
-                (
-                    trace.node,
-                    trace.log.is_end_read() && trace.catches_up_with.is_none(),
-                )
+            let on_disk = partition.on_disk.iter().map(|replica| {
+                let is_read = replica.log.is_end_read() && replica.catches_up_with.is_none();
+                (replica.node, is_read)
             });
             let assigned = partition.replicas().filter_map(|broker| {
                 let (node, _) = placement.brokers.get(&broker)?;
                 let is_known = self.origin(partition, broker, placement) != Origin::Unknown;
                 Some((*node, is_known && !self.only_metadata.contains(node)))
             });
-            let (replicas, name) = (traces.chain(assigned), partition.name());
-            if replicas.clone().any(|(node, _)| is_concerned(&name, node)) {
-                unread.extend(
-                    replicas
-                        .filter(|(_, is_read)| !is_read)
-                        .map(|(node, _)| (node, name.clone())),
-                );
+            let (replicas, name) = (on_disk.chain(assigned), partition.name());
+            if replicas.clone().any(|(node, _)| is_affected(&name, node)) {
+                for (node, _) in replicas.filter(|(_, is_read)| !is_read) {
+                    unread.push((node, name.clone()));
+                }
             }
         }
         unread
     }
 
-    /// The replicas of these partitions whose brokers are neither given nor given up.
+    /// The replicas of these partitions whose brokers are not given, and not declared lost.
     pub(crate) fn absent_replicas(
         &self,
         placement: &Placement,
@@ -312,16 +315,13 @@ impl Partitions {
     /// The folders of assigned replicas without a readable `partition.metadata`: node, path, and the id of the topic with this name.
     pub(crate) fn without_topic_id(&self) -> Vec<(NodeId, String, Uuid)> {
         let folders = self.all.iter().flat_map(|partition| {
-            let traces = partition.traces.iter().filter(|trace| {
-                trace.folder == Folder::WithoutTopicId
-                    && partition.record.replicas.contains(&trace.node.0)
+            let on_disk = partition.on_disk.iter().filter(|replica| {
+                replica.folder == Folder::WithoutTopicId
+                    && partition.record.replicas.contains(&replica.node.0)
             });
-            traces.map(|trace| {
-                (
-                    trace.node,
-                    path::join(&trace.dir, &partition.name()),
-                    partition.record.topic_id,
-                )
+            on_disk.map(|replica| {
+                let folder = path::join(&replica.dir, &partition.name());
+                (replica.node, folder, partition.record.topic_id)
             })
         });
         folders.collect()
@@ -330,11 +330,12 @@ impl Partitions {
     /// The folders of replicas with a hole whose records another replica has: node and path.
     pub(crate) fn with_holes(&self) -> Vec<(NodeId, String)> {
         let folders = self.all.iter().flat_map(|partition| {
-            let is_held = move |hole| partition.traces.iter().any(|other| other.log.holds(&hole));
-            let traces = partition.traces.iter().filter(move |trace| {
-                partition.record.replicas.contains(&trace.node.0) && trace.log.holes().any(is_held)
+            let is_held = move |hole| partition.on_disk.iter().any(|other| other.log.holds(&hole));
+            let on_disk = partition.on_disk.iter().filter(move |replica| {
+                partition.record.replicas.contains(&replica.node.0)
+                    && replica.log.holes().any(is_held)
             });
-            traces.map(|trace| (trace.node, path::join(&trace.dir, &partition.name())))
+            on_disk.map(|replica| (replica.node, path::join(&replica.dir, &partition.name())))
         });
         folders.collect()
     }
@@ -363,7 +364,7 @@ fn displaced(
         nodes()
             .filter(|node| has_new_disks(node, directories))
             .any(|node| {
-                let server = node.config.server();
+                let server = node.server();
                 let mut listeners = server
                     .advertised_listeners
                     .iter()
@@ -376,7 +377,7 @@ fn displaced(
     };
     let absent = addresses
         .iter()
-        .filter(|(id, _)| nodes().all(|node| node.config.node_id() != **id));
+        .filter(|(id, _)| nodes().all(|node| node.id() != **id));
     absent
         .filter(|(_, all)| all.iter().any(is_taken))
         .map(|(id, _)| *id)
@@ -384,22 +385,18 @@ fn displaced(
 }
 
 fn other_owner(node: &PlannedNode) -> Option<NodeId> {
-    let file = path::join(
-        node.config.server().log_dirs.first()?,
-        meta_properties::FILE_NAME,
-    );
+    let dir = node.server().log_dirs.first()?;
+    let file = path::join(dir, meta_properties::FILE_NAME);
     let owner = MetaProperties::parse(&file, &node.disk.look(&file)?)
         .ok()?
         .node_id?;
-    (owner != node.config.node_id()).then_some(owner)
+    (owner != node.id()).then_some(owner)
 }
 
 /// Whether none of the node's log directories is one that its broker has registered.
 pub(crate) fn has_new_disks(node: &PlannedNode, registered: &BTreeMap<NodeId, Vec<Uuid>>) -> bool {
-    let known = registered
-        .get(&node.config.node_id())
-        .map_or(&[][..], Vec::as_slice);
-    node.config.server().log_dirs.iter().all(|dir| {
+    let known = registered.get(&node.id()).map_or(&[][..], Vec::as_slice);
+    node.server().log_dirs.iter().all(|dir| {
         let file = path::join(dir, meta_properties::FILE_NAME);
         let Some(bytes) = node.disk.look(&file) else {
             return node.disk.files_in(dir).next().is_none();

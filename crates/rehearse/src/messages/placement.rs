@@ -17,13 +17,13 @@ pub(crate) struct Placement {
     pub(super) repaired: BTreeSet<(NodeId, String)>,
     /// The settings that decide which messages each broker deletes.
     retention: BTreeMap<NodeId, Vec<(String, String)>>,
-    /// The brokers to which a later configuration gives other such settings.
+    /// The brokers whose retention settings a later configuration changes.
     pub(super) with_new_retention: BTreeSet<NodeId>,
     /// The brokers that cannot read remote segments with one of their configurations.
     pub(super) without_tiered_storage: BTreeSet<NodeId>,
     /// Files and folders that are moved into the backup.
     pub(super) removed: BTreeSet<(NodeId, String)>,
-    /// Brokers whose disks were replaced, or that are given up.
+    /// Brokers whose disks were replaced, or that are declared lost.
     pub(crate) emptied: BTreeSet<NodeId>,
     /// Whether a procedure holds back the brokers that must not lead.
     pub(crate) has_start_order: bool,
@@ -38,7 +38,7 @@ impl Placement {
                 .edited_config(node)
                 .unwrap_or_else(|| node.config.clone());
             if config.server().has_role(ProcessRole::Broker) {
-                placement.place(node.config.node_id(), config.server());
+                placement.place(node.id(), config.server());
             }
         }
         for edit in &plan.edits {
@@ -89,11 +89,9 @@ impl Placement {
         if !has_tiered_storage(server) {
             self.without_tiered_storage.insert(server.node_id);
         }
-        let place = (
-            given,
-            server.log_dirs.iter().map(|dir| path::clean(dir)).collect(),
-        );
-        self.brokers.insert(server.node_id, place.clone()) != Some(place)
+        let dirs = server.log_dirs.iter().map(|dir| path::clean(dir));
+        let entry = (given, dirs.collect());
+        self.brokers.insert(server.node_id, entry.clone()) != Some(entry)
     }
 }
 

@@ -23,12 +23,12 @@ use super::{Candidacy, MessageLoss, Messages};
 pub(crate) struct Replication {
     given: Arc<Partitions>,
     placement: Placement,
-    /// The logs that followers have taken, by the index of the partition and the broker.
+    /// The logs that followers have fetched, by the index of the partition and the broker.
     fetched: BTreeMap<(usize, NodeId), Origin>,
     /// The partitions whose replicas differ. In a healthy cluster there are none, and nothing needs to be followed.
     differing: Vec<usize>,
     /// The digest of the metadata and the broker states at the last observation.
-    seen: u64,
+    last_digest: u64,
     reported: BTreeSet<MessageLoss>,
     first_images: FirstImages,
     /// The partitions of which a replica in the ISR was renamed. Whether it then leads depends on the order in which sessions expire.
@@ -78,37 +78,39 @@ impl Replication {
     }
 
     fn find_differing(&mut self) {
-        let differs = |at: &usize| {
-            let partition = &self.given.all[*at];
+        let differs = |index: &usize| {
+            let partition = &self.given.all[*index];
             let mut logs = partition
                 .replicas()
-                .map(|id| partition.log(self.origin(*at, id)));
+                .map(|id| partition.log(self.origin(*index, id)));
             let first = logs.next();
-            let is_moving = !partition.record.adding_replicas.is_empty();
-            is_moving || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
+            let is_reassigning = !partition.record.adding_replicas.is_empty();
+            is_reassigning || first.is_some_and(|first| logs.any(|log| !log.is_equivalent(first)))
         };
         self.differing = (0..self.given.all.len()).filter(differs).collect();
     }
 
-    fn origin(&self, at: usize, broker: NodeId) -> Origin {
-        let fetched = self.fetched.get(&(at, broker)).copied();
+    fn origin(&self, index: usize, broker: NodeId) -> Origin {
+        let fetched = self.fetched.get(&(index, broker)).copied();
         fetched.unwrap_or_else(|| {
             self.given
-                .origin(&self.given.all[at], broker, &self.placement)
+                .origin(&self.given.all[index], broker, &self.placement)
         })
     }
 
     /// Observes the run after an event.
     pub(crate) fn observe(&mut self, run: &Run) {
         for (broker, assigned) in self.first_images.observe(run) {
-            for (at, Partition { record, .. }) in self.given.all.iter().enumerate() {
+            for (index, Partition { record, .. }) in self.given.all.iter().enumerate() {
                 let is_stray = record.replicas.contains(&broker.0)
                     && !assigned.contains(&(record.topic_id, record.partition_id));
-                if is_stray && self.origin(at, broker) != Origin::Unknown {
-                    let has_records = !self.given.all[at].log(self.origin(at, broker)).is_empty();
+                if is_stray && self.origin(index, broker) != Origin::Unknown {
+                    let has_records = !self.given.all[index]
+                        .log(self.origin(index, broker))
+                        .is_empty();
                     self.at_risk
-                        .extend((has_records && record.isr.contains(&broker.0)).then_some(at));
-                    self.fetched.insert((at, broker), Origin::Empty);
+                        .extend((has_records && record.isr.contains(&broker.0)).then_some(index));
+                    self.fetched.insert((index, broker), Origin::Empty);
                 }
             }
             self.find_differing();
@@ -124,7 +126,7 @@ impl Replication {
         for broker in run.brokers() {
             digest.write_u64(broker.state() as u64);
         }
-        if std::mem::replace(&mut self.seen, digest.value()) == digest.value() {
+        if std::mem::replace(&mut self.last_digest, digest.value()) == digest.value() {
             return;
         }
         let fetching = run.brokers().filter(|broker| {
@@ -132,16 +134,16 @@ impl Replication {
         });
         let fetching: BTreeSet<NodeId> = fetching.map(node::Broker::id).collect();
         let (serving, mut differing) = (serving(run), std::mem::take(&mut self.differing));
-        differing.retain(|at| {
-            let record = record(image, &self.given.all[*at])
+        differing.retain(|index| {
+            let record = record(image, &self.given.all[*index])
                 .filter(|record| serving.contains(&NodeId(record.leader)));
             let Some(record) = record else {
                 return true;
             };
-            let log = self.origin(*at, NodeId(record.leader));
+            let log = self.origin(*index, NodeId(record.leader));
             let replicas = || record.replicas.iter().copied().map(NodeId);
             for follower in replicas().filter(|id| fetching.contains(id)) {
-                self.fetched.insert((*at, follower), log);
+                self.fetched.insert((*index, follower), log);
             }
             !replicas().all(|id| fetching.contains(&id))
         });
@@ -154,7 +156,7 @@ impl Replication {
         let (image, serving) = (run.active_process().map(NodeView::image), serving(run));
         let has_elr =
             image.is_some_and(|image| image.features().level(ELIGIBLE_LEADER_REPLICAS_VERSION) > 0);
-        let partitions = self.given.all.iter().enumerate().map(|(at, partition)| {
+        let partitions = self.given.all.iter().enumerate().map(|(index, partition)| {
             let record = image.and_then(|image| record(image, partition));
             let leader = record
                 .map(|record| NodeId(record.leader))
@@ -163,12 +165,12 @@ impl Replication {
                 given: &self.given,
                 placement: &self.placement,
                 partition,
-                leader: leader.map(|id| self.origin(at, id)),
+                leader: leader.map(|id| self.origin(index, id)),
                 logs: partition
                     .replicas()
-                    .map(|id| (id, self.origin(at, id)))
+                    .map(|id| (id, self.origin(index, id)))
                     .collect(),
-                is_at_risk: self.at_risk.contains(&at),
+                is_at_risk: self.at_risk.contains(&index),
                 behind: self
                     .behind
                     .get(&partition.name())

@@ -17,9 +17,9 @@ pub(super) enum Shutdown {
 }
 
 impl Shutdown {
-    /// `epoch` is that of the last registration. A complete copy lacks only the files that the node lacked.
+    /// `epoch` is the broker epoch of the last registration. A complete copy lacks only the files that the node lacked.
     pub(super) fn of(node: &PlannedNode, epoch: i64, is_complete: bool) -> Self {
-        let dirs = || node.config.server().log_dirs.iter();
+        let dirs = || node.server().log_dirs.iter();
         let has_file = |dir: &str, name| node.disk.has_entry(&path::join(dir, name));
         let marked_epoch = |dir: &str| {
             let bytes = node.disk.look(&path::join(dir, MARKER))?;

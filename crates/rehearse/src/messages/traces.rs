@@ -10,7 +10,7 @@ use records::{NodeId, Uuid};
 
 use super::copies::Copies;
 use super::log::Log;
-use super::partition::{Folder, Partition, Trace};
+use super::partition::{Folder, Partition, ReplicaFiles};
 use super::placement::has_tiered_storage;
 use super::shutdown::MARKER;
 use super::{UnknownReason, UnreadFolder};
@@ -45,7 +45,7 @@ pub(super) fn read_directory(
     partitions: &mut BTreeMap<String, Partition>,
     irregular: &mut Irregular,
 ) {
-    let (id, checkpoints) = (node.config.node_id(), BTreeMap::new());
+    let (id, checkpoints) = (node.id(), BTreeMap::new());
     let mut directory = Directory {
         node,
         dir,
@@ -74,19 +74,19 @@ pub(super) fn read_directory(
         let topic_id = directory.topic_id(folder);
         if let Some(partition) = partitions.get_mut(folder) {
             match topic_id {
-                None => directory.trace(partition, folder, Folder::WithoutTopicId),
+                None => directory.add_replica(partition, folder, Folder::WithoutTopicId),
                 Some(id) if id == partition.record.topic_id => {
-                    directory.trace(partition, folder, Folder::Present);
+                    directory.add_replica(partition, folder, Folder::Present);
                 }
                 // It belongs to an earlier topic of this name.
                 Some(_) => {}
             }
         } else if let Some(partition) =
-            topic_id.and_then(|topic| original(partitions, (id, folder, topic), &seen))
+            topic_id.and_then(|topic| original_partition(partitions, (id, folder, topic), &seen))
         {
             let [from, to] = [folder, &partition.name()].map(|name| path::join(dir, name));
             directory.irregular.renamed.push((id, from, to));
-            directory.trace(partition, folder, Folder::Renamed);
+            directory.add_replica(partition, folder, Folder::Renamed);
             seen.insert(partition.name());
         }
     }
@@ -100,13 +100,13 @@ pub(super) fn read_directory(
             .get_mut(&name)
             .filter(|partition| partition.record.replicas.contains(&id.0))
         {
-            directory.trace(partition, &name, Folder::Gone);
+            directory.add_replica(partition, &name, Folder::Gone);
         }
     }
 }
 
 /// The assigned partition, now without a folder, that this folder was renamed from. Suffixes that Kafka itself adds are ignored.
-fn original<'a>(
+fn original_partition<'a>(
     partitions: &'a mut BTreeMap<String, Partition>,
     (node, folder, topic_id): (NodeId, &str, Uuid),
     seen: &BTreeSet<String>,
@@ -133,7 +133,7 @@ impl Directory<'_> {
     ) -> Option<T> {
         let file = path::join(self.dir, name);
         let parsed = parse(&file, &self.node.disk.look(&file)?);
-        let id = self.node.config.node_id();
+        let id = self.node.id();
         parsed
             .map_err(|damage| self.irregular.damaged.push((id, file, damage)))
             .ok()
@@ -141,11 +141,8 @@ impl Directory<'_> {
 
     fn topic_id(&self, folder: &str) -> Option<Uuid> {
         let file = path::join(&path::join(self.dir, folder), partition_metadata::FILE_NAME);
-        Some(
-            PartitionMetadata::parse("", &self.node.disk.look(&file)?)
-                .ok()?
-                .topic_id,
-        )
+        let metadata = PartitionMetadata::parse("", &self.node.disk.look(&file)?).ok()?;
+        Some(metadata.topic_id)
     }
 
     /// Reads a folder that the broker has renamed to `-delete` or `-stray`, and ignores any other.
@@ -159,15 +156,14 @@ impl Directory<'_> {
         let Some(partition) = partitions.get_mut(name) else {
             return;
         };
-        let (id, is_same_topic) = (
-            self.node.config.node_id(),
-            self.topic_id(folder)
-                .map(|id| id == partition.record.topic_id),
-        );
+        let id = self.node.id();
+        let is_same_topic = self
+            .topic_id(folder)
+            .map(|id| id == partition.record.topic_id);
         if suffix.ends_with("-delete") && is_same_topic == Some(false) {
             self.recreated.insert(name.to_owned());
         } else if suffix.ends_with("-stray") && is_same_topic != Some(false) {
-            let mut dirs = self.node.config.server().log_dirs.iter();
+            let mut dirs = self.node.server().log_dirs.iter();
             let is_replaced = dirs.any(|dir| self.node.disk.has_entry(&path::join(dir, name)));
             if is_same_topic.is_some()
                 && !is_replaced
@@ -176,15 +172,12 @@ impl Directory<'_> {
             {
                 let [from, to] = [folder, name].map(|name| path::join(self.dir, name));
                 self.irregular.renamed.push((id, from, to));
-                self.trace(partition, folder, Folder::Renamed);
+                self.add_replica(partition, folder, Folder::Renamed);
             } else {
                 // No broker loads it, so damage in it stops nothing.
                 let file = path::join(&path::join(self.dir, folder), leader_epochs::FILE_NAME);
-                let epochs = self
-                    .node
-                    .disk
-                    .look(&file)
-                    .and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
+                let bytes = self.node.disk.look(&file);
+                let epochs = bytes.and_then(|bytes| leader_epochs::parse(&file, &bytes).ok());
                 partition
                     .strays
                     .push((id, Log::new(epochs, self.segments(folder), 0, 0)));
@@ -193,7 +186,7 @@ impl Directory<'_> {
     }
 
     fn segments(&self, folder: &str) -> Result<SegmentOffsets, UnknownReason> {
-        let (id, folder) = (self.node.config.node_id(), path::join(self.dir, folder));
+        let (id, folder) = (self.node.id(), path::join(self.dir, folder));
         if let Some(reason) = self.copies.unread.get(&id).and_then(|all| all.get(&folder)) {
             return Err(UnknownReason::Unread(*reason));
         }
@@ -205,33 +198,23 @@ impl Directory<'_> {
         read.cloned().ok_or(UnknownReason::SegmentsNotGiven)
     }
 
-    fn note_irregular_files(&mut self, name: &str, held: &SegmentOffsets) {
-        for file in &held.misnamed {
+    fn note_irregular_files(&mut self, name: &str, segments: &SegmentOffsets) {
+        for file in &segments.misnamed {
             let path = path::join(&path::join(self.dir, name), file);
-            let damage = if raft_log::FileKind::is_misnamed(file) {
-                Corrupt::invalid(
-                    &path,
-                    0,
-                    "a name that begins with an offset",
-                    raft_log::quoted(file),
-                )
+            let (expected, found) = if raft_log::FileKind::is_misnamed(file) {
+                ("a name that begins with an offset", raft_log::quoted(file))
             } else {
-                Corrupt::invalid(
-                    &path,
-                    0,
-                    "a regular file",
-                    "a link to nothing, or a special file".to_owned(),
-                )
+                let found = "a link to nothing, or a special file";
+                ("a regular file", found.to_owned())
             };
-            self.irregular
-                .damaged
-                .push((self.node.config.node_id(), path, damage));
+            let damage = Corrupt::invalid(&path, 0, expected, found);
+            self.irregular.damaged.push((self.node.id(), path, damage));
         }
         // Recovery truncates the last segment, but it runs only after an unclean shutdown.
         let is_clean = self.node.disk.has_entry(&path::join(self.dir, MARKER));
-        for (file, bytes, is_last) in &held.excess {
+        for (file, bytes, is_last) in &segments.excess {
             let padded = (
-                self.node.config.node_id(),
+                self.node.id(),
                 path::join(&path::join(self.dir, name), file),
                 *bytes,
             );
@@ -241,48 +224,51 @@ impl Directory<'_> {
         }
     }
 
-    fn trace(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
+    fn add_replica(&mut self, partition: &mut Partition, name: &str, folder: Folder) {
         let epochs = self.parsed(
             &path::join(name, leader_epochs::FILE_NAME),
             leader_epochs::parse,
         );
-        let mut held = self.segments(name);
-        if folder == Folder::Gone && held == Err(UnknownReason::SegmentsNotGiven) {
-            held = Ok(SegmentOffsets::default());
+        let mut segments = self.segments(name);
+        if folder == Folder::Gone && segments == Err(UnknownReason::SegmentsNotGiven) {
+            segments = Ok(SegmentOffsets::default());
         }
-        let (own, server) = (partition.name(), self.node.config.server());
+        let (partition_name, server) = (partition.name(), self.node.server());
         let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANED]
-            .map(|file| self.checkpoints[file].get(&own).copied());
-        let end = held.as_ref().ok().map(|held| held.offsets.end);
-        let is_outdated = self.recreated.contains(&own) && high_watermark > end;
+            .map(|file| self.checkpoints[file].get(&partition_name).copied());
+        let end = segments.as_ref().ok().map(|segments| segments.offsets.end);
+        let is_outdated = self.recreated.contains(&partition_name) && high_watermark > end;
         let (mut compacted_gaps, mut skips_offsets, mut samples) = (Vec::new(), false, Vec::new());
-        if let Ok(held) = &mut held {
-            self.note_irregular_files(name, held);
+        if let Ok(segments) = &mut segments {
+            self.note_irregular_files(name, segments);
             let policy = server.lines.get("log.cleanup.policy");
             if partition.is_compacted
                 || cleaned.is_some()
                 || policy.is_some_and(|policy| policy.to_lowercase().contains("compact"))
             {
-                compacted_gaps = std::mem::take(&mut held.gaps);
+                compacted_gaps = std::mem::take(&mut segments.gaps);
             } else {
-                (skips_offsets, samples) = (held.skips_offsets, std::mem::take(&mut held.samples));
+                (skips_offsets, samples) = (
+                    segments.skips_offsets,
+                    std::mem::take(&mut segments.samples),
+                );
             }
             // With tiered storage, the local segments begin after the start of the log.
             if partition.is_tiered && has_tiered_storage(server) {
-                start = start.max(Some(held.offsets.start));
+                start = start.max(Some(segments.offsets.start));
             }
         }
         let high_watermark = high_watermark.filter(|_| !is_outdated);
         // A recovery point beyond the end proves no loss, because a recreated topic can inherit it. But the end is doubtful then.
-        let flushed = self.checkpoints[RECOVERY_POINTS].get(&own);
+        let flushed = self.checkpoints[RECOVERY_POINTS].get(&partition_name);
         let is_contradicted = flushed
             .zip(end)
             .is_some_and(|(flushed, end)| *flushed > end);
-        partition.traces.push(Trace {
+        partition.on_disk.push(ReplicaFiles {
             node: server.node_id,
             dir: self.dir.to_owned(),
             // A file that could not be read is not missing.
-            folder: match (folder, &held) {
+            folder: match (folder, &segments) {
                 (
                     Folder::WithoutTopicId | Folder::Gone,
                     Err(UnknownReason::Unread(UnreadFolder::Unreadable)),
@@ -297,7 +283,7 @@ impl Directory<'_> {
             catches_up_with: None,
             log: Log::new(
                 epochs,
-                held,
+                segments,
                 start.unwrap_or(0),
                 high_watermark.unwrap_or(0),
             ),

@@ -1,4 +1,4 @@
-//! Why the messages of a replica are neither kept nor lost.
+//! Why it is unknown whether the messages of a replica are kept.
 
 use std::fmt;
 
@@ -37,7 +37,7 @@ pub enum UnknownReason {
     NoHighWatermarks,
     /// Offsets are missing inside the log, and nothing shows whether compaction has removed them.
     Gap,
-    /// The leader lacks records that, by all files, were never committed.
+    /// The leader lacks records that, according to all files, were never committed.
     UncommittedRecords,
     /// Two replicas have different batches at the same offset and leader epoch.
     OtherRecords,
@@ -63,7 +63,7 @@ pub enum UnknownReason {
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[non_exhaustive]
 pub struct UnknownReplica {
-    /// `orders-0`
+    /// The topic and partition number, such as `orders-0`.
     pub partition: String,
     #[serde(serialize_with = "crate::serial::id")]
     pub node: NodeId,

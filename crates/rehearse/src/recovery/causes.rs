@@ -8,51 +8,44 @@ use records::NodeId;
 use super::search::{findings_of, is_healthy};
 use crate::diagnose::{self, Cause, Finding, RecoveryProcedure, Trial};
 use crate::messages::{Placement, has_new_disks};
-use crate::text::first_of;
+use crate::text::abbreviated;
 use crate::verdict::{Inputs, ProblemKind, Status, Verdict};
 
 /// The findings, and whether all nodes have the same undamaged log.
-pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Finding>, bool) {
+pub(super) fn collect(
+    inputs: &Inputs,
+    verdict: &Verdict<'_>,
+    baseline: &Trial,
+) -> (Vec<Finding>, bool) {
     let (plan, inventory) = (verdict.plan, &inputs.inventory);
     let exits = inputs.nodes.iter().filter_map(|(id, node)| {
         let exit = node.exit.as_ref()?;
-        Some(Finding::of(
-            exit.cause,
-            *id,
-            &format!("exits before Kafka starts: {}", exit.text),
-        ))
+        let fact = format!("exits before Kafka starts: {}", exit.text);
+        Some(Finding::for_node(exit.cause, *id, &fact))
     });
     let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
     found.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
     found.extend(findings_of(verdict.timings).cloned());
-    let before = diagnose::before_start(plan, inventory);
-    let logs_agree = before.is_empty() && inventory.differences().is_empty();
-    found.extend(before);
+    let file_findings = diagnose::before_start(plan, inventory);
+    let logs_agree = file_findings.is_empty() && inventory.differences().is_empty();
+    found.extend(file_findings);
     found.extend(inputs.check.warnings.clone());
-    // Without a leader no run shows a loss, but a procedure that brings one back can cause it.
-    if now.loses_metadata()
+    // Without a leader no run shows a loss, but a procedure that restores the quorum can cause one.
+    if baseline.loses_metadata()
         || (!logs_agree && verdict.status() >= Status::Unhealthy && !inventory.is_new_cluster())
     {
         found.extend(diagnose::causes_of_loss(plan, inventory));
     }
-    found.extend(fenced_brokers(verdict, now));
-    if now.messages.destroyed() > 0 {
+    found.extend(fenced_brokers(verdict, baseline));
+    if baseline.messages.destroyed() > 0 {
         found.extend(diagnose::brokers_without_log(plan, inventory));
     }
-    found.extend(lost_messages(now, &found));
-    found.extend(stray_folders(now).filter(|_| {
-        found
-            .iter()
-            .all(|finding| finding.cause == Cause::LogsApart)
-    }));
-    found.extend(
-        inputs
-            .next_restart
-            .faults
-            .iter()
-            .chain(&inputs.next_restart.warnings)
-            .cloned(),
-    );
+    found.extend(lost_messages(baseline, &found));
+    if found.iter().all(|other| other.cause == Cause::LogsApart) {
+        found.extend(stray_folders(baseline));
+    }
+    found.extend_from_slice(&inputs.next_restart.faults);
+    found.extend_from_slice(&inputs.next_restart.warnings);
     // Adding voters repairs nothing else, so it must not be offered as the recovery procedure of a broken cluster.
     if verdict.status() < Status::Unhealthy {
         found.extend(inputs.observers(plan, verdict.timings));
@@ -62,17 +55,19 @@ pub(super) fn of(inputs: &Inputs, verdict: &Verdict<'_>, now: &Trial) -> (Vec<Fi
 
 /// Deduplicates and orders the findings. A log that is only behind is not a root cause, although copying another log can be part of a
 /// repair.
-pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
-    let logs_matter =
-        now.loses_metadata() || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
+pub(super) fn ordered(found: &[Finding], verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
+    let logs_matter = baseline.loses_metadata()
+        || verdict.has(|kind| matches!(kind, ProblemKind::MajorityBehind(_)));
     let mut shown = diagnose::deduplicate(found);
     if !logs_matter && is_healthy(verdict.timings) {
         shown.retain(|finding| finding.cause != Cause::LogsApart);
     }
     // If nodes exit one after the other, a different node is the last in each run.
-    let is_count = |finding: &Finding| finding.cause == Cause::TooFewVoters;
-    if shown.iter().filter(|finding| is_count(finding)).count() > 1 && !shown.iter().all(is_count) {
-        shown.retain(|finding| !is_count(finding));
+    let is_too_few = |finding: &Finding| finding.cause == Cause::TooFewVoters;
+    if shown.iter().filter(|finding| is_too_few(finding)).count() > 1
+        && !shown.iter().all(is_too_few)
+    {
+        shown.retain(|finding| !is_too_few(finding));
     }
     shown.sort_by_key(|finding| match finding.cause {
         Cause::LogsApart if logs_matter => 1,
@@ -92,47 +87,37 @@ fn new_disks(inputs: &Inputs) -> impl Iterator<Item = Finding> {
         .iter()
         .filter(|_| !inventory.is_new_cluster())
         .filter_map(move |node| {
-            let id = node.config.node_id();
+            let id = node.id();
             if diagnose::is_blank(&node.disk) {
-                return Some(Finding::of(
-                    Cause::NotFormatted,
-                    id,
-                    "has only empty directories: its disk is new, or not mounted",
-                ));
+                let fact = "has only empty directories: its disk is new, or not mounted";
+                return Some(Finding::for_node(Cause::NotFormatted, id, fact));
             }
             let fact = "has no partition, and another directory.id than its broker has \
                 registered: its disk was formatted again";
             let is_formatted = empty_brokers.contains(&id)
                 && has_new_disks(node, &inventory.registered_directories);
             is_formatted.then(|| {
-                Finding::of(Cause::OtherDirectoryId, id, fact)
+                Finding::for_node(Cause::OtherDirectoryId, id, fact)
                     .with_procedures([RecoveryProcedure::default()])
             })
         })
 }
 
-fn fenced_brokers(verdict: &Verdict<'_>, now: &Trial) -> Vec<Finding> {
-    let phases = verdict
-        .timings
-        .endings
-        .iter()
-        .map(|group| &group.example.phases[0]);
+fn fenced_brokers(verdict: &Verdict<'_>, baseline: &Trial) -> Vec<Finding> {
+    let phases = verdict.timings.phase_outcomes(0);
     let fenced = phases
-        .filter(|_| now.always_leads())
+        .filter(|_| baseline.always_leads())
         .flat_map(|phase| &phase.audit.brokers.not_serving);
     fenced
         .map(|(id, why)| {
-            Finding::of(
-                Cause::BrokerExits,
-                *id,
-                &format!("serves no clients: its broker is {why}"),
-            )
+            let fact = format!("serves no clients: its broker is {why}");
+            Finding::for_node(Cause::BrokerExits, *id, &fact)
         })
         .collect()
 }
 
-fn stray_folders(now: &Trial) -> Option<Finding> {
-    let names = now.missing.iter().filter_map(|entity| match entity {
+fn stray_folders(baseline: &Trial) -> Option<Finding> {
+    let names = baseline.missing.iter().filter_map(|entity| match entity {
         crate::Entity::PartitionFolder { name, .. } => Some(name.clone()),
         _ => None,
     });
@@ -140,25 +125,19 @@ fn stray_folders(now: &Trial) -> Option<Finding> {
     names.dedup();
     let sentence = format!(
         "the metadata does not assign {} to the brokers that have these folders, so they are set aside or deleted: the metadata log is older than the data, or the folders were moved",
-        first_of(&names)
+        abbreviated(&names)
     );
     (!names.is_empty()).then(|| Finding::new(Cause::PartitionsElsewhere, sentence))
 }
 
-fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
-    let (gone, held): (Vec<_>, Vec<_>) = now
-        .messages
-        .losses
-        .iter()
-        .partition(|loss| loss.held_by.is_empty());
-    let named = |losses: &[&crate::MessageLoss]| {
+fn lost_messages(baseline: &Trial, known: &[Finding]) -> Vec<Finding> {
+    let losses = baseline.messages.losses.iter();
+    let (gone, held): (Vec<_>, Vec<_>) = losses.partition(|loss| loss.held_by.is_empty());
+    let partition_list = |losses: &[&crate::MessageLoss]| {
         let mut names: Vec<String> = losses.iter().map(|loss| loss.partition.clone()).collect();
         names.dedup();
-        format!(
-            "{} ({})",
-            counted(names.len() as u64, "partition"),
-            first_of(&names)
-        )
+        let count = counted(names.len() as u64, "partition");
+        format!("{count} ({})", abbreviated(&names))
     };
     let mut findings = Vec::new();
     let is_explained = known.iter().any(|finding| {
@@ -171,7 +150,7 @@ fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
         let holders: BTreeSet<NodeId> = held.iter().flat_map(|loss| loss.held_by.clone()).collect();
         let sentence = format!(
             "the leaders of {} lack records that are on {}",
-            named(&held),
+            partition_list(&held),
             nodes(&Vec::from_iter(holders))
         );
         findings.push(
@@ -182,7 +161,7 @@ fn lost_messages(now: &Trial, known: &[Finding]) -> Vec<Finding> {
     if !gone.is_empty() {
         let sentence = format!(
             "records of {} are on no replica: folders or segments are missing or truncated",
-            named(&gone)
+            partition_list(&gone)
         );
         findings.push(Finding::new(Cause::ReplicasGone, sentence));
     }

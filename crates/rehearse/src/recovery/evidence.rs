@@ -19,21 +19,17 @@ use crate::plan::{Edit, PlannedNode};
 use crate::verdict::{Inputs, named_brokers};
 
 /// Removes each procedure that concerns a partition with an unread replica, and returns those replicas by node. This runs after the
-/// search has chosen the least destructive procedures, so that no worse one takes the place of a withheld one.
+/// search has chosen the least destructive procedures, so that a withheld procedure is not replaced by a worse one.
 pub(super) fn withhold(
     inputs: &Inputs,
-    now: &Trial,
+    baseline: &Trial,
     procedures: &mut Vec<VerifiedProcedure>,
 ) -> BTreeMap<NodeId, BTreeSet<String>> {
     let (partitions, mut unread) = (&inputs.inventory.partitions, Vec::new());
     if procedures.is_empty() {
         // The guesses may also be why no procedure against a loss has worked.
-        let lossy: BTreeSet<&str> = now
-            .messages
-            .losses
-            .iter()
-            .map(|loss| &*loss.partition)
-            .collect();
+        let losses = baseline.messages.losses.iter();
+        let lossy: BTreeSet<&str> = losses.map(|loss| &*loss.partition).collect();
         unread = partitions.unread_replicas(&Placement::of(&inputs.plans[0]), |name, _| {
             lossy.contains(name)
         });
@@ -44,12 +40,12 @@ pub(super) fn withhold(
         procedures.retain(|verified| !verified.procedure.edits.iter().any(is_format));
     }
     procedures.retain(|VerifiedProcedure { schedule, .. }| {
-        let concerned = AffectedPartitions::by(schedule);
+        let affected = AffectedPartitions::new(schedule);
         let mut missing = partitions.unread_replicas(&schedule.placement, |name, node| {
-            concerned.includes(name, node)
+            affected.includes(name, node)
         });
         // An unclean election takes the first replica that runs, and one that is not given may be the best or the worst.
-        missing.extend(partitions.absent_replicas(&schedule.placement, &concerned.elected));
+        missing.extend(partitions.absent_replicas(&schedule.placement, &affected.elected));
         let is_supported = missing.is_empty();
         unread.extend(missing);
         is_supported
@@ -62,10 +58,11 @@ pub(super) fn withhold(
 }
 
 /// What the operator must check first. Once a controller is active again, it can elect a damaged replica on a broker that is not given.
-pub(super) fn condition(verified: &VerifiedProcedure, now: &Trial) -> Option<String> {
+pub(super) fn condition(verified: &VerifiedProcedure, baseline: &Trial) -> Option<String> {
     let unknown = verified.trial.messages.unknown.iter();
-    let absent = unknown
-        .filter(|replica| replica.reason == UnknownReason::BrokerNotGiven && !now.always_leads());
+    let absent = unknown.filter(|replica| {
+        replica.reason == UnknownReason::BrokerNotGiven && !baseline.always_leads()
+    });
     let brokers: BTreeSet<NodeId> = absent.map(|replica| replica.node).collect();
     let undamaged = (!brokers.is_empty()).then(|| {
         format!(
@@ -73,12 +70,7 @@ pub(super) fn condition(verified: &VerifiedProcedure, now: &Trial) -> Option<Str
             named_brokers(&Vec::from_iter(brokers))
         )
     });
-    let all = verified
-        .procedure
-        .only_if
-        .clone()
-        .into_iter()
-        .chain(undamaged);
+    let all = verified.procedure.only_if.iter().cloned().chain(undamaged);
     all.reduce(|first, second| format!("{first}, and {second}"))
 }
 
@@ -93,29 +85,28 @@ struct AffectedPartitions {
 }
 
 impl AffectedPartitions {
-    fn by(schedule: &Schedule) -> Self {
-        let (plan, mut concerned) = (&schedule.plan, AffectedPartitions::default());
-        concerned.nodes.extend(schedule.held(0));
+    fn new(schedule: &Schedule) -> Self {
+        let (plan, mut affected) = (&schedule.plan, AffectedPartitions::default());
+        affected.nodes.extend(schedule.held(0));
         for step in &schedule.steps {
             if let ProcedureStep::Elect(partitions) = step {
                 let names = partitions
                     .iter()
                     .map(|(topic, index)| format!("{topic}-{index}"));
-                concerned.elected.extend(names);
+                affected.elected.extend(names);
             }
         }
         for node in &plan.nodes {
-            let id = node.config.node_id();
+            let id = node.id();
             let edited = plan.edited_config(node);
-            if edited.is_none_or(|config| config.server().log_dirs != node.config.server().log_dirs)
-            {
-                concerned.nodes.insert(id);
+            if edited.is_none_or(|config| config.server().log_dirs != node.server().log_dirs) {
+                affected.nodes.insert(id);
             }
             for edit in plan.edits.iter().filter(|edit| edit.nodes().contains(&id)) {
-                concerned.add_edit(node, edit);
+                affected.add_edit(node, edit);
             }
         }
-        concerned
+        affected
     }
 
     fn add_edit(&mut self, node: &PlannedNode, edit: &Edit) {
@@ -133,8 +124,8 @@ impl AffectedPartitions {
                     node.disk
                         .has_entry(&path::join(dir, meta_properties::FILE_NAME))
                 };
-                if !node.config.server().log_dirs.iter().all(is_formatted) {
-                    self.nodes.insert(node.config.node_id());
+                if !node.server().log_dirs.iter().all(is_formatted) {
+                    self.nodes.insert(node.id());
                 }
             }
             Edit::Set { .. } | Edit::CopyLog { .. } => {}
@@ -142,7 +133,7 @@ impl AffectedPartitions {
     }
 
     fn add_path(&mut self, node: &PlannedNode, changed: &str) {
-        let (dirs, changed) = (&node.config.server().log_dirs, path::clean(changed));
+        let (dirs, changed) = (&node.server().log_dirs, path::clean(changed));
         let is_entry = |entry: &&str| {
             dirs.iter()
                 .any(|dir| path::clean(dir) == path::parent(entry))
@@ -153,7 +144,7 @@ impl AffectedPartitions {
         {
             let name = path::file_name(entry);
             if name == meta_properties::FILE_NAME || offset_checkpoint::FILE_NAMES.contains(&name) {
-                self.nodes.insert(node.config.node_id());
+                self.nodes.insert(node.id());
             } else if !world::is_metadata_log(name) {
                 self.entries.insert(name.to_owned());
             }

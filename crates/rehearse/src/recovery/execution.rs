@@ -46,7 +46,7 @@ pub(super) fn execute(
     let lines = plan
         .nodes
         .iter()
-        .map(|node| (node.config.node_id(), node.config.server().lines.clone()));
+        .map(|node| (node.id(), node.server().lines.clone()));
     let mut execution = Execution {
         runner,
         plan,
@@ -55,7 +55,7 @@ pub(super) fn execute(
         elected: Vec::new(),
         snapshots: BTreeMap::new(),
     };
-    steps.iter().all(|step| execution.take(step))
+    steps.iter().all(|step| execution.execute_step(step))
 }
 
 impl Execution<'_, '_> {
@@ -63,7 +63,8 @@ impl Execution<'_, '_> {
         ids.iter().map(|id| self.plan.renumbered(*id)).collect()
     }
 
-    fn take(&mut self, step: &ProcedureStep) -> bool {
+    /// Returns whether the step succeeded.
+    fn execute_step(&mut self, step: &ProcedureStep) -> bool {
         match step {
             ProcedureStep::Stop(ids) => self.runner.stop_brokers_first(&self.renumbered(ids)),
             // The plan already contains the created nodes and their disks.
@@ -84,17 +85,12 @@ impl Execution<'_, '_> {
             ProcedureStep::Elect(partitions) => self.elect(partitions),
             ProcedureStep::Request(step) => {
                 let run = self.runner.run();
-                self.snapshots = self
-                    .runner
-                    .cluster
-                    .ids()
-                    .into_iter()
-                    .map(|id| (id, snapshot_end(run, id)))
-                    .collect();
+                let ids = self.runner.cluster.ids().into_iter();
+                self.snapshots = ids.map(|id| (id, snapshot_end(run, id))).collect();
                 self.runner.request(step);
-                let is_granted = self.runner.run().is_granted();
+                let succeeded = self.runner.run().is_granted();
                 self.runner.settle();
-                return is_granted;
+                return succeeded;
             }
         }
         true
@@ -132,9 +128,9 @@ impl Execution<'_, '_> {
     }
 
     fn elect(&mut self, partitions: &[(String, i32)]) {
-        let mut open = partitions.to_vec();
-        open.retain(|partition| !has_leader(self.runner.run(), partition));
-        let mut requests = open.into_iter().map(|(topic, partition)| {
+        let mut leaderless = partitions.to_vec();
+        leaderless.retain(|partition| !has_leader(self.runner.run(), partition));
+        let mut requests = leaderless.into_iter().map(|(topic, partition)| {
             ClientAction::Metadata(MetadataRequest::ElectLeader {
                 topic,
                 partition,
@@ -176,7 +172,7 @@ impl Execution<'_, '_> {
         };
         if matches!(condition, Condition::Leader | Condition::Unfenced) {
             self.runner.settle();
-            // An operator can be slow, and the controller then fences the brokers that are still down.
+            // Odd seeds simulate a slow operator, so that the controller fences the brokers that are still down.
             if condition == Condition::Leader && self.plan.seed % 2 == 1 {
                 let session = time_to_register(self.runner.run()).unwrap_or(Time::ZERO);
                 self.runner.run_until(session, |_| false);

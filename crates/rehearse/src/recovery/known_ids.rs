@@ -33,12 +33,8 @@ impl KnownIds {
         let in_memory = inputs.nodes_with(|node| node.is_formatted_in_memory);
         let mut ids = BTreeSet::from([UNKNOWN_CLUSTER_ID.to_owned()]);
         let mut in_files = BTreeSet::new();
-        for (node, facts) in inputs.plans[0]
-            .nodes
-            .iter()
-            .zip(facts)
-            .filter(|(_, facts)| !in_memory.contains(&facts.node))
-        {
+        let nodes = inputs.plans[0].nodes.iter().zip(facts);
+        for (node, facts) in nodes.filter(|(_, facts)| !in_memory.contains(&facts.node)) {
             let files = node
                 .disk
                 .files_in("")
@@ -47,19 +43,15 @@ impl KnownIds {
             let voters = facts.voters.iter().flat_map(|(_, voters)| voters);
             ids.extend(voters.map(|voter| voter.voter_directory_id.to_string()));
         }
-        let registered =
-            inputs
-                .inventory
-                .registered_directories
-                .iter()
-                .filter_map(|(node, known)| {
-                    let dirs = Vec::from_iter(inputs.inventory.partition_dirs(*node));
-                    let ([dir], [id]) = (dirs.as_slice(), known.as_slice()) else {
-                        return None;
-                    };
-                    (!in_files.contains(&id.to_string()))
-                        .then(|| ((*node, path::join(dir, FILE_NAME)), *id))
-                });
+        let directories = &inputs.inventory.registered_directories;
+        let registered = directories.iter().filter_map(|(node, known)| {
+            let dirs = Vec::from_iter(inputs.inventory.partition_dirs(*node));
+            let ([dir], [id]) = (dirs.as_slice(), known.as_slice()) else {
+                return None;
+            };
+            (!in_files.contains(&id.to_string()))
+                .then(|| ((*node, path::join(dir, FILE_NAME)), *id))
+        });
         let registered = registered.collect();
         ids.append(&mut in_files);
         KnownIds {
@@ -99,7 +91,7 @@ impl KnownIds {
         nodes.any(|id| self.registered.keys().any(|(node, _)| *node == id))
     }
 
-    /// Whether the procedure needs no other id, and no file that exists only in memory.
+    /// Whether the procedure uses only known ids, and no file that exists only in memory.
     pub(super) fn suffice_for(&self, procedure: &RecoveryProcedure) -> bool {
         let is_real = |id: &NodeId| !self.in_memory.contains(id);
         procedure.edits.iter().all(|edit| match edit {

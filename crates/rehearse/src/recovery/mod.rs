@@ -83,12 +83,12 @@ impl<'a> Diagnosis<'a> {
         let mut verdict = Verdict::of(inputs, plan, results);
         verdict.fails_from = Status::Unhealthy;
         let facts: Vec<NodeFacts> = inputs.as_found.iter().map(NodeFacts::of_planned).collect();
-        let (found, logs_agree) = causes::of(inputs, &verdict, &now);
+        let (found, logs_agree) = causes::collect(inputs, &verdict, &now);
         let search = Search {
             runner,
             inputs,
             known_ids: KnownIds::of(inputs, &facts),
-            now: &now,
+            baseline: &now,
             works_now: is_healthy(results)
                 && inputs.check.faults.is_empty()
                 && inputs.inventory.damage().is_empty(),
@@ -110,10 +110,10 @@ impl<'a> Diagnosis<'a> {
                 trial,
                 obligations,
             } = candidate;
-            let lasting = verdict
+            let remaining = verdict
                 .problems
                 .iter()
-                .filter(|problem| is_lasting(&problem.kind));
+                .filter(|problem| survives_recovery(&problem.kind));
             let steps = [search.preparation(candidate), schedule.steps.clone()].concat();
             let text = Some(procedure.words.clone()).filter(|text| !text.is_empty());
             Procedure {
@@ -127,7 +127,7 @@ impl<'a> Diagnosis<'a> {
                 commands: commands(&schedule.plan, &steps),
                 steps,
                 trial: trial.clone(),
-                claim: Claim::of(obligations, &trial.messages, lasting),
+                claim: Claim::of(obligations, &trial.messages, remaining),
                 lost_brokers: inputs
                     .inventory
                     .partitions
@@ -165,14 +165,14 @@ impl<'a> Diagnosis<'a> {
             .verdict
             .has(|kind| matches!(kind, ProblemKind::Fault(_) | ProblemKind::EntryPoint(..)));
         if !is_contradicted && self.verdict.status() < Status::Failed {
-            let (claim, led) = (
-                self.verdict.claim(),
-                format!("{state}: {}", leaders(&self.now)),
-            );
+            let claim = self.verdict.claim();
+            let with_leader = format!("{state}: {}", leaders(&self.now));
             if claim.finds_no_loss() && claim.doubt_about_given().is_none() {
-                wordings.extend([&led, &state].map(|start| format!("{start}; {}", claim.text())));
+                wordings.extend(
+                    [&with_leader, &state].map(|start| format!("{start}; {}", claim.text())),
+                );
             }
-            wordings.push(led);
+            wordings.push(with_leader);
         }
         wordings.push(state);
         self.verdict.with_assumptions(&wordings)
@@ -205,26 +205,16 @@ impl<'a> Diagnosis<'a> {
     /// The end of the metadata that a majority of the voters is known to hold.
     pub fn majority_end(&self) -> i64 {
         let nodes = self.verdict.plan.nodes.iter().zip(&self.facts);
-        let controllers = nodes.filter(|(node, _)| {
-            node.config
-                .server()
-                .has_role(config::ProcessRole::Controller)
-        });
-        majority_end(
-            &controllers
-                .map(|(_, facts)| facts.clone())
-                .collect::<Vec<_>>(),
-        )
+        let controllers =
+            nodes.filter(|(node, _)| node.server().has_role(config::ProcessRole::Controller));
+        let facts: Vec<_> = controllers.map(|(_, facts)| facts.clone()).collect();
+        majority_end(&facts)
     }
 
     /// What Kafka's tools would print for the given nodes, if a run recorded it.
     pub fn tools(&self) -> &[ToolOutput] {
-        let mut all = self
-            .verdict
-            .timings
-            .endings
-            .iter()
-            .map(|group| group.example.phases[0].tools.as_slice());
+        let phases = self.verdict.timings.phase_outcomes(0);
+        let mut all = phases.map(|phase| phase.tools.as_slice());
         all.find(|tools| !tools.is_empty()).unwrap_or_default()
     }
 }
@@ -266,12 +256,10 @@ impl Procedure {
             parts.push(self.claim.text());
         }
         parts.extend(message_losses(&trial.messages.losses));
-        parts.extend((trial.offline > 0).then(|| {
-            format!(
-                "offline at the end: {}",
-                counted(trial.offline as u64, "partition")
-            )
-        }));
+        if trial.offline > 0 {
+            let partitions = counted(trial.offline as u64, "partition");
+            parts.push(format!("offline at the end: {partitions}"));
+        }
         if !self.lost_brokers.is_empty() {
             parts.push(format!(
                 "messages that only {} had are not recovered",
@@ -296,8 +284,8 @@ fn leaders(trial: &Trial) -> String {
     }
 }
 
-/// No procedure brings back the end of a log, and each one restarts the nodes.
-fn is_lasting(kind: &ProblemKind) -> bool {
+/// Whether a problem remains after any procedure: none restores the torn end of a log, and all restart the nodes.
+fn survives_recovery(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,
         _ => matches!(kind, ProblemKind::AllLogsTorn(_)),

@@ -16,8 +16,7 @@ use crate::{Plan, Timings};
 /// If a step names a node that is neither given nor created.
 pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     let (mut procedure, mut given_up) = (RecoveryProcedure::default(), Vec::<NodeId>::new());
-    let nodes = inputs.plans[0].nodes.iter();
-    let mut running: Vec<NodeId> = nodes.map(|node| node.config.node_id()).collect();
+    let mut running: Vec<NodeId> = inputs.plans[0].node_ids().collect();
     for step in steps {
         match step {
             ProcedureStep::Edit(edit) => procedure.edits.push(edit.clone()),
@@ -34,9 +33,9 @@ pub fn replay(inputs: &Inputs, steps: &[ProcedureStep], seeds: u64) -> Trial {
     placement.has_start_order = steps
         .iter()
         .any(|step| matches!(step, ProcedureStep::Wait(Condition::Fenced, _)));
-    Trial::of(&Timings::of((0..seeds).map(|at| {
+    Trial::of(&Timings::of((0..seeds).map(|index| {
         let plan = Plan {
-            seed: plan.seed.wrapping_add(at),
+            seed: plan.seed.wrapping_add(index),
             ..plan.clone()
         };
         rehearse_by(&plan, &inputs.inventory, placement.clone(), &|runner| {

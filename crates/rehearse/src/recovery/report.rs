@@ -100,7 +100,7 @@ impl Diagnosis<'_> {
             evidence: finding.evidence.as_ref().map(ToString::to_string),
         });
         Report {
-            verdict: self.verdict.report_under(self.headline()),
+            verdict: self.verdict.report_with_headline(self.headline()),
             now: trial(&self.now),
             findings: findings.collect(),
             ways_out: self.procedures.iter().map(procedure).collect(),

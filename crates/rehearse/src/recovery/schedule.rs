@@ -25,7 +25,7 @@ pub(super) enum Hold {
     AsController,
 }
 
-/// A procedure from its first edit on.
+/// The steps of a procedure, without the initial stop and backup.
 #[derive(Clone, Debug)]
 pub(super) struct Schedule {
     /// The plan, including the edits and the created nodes.
@@ -68,11 +68,9 @@ impl Schedule {
         }
         let (mut servers, mut releases) = (BTreeMap::new(), BTreeMap::new());
         for node in &plan.nodes {
-            servers.insert(
-                node.config.node_id(),
-                plan.edited_config(node)?.server().clone(),
-            );
-            releases.insert(node.config.node_id(), node.release);
+            let id = node.id();
+            servers.insert(id, plan.edited_config(node)?.server().clone());
+            releases.insert(id, node.release);
         }
         let mut schedule = Schedule {
             plan,
@@ -90,7 +88,7 @@ impl Schedule {
             .steps
             .iter()
             .for_each(|step| schedule.request(procedure, step));
-        schedule.end_with_brokers(&on_new_disks);
+        schedule.finish_with_brokers(&on_new_disks);
         Some(schedule)
     }
 
@@ -122,7 +120,7 @@ impl Schedule {
         })
     }
 
-    /// The brokers of the stages after this one.
+    /// The brokers that must still wait during `stage`.
     pub(super) fn held(&self, stage: usize) -> Vec<NodeId> {
         let later = self.stages.iter().skip(stage + 1);
         later.flat_map(|stage| stage.brokers.clone()).collect()
@@ -186,9 +184,9 @@ impl Schedule {
         hold: Hold,
         late: &[NodeId],
     ) -> Option<()> {
-        let (waiting, is_last) = (self.held(0), |id: &NodeId| {
-            late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id))
-        });
+        let waiting = self.held(0);
+        let is_last =
+            |id: &NodeId| late.contains(id) || procedure.edits.contains(&Edit::StartLast(*id));
         let mut voting = waiting.clone();
         voting.retain(|id| {
             hold == Hold::AsController
@@ -216,14 +214,8 @@ impl Schedule {
                     self.set_roles(*id, true);
                     self.start(vec![*id]);
                 }
-                self.start(
-                    stage
-                        .brokers
-                        .iter()
-                        .copied()
-                        .filter(|id| !voting.contains(id))
-                        .collect(),
-                );
+                let stopped = stage.brokers.iter().filter(|id| !voting.contains(id));
+                self.start(stopped.copied().collect());
             }
             let absent = [self.held(at), self.given_up.clone()].concat();
             if !absent.is_empty() {
@@ -259,7 +251,7 @@ impl Schedule {
         }
     }
 
-    fn end_with_brokers(&mut self, leaderless: &[(String, i32)]) {
+    fn finish_with_brokers(&mut self, leaderless: &[(String, i32)]) {
         if !leaderless.is_empty()
             || matches!(
                 self.steps.last(),
@@ -288,7 +280,7 @@ impl Schedule {
     /// Removes the broker role and its listeners from a combined node, or restores them.
     fn set_roles(&mut self, node: NodeId, with_broker: bool) {
         let server = &self.servers[&node];
-        let is_of_controller = |listener: &&str| {
+        let is_controller_listener = |listener: &&str| {
             let name = listener.split_once("://").map(|(name, _)| name);
             let mut names = server.controller_listener_names.iter();
             names.any(|own| name.is_some_and(|name| own.eq_ignore_ascii_case(name)))
@@ -300,17 +292,15 @@ impl Schedule {
             let kept: Vec<&str> = old
                 .split(',')
                 .map(str::trim)
-                .filter(|entry| *entry == "controller" || is_of_controller(entry))
+                .filter(|entry| *entry == "controller" || is_controller_listener(entry))
                 .collect();
             let value = if with_broker {
                 old.clone()
             } else {
                 kept.join(",")
             };
-            let (key, value) = (
-                key.to_owned(),
-                Some(value).filter(|value| !value.is_empty()),
-            );
+            let key = key.to_owned();
+            let value = Some(value).filter(|value| !value.is_empty());
             self.steps
                 .push(ProcedureStep::Edit(Edit::Set { node, key, value }));
         }
@@ -357,27 +347,19 @@ impl Schedule {
             }
         }
         touched.extend(self.held(0));
-        let is_restarted = self
-            .plan
-            .steps
-            .iter()
-            .any(|step| matches!(step, Step::Restart(..)));
+        let mut steps = self.plan.steps.iter();
+        let is_restarted = steps.any(|step| matches!(step, Step::Restart(..)));
         let nodes = given.nodes.iter().zip(&self.plan.nodes);
         let nodes = nodes.filter(|(old, new)| {
-            is_restarted || old.release != new.release || touched.contains(&old.config.node_id())
+            is_restarted || old.release != new.release || touched.contains(&old.id())
         });
-        nodes.map(|(node, _)| node.config.node_id()).collect()
+        nodes.map(|(node, _)| node.id()).collect()
     }
 }
 
 /// The combined nodes that are dropped when the quorum shrinks.
 fn given_up(inputs: &Inputs, procedure: &RecoveryProcedure) -> Vec<NodeId> {
-    let servers = || {
-        inputs.plans[0]
-            .nodes
-            .iter()
-            .map(|node| node.config.server())
-    };
+    let servers = || inputs.plans[0].servers();
     let mut brokers = inputs.inventory.brokers();
     brokers.retain(|id| {
         procedure.kind() == ProcedureKind::ShrinkQuorum

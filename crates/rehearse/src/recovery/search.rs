@@ -17,7 +17,7 @@ use crate::{Edit, MessageState, PhaseOutcome, Plan, Timings};
 /// The maximum number of parts in a procedure for several faults.
 const MAX_PARTS: usize = 12;
 /// The number of seeds used to check whether a part of a procedure helps.
-const FEW_SEEDS: u64 = 4;
+const SCREENING_SEEDS: u64 = 4;
 
 /// A procedure after which all nodes are healthy in every run.
 pub(super) struct VerifiedProcedure {
@@ -41,11 +41,8 @@ impl VerifiedProcedure {
 
 /// What a trial destroys of the given directories: entities, metadata records, and partitions with messages.
 fn cost(trial: &Trial) -> (usize, bool, usize) {
-    (
-        trial.missing.len(),
-        !trial.losses.is_empty(),
-        trial.messages.destroyed(),
-    )
+    let partitions = trial.messages.destroyed();
+    (trial.missing.len(), !trial.losses.is_empty(), partitions)
 }
 
 fn is_harmless(trial: &Trial) -> bool {
@@ -66,12 +63,12 @@ pub(super) fn findings_of(results: &Timings) -> impl Iterator<Item = &Finding> {
 
 pub(super) fn is_healthy(results: &Timings) -> bool {
     last_phases(results).all(|phase| {
-        let has_version = phase
-            .facts
-            .as_ref()
-            .is_some_and(|facts| facts.metadata_version.is_some());
-        let is_whole = phase.stopped_after.is_none() && phase.audit.is_compared;
-        is_whole && has_version && phase.unhealthy().next().is_none() && phase.findings.is_empty()
+        let has_version = phase.has_metadata_version();
+        let is_complete = phase.stopped_after.is_none() && phase.audit.is_compared;
+        is_complete
+            && has_version
+            && phase.unhealthy().next().is_none()
+            && phase.findings.is_empty()
     })
 }
 
@@ -85,8 +82,8 @@ pub(super) struct Search<'a> {
     pub(super) inputs: &'a Inputs,
     pub(super) known_ids: KnownIds,
     /// The cluster without any procedure.
-    pub(super) now: &'a Trial,
-    /// Whether its nodes are healthy, and its facts agree.
+    pub(super) baseline: &'a Trial,
+    /// Whether the cluster is healthy without a procedure, and its files are neither damaged nor contradictory.
     pub(super) works_now: bool,
     pub(super) seeds: u64,
     /// Whether all nodes have the same undamaged log, so that it does not matter which of them elect the leader.
@@ -122,18 +119,18 @@ impl Search<'_> {
             if is_joined && let Some(candidate) = self.verify(&joined(&candidates)) {
                 verified.push(candidate);
             } else {
-                let own = singles.iter().filter(|procedure| procedure.kind() == kind);
-                verified.extend(own.filter_map(|procedure| self.verify(procedure)));
+                let of_kind = singles.iter().filter(|procedure| procedure.kind() == kind);
+                verified.extend(of_kind.filter_map(|procedure| self.verify(procedure)));
             }
         }
-        let is_mild = |candidate: &VerifiedProcedure| {
+        let is_low_risk = |candidate: &VerifiedProcedure| {
             is_harmless(&candidate.trial)
                 && candidate.procedure.kind() < ProcedureKind::ShrinkQuorum
         };
-        if !singles.is_empty() && !verified.iter().any(is_mild) {
-            // A rare fault can escape the few seeds, and then fail the whole procedure.
-            let all_seeds = (self.seeds > FEW_SEEDS).then_some(self.seeds);
-            let mut procedures = [FEW_SEEDS]
+        if !singles.is_empty() && !verified.iter().any(is_low_risk) {
+            // A rare fault can escape the screening seeds, and then fail the whole procedure.
+            let all_seeds = (self.seeds > SCREENING_SEEDS).then_some(self.seeds);
+            let mut procedures = [SCREENING_SEEDS]
                 .into_iter()
                 .chain(all_seeds)
                 .map_while(|seeds| self.step_by_step(findings, seeds));
@@ -159,17 +156,15 @@ impl Search<'_> {
         });
         let mut needed: Vec<VerifiedProcedure> = Vec::new();
         for candidate in verified {
-            let RecoveryProcedure {
-                edits,
-                first,
-                steps,
-                ..
-            } = &candidate.procedure;
-            let is_part = |VerifiedProcedure { procedure, .. }: &VerifiedProcedure| {
-                (procedure.first, &procedure.steps) == (*first, steps)
-                    && procedure.edits.iter().all(|edit| edits.contains(edit))
+            let larger = &candidate.procedure;
+            let is_subset = |VerifiedProcedure { procedure, .. }: &VerifiedProcedure| {
+                (procedure.first, &procedure.steps) == (larger.first, &larger.steps)
+                    && procedure
+                        .edits
+                        .iter()
+                        .all(|edit| larger.edits.contains(edit))
             };
-            if !needed.iter().any(is_part) {
+            if !needed.iter().any(is_subset) {
                 needed.push(candidate);
             }
         }
@@ -185,27 +180,24 @@ impl Search<'_> {
         if procedure.words.is_empty() && candidate.schedule.elections().is_none() {
             return None;
         }
-        let (before, after) = (cost(self.now), cost(&candidate.trial));
+        let (before, after) = (cost(self.baseline), cost(&candidate.trial));
         // If the cluster has a leader, a procedure that loses more data is rejected.
-        let is_worse = self.now.always_leads() && self.now.without_version == 0 && after > before;
+        let is_worse =
+            self.baseline.always_leads() && self.baseline.without_version == 0 && after > before;
         let helps = !self.works_now
-            || candidate.trial.offline < self.now.offline
+            || candidate.trial.offline < self.baseline.offline
             || after < before
             || !candidate.trial.has_losses();
         // If a log has everything, a procedure that keeps it exists, even if none was found.
-        let is_needless =
+        let loses_avoidably =
             !candidate.trial.losses.is_empty() && self.inputs.inventory.has_whole_log();
-        (helps && !is_worse && !is_needless).then_some(candidate)
+        (helps && !is_worse && !loses_avoidably).then_some(candidate)
     }
 
     /// Whether it replaces a snapshot by a log of the same cluster that ends before it. No trial can tell which deletions that undoes.
     fn discards_a_snapshot(&self, procedure: &RecoveryProcedure) -> bool {
-        let log = |id: &NodeId| {
-            self.inputs
-                .inventory
-                .configured()
-                .find(|log| log.node == *id)
-        };
+        let inventory = &self.inputs.inventory;
+        let log = |id: &NodeId| inventory.configured().find(|log| log.node == *id);
         procedure.edits.iter().any(|edit| {
             let Edit::CopyLog { from, to } = edit else {
                 return false;
@@ -216,7 +208,8 @@ impl Search<'_> {
         })
     }
 
-    /// The contradictions that remain after the edits. The schedule deals with replicas that are behind.
+    /// The contradictions that remain after the edits, except lagging replicas, which the schedule handles. `None` if the edits need a
+    /// new assumption.
     fn faults_after(&self, plan: &Plan) -> Option<Vec<Finding>> {
         let mut check = self.inputs.cross_check(plan);
         check
@@ -315,17 +308,14 @@ impl Search<'_> {
         seeds: u64,
     ) -> Option<Timings> {
         let inventory = &self.inputs.inventory;
-        self.runner.run(seeds.min(self.seeds), &|at| {
+        self.runner.run(seeds.min(self.seeds), &|index| {
             let plan = Plan {
-                seed: plan.seed.wrapping_add(at),
+                seed: plan.seed.wrapping_add(index),
                 ..plan.clone()
             };
-            rehearse_by(
-                &plan,
-                inventory,
-                schedule.placement.clone(),
-                &|plan_runner| execute(plan_runner, running, &schedule.steps),
-            )
+            rehearse_by(&plan, inventory, schedule.placement.clone(), &|runner| {
+                execute(runner, running, &schedule.steps)
+            })
         })
     }
 
@@ -335,7 +325,7 @@ impl Search<'_> {
         let (schedule, trial) = (&candidate.schedule, &candidate.trial);
         let procedure = &candidate.procedure;
         let (touched, plan) = (schedule.touched(self.plan()), self.plan());
-        let all = || plan.nodes.iter().map(|node| node.config.node_id());
+        let all = || plan.node_ids();
         let is_safe = is_harmless(trial) && !schedule.has_stages();
         let others: Vec<NodeId> = all().filter(|id| !touched.contains(id)).collect();
         let may_run = |results: Timings| is_healthy(&results) && is_harmless(&Trial::of(&results));
@@ -374,7 +364,7 @@ impl Search<'_> {
 
     /// Repairs one fault after the other, because a node shows only the first of its faults. Then drops the parts that are not needed.
     fn step_by_step(&self, findings: &[Finding], seeds: u64) -> Option<RecoveryProcedure> {
-        let (mut parts, mut open) = (Vec::new(), findings.to_vec());
+        let (mut parts, mut unresolved) = (Vec::new(), findings.to_vec());
         let cost_of = |parts: &[RecoveryProcedure]| {
             self.best_schedule(&joined(parts), seeds)
                 .map(|candidate| cost(&candidate.trial))
@@ -383,26 +373,26 @@ impl Search<'_> {
         while parts.len() < MAX_PARTS
             && best
                 .as_ref()
-                .is_none_or(|(least, _)| *least != (0, false, 0))
+                .is_none_or(|(best_cost, _)| *best_cost != (0, false, 0))
         {
-            let Some((procedure, left)) = self.next_part(&parts, &open) else {
+            let Some((procedure, findings_after)) = self.next_part(&parts, &unresolved) else {
                 break;
             };
-            open.retain(|finding| {
+            unresolved.retain(|finding| {
                 !finding.ways_out.contains(&procedure) && findings.contains(finding)
             });
-            open.extend(left);
+            unresolved.extend(findings_after);
             parts.push(procedure);
-            if let Some(cost) =
-                cost_of(&parts).filter(|cost| best.as_ref().is_none_or(|(least, _)| cost < least))
+            if let Some(cost) = cost_of(&parts)
+                .filter(|cost| best.as_ref().is_none_or(|(best_cost, _)| cost < best_cost))
             {
                 best = Some((cost, parts.clone()));
             }
         }
-        let (least, mut parts) = best?;
-        for at in (0..parts.len()).rev() {
-            let fewer = [&parts[..at], &parts[at + 1..]].concat();
-            if !fewer.is_empty() && cost_of(&fewer).is_some_and(|cost| cost <= least) {
+        let (best_cost, mut parts) = best?;
+        for index in (0..parts.len()).rev() {
+            let fewer = [&parts[..index], &parts[index + 1..]].concat();
+            if !fewer.is_empty() && cost_of(&fewer).is_some_and(|cost| cost <= best_cost) {
                 parts = fewer;
             }
         }
@@ -413,9 +403,9 @@ impl Search<'_> {
     fn next_part(
         &self,
         parts: &[RecoveryProcedure],
-        open: &[Finding],
+        unresolved: &[Finding],
     ) -> Option<(RecoveryProcedure, Vec<Finding>)> {
-        let candidates = open.iter().flat_map(|finding| {
+        let candidates = unresolved.iter().flat_map(|finding| {
             finding
                 .ways_out
                 .iter()
@@ -436,20 +426,22 @@ impl Search<'_> {
             let all = joined(&[parts, std::slice::from_ref(procedure)].concat());
             // All nodes start, in any order, so that each shows its next fault.
             let plan = self.schedule(&all, Hold::Stopped)?.plan;
-            let mut left = self.faults_after(&plan)?;
+            let mut findings_after = self.faults_after(&plan)?;
             let inventory = &self.inputs.inventory;
             let results = self
                 .runner
                 .run(1, &|_| crate::rehearse_against(&plan, inventory))?;
-            left.extend(findings_of(&results).cloned());
+            findings_after.extend(findings_of(&results).cloned());
             // A node that waits for a leader that never comes does not show its fault.
             let waits = procedure
                 .edits
                 .iter()
                 .any(|edit| matches!(edit, Edit::StartLast(_)));
-            let is_gone = !left.iter().any(|remaining| remaining.is_same(finding))
+            let is_gone = !findings_after
+                .iter()
+                .any(|remaining| remaining.is_same(finding))
                 && (!waits || Trial::of(&results).always_leads());
-            is_gone.then(|| (procedure.clone(), left))
+            is_gone.then(|| (procedure.clone(), findings_after))
         })
     }
 }

@@ -24,7 +24,7 @@ pub enum ProcedureStep {
     Start(BTreeMap<NodeId, Release>),
     /// The procedure fails if the condition does not come true for these nodes.
     Wait(Condition, Vec<NodeId>),
-    /// An unclean election for those of these partitions that have no leader.
+    /// An unclean election for each listed partition that has no leader.
     Elect(Vec<(String, i32)>),
     /// A change of a feature or of the voters. The procedure fails if it is refused.
     Request(Step),

@@ -38,13 +38,8 @@ impl BrokerPath {
         quirks: &BugOverrides,
         invariants: &[&dyn CustomInvariant],
     ) -> Outcome {
-        run_in(
-            &self.with_broker_steps(),
-            self.topology,
-            seed,
-            quirks,
-            invariants,
-        )
+        let path = self.with_broker_steps();
+        run_in(&path, self.topology, seed, quirks, invariants)
     }
 
     /// Extends the path with a topic, a roll of the brokers for each controller roll, and the brokers in each restart.
@@ -58,11 +53,8 @@ impl BrokerPath {
             let mut roll = None;
             match &mut entry.step {
                 Step::Roll(changes, _) if self.topology.brokers > 0 => {
-                    roll = changes
-                        .releases
-                        .values()
-                        .next()
-                        .map(|release| without_fault(Step::RollBrokers(*release)));
+                    let release = changes.releases.values().next();
+                    roll = release.map(|release| without_fault(Step::RollBrokers(*release)));
                 }
                 Step::Restart(changes, _) => {
                     let release = changes.releases.values().next().copied();
@@ -73,12 +65,9 @@ impl BrokerPath {
                 }
                 _ => {}
             }
-            legs.extend(
-                roll.take_if(|_| self.topology.brokers_first)
-                    .into_iter()
-                    .chain([entry])
-                    .chain(roll),
-            );
+            legs.extend(roll.take_if(|_| self.topology.brokers_first));
+            legs.push(entry);
+            legs.extend(roll);
         }
         Path {
             legs,

@@ -154,7 +154,7 @@ impl PathBuilder {
         self
     }
 
-    /// A node crashes at its first such disk operation: see [`CRASH_POINTS`](super::CRASH_POINTS).
+    /// Crashes a node the first time that it performs this operation on this file: see [`CRASH_POINTS`](super::CRASH_POINTS).
     pub fn with_crash(self, node: NodeId, (operation, file): (Operation, &str)) -> Self {
         let what = Some((operation, file.to_owned()));
         self.with_fault(PhaseFault::Crash(node, DiskPoint { what, nth: 1 }))
@@ -168,7 +168,7 @@ impl PathBuilder {
     pub fn build(mut self) -> Result<Path, PathError> {
         self.error.map_or(Ok(()), Err)?;
         self.path.check()?;
-        // `nodes` may come after a roll.
+        // The placeholder is resolved only now, because `nodes` may be called after `roll`.
         let nodes = self.path.nodes();
         for entry in &mut self.path.legs {
             if let Step::Roll(changes, _) | Step::Restart(changes, _) = &mut entry.step

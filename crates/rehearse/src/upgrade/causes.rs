@@ -16,7 +16,7 @@ use invariants::Symptom;
 use search::{Evidence, Failure, Subject, bugs_that_exit_first, causes};
 
 /// The id of the failure of a path that has neither a violation nor an exit.
-const ENDING: &str = "ending";
+const UNEXPECTED_OUTCOME: &str = "ending";
 /// How many known bugs can hide each other on one path.
 const MAX_DEPTH: usize = 3;
 
@@ -55,26 +55,28 @@ impl Outcome {
         let is_excused = unsupported
             .first()
             .is_some_and(|(first, _)| self.is_healthy_before(*first));
-        let excuses = || {
+        let excusing_operations = || {
             unsupported
                 .iter()
                 .map(|(_, operation)| *operation)
                 .filter(|_| is_excused)
         };
         // An unsupported step excuses only the harm that it does without the injected bugs.
-        let released = is_excused.then(|| self.released()).flatten();
-        let released = released.as_ref().unwrap_or(self);
-        let own = failures_of(&released.rehearsal);
+        let baseline = is_excused.then(|| self.without_injected_bugs()).flatten();
+        let baseline = baseline.as_ref().unwrap_or(self);
+        let baseline_failures = failures_of(&baseline.rehearsal);
         let mut failures = failures_of(&self.rehearsal);
         failures.retain(|(failure, _)| {
             failure.exit.is_none_or(|reason| {
-                !excuses().any(|operation| operation.allows_exit(reason))
-                    || own.iter().all(|(failure, _)| failure.exit != Some(reason))
+                !excusing_operations().any(|operation| operation.allows_exit(reason))
+                    || baseline_failures
+                        .iter()
+                        .all(|(failure, _)| failure.exit != Some(reason))
             })
         });
-        let is_allowed = excuses().any(|operation| operation.allows(self.ending))
-            && (self.ending == released.ending
-                || self.ending < released.ending.min(OutcomeKind::NodesDown))
+        let is_allowed = excusing_operations().any(|operation| operation.allows(self.ending))
+            && (self.ending == baseline.ending
+                || self.ending < baseline.ending.min(OutcomeKind::NodesDown))
             && !self.ignores_a_granted_update();
         if failures.is_empty() && !is_allowed {
             let last = phases.last().and_then(|phase| phase.facts.as_ref());
@@ -86,20 +88,18 @@ impl Outcome {
                 Some(_) => Symptom::FeatureChangePending,
                 None => Symptom::NoProgress,
             };
-            failures.push((
-                Failure {
-                    id: ENDING,
-                    symptom,
-                    exit: None,
-                    place: String::new(),
-                },
-                Time::MAX,
-            ));
+            let failure = Failure {
+                id: UNEXPECTED_OUTCOME,
+                symptom,
+                exit: None,
+                place: String::new(),
+            };
+            failures.push((failure, Time::MAX));
         }
         failures
     }
 
-    /// Whether a feature lacks the level that was just granted. kraft.version does that before 4.1.
+    /// Whether a successful feature update had no effect. kraft.version is exempt, because releases before 4.1 ignore its upgrade.
     fn ignores_a_granted_update(&self) -> bool {
         self.path
             .legs
@@ -147,7 +147,7 @@ impl Outcome {
         let mut path = self.path.clone();
         path.legs.truncate(entry);
         let before = run_in(&path, self.topology, self.rehearsal.seed, &self.quirks, &[]);
-        let mut causes = before.explained(depth.checked_sub(1)?)?;
+        let mut causes = before.find_causes(depth.checked_sub(1)?)?;
         causes.push(FORMATTED_IN_OUTAGE);
         self.as_released()
             .is_none_or(|run| run.has(failure))
@@ -172,13 +172,14 @@ impl Outcome {
     /// [`Path::verify`](super::Path::verify).
     pub fn causes(&self) -> Vec<&'static str> {
         // The runs that look for a cause lack the caller's invariants, so any change would seem to fix their violation.
-        if self.own_violations().next().is_some() {
+        if self.custom_violations().next().is_some() {
             return Vec::new();
         }
-        self.explained(MAX_DEPTH).unwrap_or_default()
+        self.find_causes(MAX_DEPTH).unwrap_or_default()
     }
 
-    fn explained(&self, depth: usize) -> Option<Vec<&'static str>> {
+    /// The known causes of all failures; `None` if any failure has none.
+    fn find_causes(&self, depth: usize) -> Option<Vec<&'static str>> {
         let run = self.evidence();
         let mut all = Vec::new();
         for ((failure, _), mut found) in run.failures.iter().zip(causes(self, &run)) {
@@ -187,7 +188,7 @@ impl Outcome {
                 depth > 0
                     && self
                         .without(bugs, self.rehearsal.seed)
-                        .explained(depth - 1)
+                        .find_causes(depth - 1)
                         .is_some()
             };
             if found.first().is_some_and(|id| is_bug(id)) && !is_rest_explained(&found) {
@@ -214,16 +215,11 @@ impl Outcome {
     }
 
     /// The same path without the injected bugs; `None` if there are none.
-    fn released(&self) -> Option<Outcome> {
+    fn without_injected_bugs(&self) -> Option<Outcome> {
         let mut quirks = self.quirks.clone();
         quirks.with.drain(..).next()?;
-        Some(run_in(
-            &self.path,
-            self.topology,
-            self.rehearsal.seed,
-            &quirks,
-            &[],
-        ))
+        let seed = self.rehearsal.seed;
+        Some(run_in(&self.path, self.topology, seed, &quirks, &[]))
     }
 
     fn without(&self, bugs: &[&str], seed: u64) -> Outcome {
@@ -237,14 +233,11 @@ impl Outcome {
 
 impl Subject for Outcome {
     fn may_reach(&self, bug: &KnownBug) -> bool {
-        let names = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
-        let is_present = names(&self.quirks.with)
-            || self
-                .path
-                .releases()
-                .iter()
-                .any(|release| bug.is_in(*release));
-        is_present && !names(&self.quirks.without)
+        let lists_bug = |ids: &[String]| ids.iter().any(|id| Rules::known_bug(id) == Ok(bug.id));
+        let releases = self.path.releases();
+        let is_present =
+            lists_bug(&self.quirks.with) || releases.iter().any(|release| bug.is_in(*release));
+        is_present && !lists_bug(&self.quirks.without)
     }
 
     /// No path has a power loss.
@@ -289,7 +282,7 @@ impl Subject for Outcome {
     }
 
     fn as_released(&self) -> Option<Evidence> {
-        Some(self.released()?.evidence())
+        Some(self.without_injected_bugs()?.evidence())
     }
 
     fn is_changed_by(&self, bug: &KnownBug, _: &Evidence) -> bool {

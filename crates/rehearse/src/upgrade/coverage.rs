@@ -33,13 +33,13 @@ pub const STEPS: [&str; 7] = [
 /// The faults that can be injected during a step of a generated path.
 pub fn fault_names() -> Vec<String> {
     let crashes = CRASH_POINTS.iter();
-    let crashes = crashes.map(|(operation, file)| crash(*operation, file));
+    let crashes = crashes.map(|(operation, file)| crash_name(*operation, file));
     crashes.chain([CUT_OFF.to_owned()]).collect()
 }
 
 const CUT_OFF: &str = "new leaders cut off";
 
-fn crash(operation: Operation, file: &str) -> String {
+fn crash_name(operation: Operation, file: &str) -> String {
     format!("crash at {} of {file}", operation.name())
 }
 
@@ -88,7 +88,7 @@ impl Outcome {
             transitions.push(Transition {
                 from,
                 to: running,
-                step: kind(&entry.step),
+                step: step_kind(&entry.step),
                 trouble: self.fired_fault(phase, entry.trouble.as_ref()),
             });
         }
@@ -101,7 +101,7 @@ impl Outcome {
         let planned = planned.filter(|_| phase.troubled)?;
         Some(match planned {
             PhaseFault::Crash(_, point) => match &point.what {
-                Some((operation, file)) => crash(*operation, file),
+                Some((operation, file)) => crash_name(*operation, file),
                 None => point.to_string(),
             },
             PhaseFault::LeadersCutOff => CUT_OFF.to_owned(),
@@ -109,7 +109,7 @@ impl Outcome {
     }
 }
 
-fn kind(step: &Step) -> &'static str {
+fn step_kind(step: &Step) -> &'static str {
     match step {
         Step::Restart(..) => "restart",
         Step::Roll(..) => "roll",

@@ -32,7 +32,7 @@ impl Path {
         let mut state = ExpectedState::formatted(self);
         let mut operation = state.start(self.start.release).err();
         for entry in &self.legs {
-            operation = operation.or(state.take(&entry.step).err());
+            operation = operation.or(state.apply(&entry.step).err());
         }
         (state, operation)
     }
@@ -42,7 +42,7 @@ impl Path {
         let mut state = ExpectedState::formatted(self);
         let first = state.start(self.start.release);
         let phases =
-            std::iter::once(first).chain(self.legs.iter().map(|entry| state.take(&entry.step)));
+            std::iter::once(first).chain(self.legs.iter().map(|entry| state.apply(&entry.step)));
         phases
             .enumerate()
             .filter_map(|(at, phase)| Some((at, phase.err()?)))
@@ -84,8 +84,8 @@ impl ExpectedState {
         self.release = release;
         let rules = release.rules();
         let (tool, formatted) = self.formatted;
-        let for_itself = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
-        if for_itself && release.base() < tool.base() {
+        let uses_zero_checkpoint = tool.rules().storage.bootstrap_file != BootstrapFile::LegacyFile;
+        if uses_zero_checkpoint && release.base() < tool.base() {
             return Err(UnsupportedOperation::OlderThanTool);
         }
         if formatted > rules.features.latest_production
@@ -96,8 +96,7 @@ impl ExpectedState {
         Ok(())
     }
 
-    /// Applies a step to the expected state.
-    pub(super) fn take(&mut self, step: &Step) -> Result<(), UnsupportedOperation> {
+    pub(super) fn apply(&mut self, step: &Step) -> Result<(), UnsupportedOperation> {
         match step {
             Step::Restart(changes, _) | Step::Roll(changes, _) => self.apply_changes(changes),
             Step::UpdateFeature {
@@ -164,7 +163,7 @@ impl ExpectedState {
             return Err(UnsupportedOperation::MajorityLost);
         }
         if self.facts.level(KRAFT_VERSION) == 0 {
-            // It catches up, and is the same voter again.
+            // A static voter has no directory id, so it is the same voter once it has caught up.
             self.lost.remove(&id);
         }
         Ok(())
@@ -197,13 +196,13 @@ impl ExpectedState {
             return Err(UnsupportedOperation::KRaftVersionTooEarly);
         }
         if change != Change::Upgrade || level < before {
-            return self.downgrade(feature, (level, before));
+            return self.downgrade(feature, level, before);
         }
         Ok(())
     }
 
     /// metadata.version can be downgraded only if no level in between changes the metadata records.
-    fn downgrade(&self, feature: &str, (to, from): (i16, i16)) -> Result<(), UnsupportedOperation> {
+    fn downgrade(&self, feature: &str, to: i16, from: i16) -> Result<(), UnsupportedOperation> {
         let table = self.release.rules().features;
         let mut between = table.metadata_versions.iter().filter(|info| {
             info.version > MetadataVersion(to) && info.version <= MetadataVersion(from)

@@ -65,12 +65,9 @@ pub(super) fn failures_of(rehearsal: &Rehearsal) -> Vec<(Failure, Time)> {
             }
         }
         let unobserved = times.is_empty().then_some(Time::ZERO);
-        failures.extend(
-            times
-                .into_values()
-                .chain(unobserved)
-                .map(|at| (failure.clone(), at)),
-        );
+        for at in times.into_values().chain(unobserved) {
+            failures.push((failure.clone(), at));
+        }
     }
     failures
 }

@@ -33,7 +33,7 @@ pub const CRASH_POINTS: [(Operation, &str); 7] = [
 ];
 
 /// The metadata.version that kraft.version 1 depends on. Some releases format with a lower one, and others refuse (KAFKA-19719).
-const FIRST_OF_DYNAMIC_QUORUMS: &str = "3.9-IV0";
+const MIN_DYNAMIC_QUORUM_VERSION: &str = "3.9-IV0";
 const MAX_STEPS: u64 = 5;
 /// The maximum number of attempts to generate a step that is within the scope.
 const MAX_ATTEMPTS: usize = 16;
@@ -69,7 +69,6 @@ struct Generator<'a> {
     rng: Rng,
     scope: Scope,
     releases: &'a [Release],
-    /// Whether the path already has an unsupported step.
     has_unsupported_step: bool,
 }
 
@@ -123,7 +122,7 @@ impl Generator<'_> {
         for _ in 0..MAX_ATTEMPTS {
             let step = self.step(path, state);
             let mut next = state.clone();
-            let is_supported = next.take(&step).is_ok();
+            let is_supported = next.apply(&step).is_ok();
             if self.accepts(is_supported) {
                 *state = next;
                 // A majority must keep all records while a directory is empty or a voter is new.
@@ -213,15 +212,15 @@ impl Generator<'_> {
         self.pick(&versions)
     }
 
-    /// A metadata.version with which this release's tool can format such a quorum.
+    /// A random metadata.version with which `tool` can format this kind of quorum.
     fn first_version(&mut self, tool: Release, quorum: QuorumKind) -> MetadataVersion {
         let table = tool.rules().features;
-        let of_dynamic = table.metadata_version_named(FIRST_OF_DYNAMIC_QUORUMS);
-        let least = match (quorum, of_dynamic) {
+        let dynamic_minimum = table.metadata_version_named(MIN_DYNAMIC_QUORUM_VERSION);
+        let minimum = match (quorum, dynamic_minimum) {
             (QuorumKind::Dynamic, Some(first)) => first.version,
             _ => table.minimum_bootstrap,
         };
-        self.version(tool).max(least)
+        self.version(tool).max(minimum)
     }
 
     fn pick<T: Clone>(&mut self, choices: &[T]) -> T {

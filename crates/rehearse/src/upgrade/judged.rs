@@ -35,13 +35,8 @@ impl JudgedOutcome {
             violations.extend(violations.is_empty().then(|| unexpected_outcome(decisive)));
             judged.causes = decisive.causes();
         }
-        let mut remarks = judged
-            .audited
-            .as_ref()
-            .unwrap_or(&judged.outcome)
-            .rehearsal
-            .remarks
-            .clone();
+        let last_run = judged.audited.as_ref().unwrap_or(&judged.outcome);
+        let mut remarks = last_run.rehearsal.remarks.clone();
         // An unsupported step can make exits expected, so they are judged by the kind of outcome.
         remarks.exits.clear();
         remarks.process_exits.clear();
@@ -105,11 +100,8 @@ impl Path {
     pub fn verify(&self, seed: u64, checker: &Checker) -> Result<Checks, Error> {
         self.check()
             .map_err(|error| Error::InvalidArgument(error.to_string()))?;
-        JudgedOutcome::of(
-            run_with_invariants(self, seed, checker.bugs()?, &checker.invariants()),
-            checker,
-        )
-        .into_result()
+        let outcome = run_with_invariants(self, seed, checker.bugs()?, &checker.invariants());
+        JudgedOutcome::of(outcome, checker).into_result()
     }
 }
 
@@ -119,10 +111,7 @@ impl BrokerPath {
         self.path
             .check()
             .map_err(|error| Error::InvalidArgument(error.to_string()))?;
-        JudgedOutcome::of(
-            self.run_with_invariants(seed, checker.bugs()?, &checker.invariants()),
-            checker,
-        )
-        .into_result()
+        let outcome = self.run_with_invariants(seed, checker.bugs()?, &checker.invariants());
+        JudgedOutcome::of(outcome, checker).into_result()
     }
 }

@@ -44,33 +44,33 @@ pub enum OutcomeKind {
 
 impl OutcomeKind {
     pub const ALL: [OutcomeKind; 7] = [
-        OutcomeKind::AsAsked,
-        OutcomeKind::Refused,
-        OutcomeKind::NotAsAsked,
-        OutcomeKind::NodesDown,
-        OutcomeKind::AllDown,
-        OutcomeKind::NoLeader,
-        OutcomeKind::Violated,
+        Self::AsAsked,
+        Self::Refused,
+        Self::NotAsAsked,
+        Self::NodesDown,
+        Self::AllDown,
+        Self::NoLeader,
+        Self::Violated,
     ];
 
     /// The value that identifies the outcome in JSON and in stored results. Use [`Self::label`] for human output.
     pub fn name(self) -> &'static str {
         match self {
-            OutcomeKind::AsAsked => "as asked",
-            OutcomeKind::Refused => "refused",
-            OutcomeKind::NotAsAsked => "not as asked",
-            OutcomeKind::NodesDown => "nodes down",
-            OutcomeKind::AllDown => "all down",
-            OutcomeKind::NoLeader => "no leader",
-            OutcomeKind::Violated => "violated",
+            Self::AsAsked => "as asked",
+            Self::Refused => "refused",
+            Self::NotAsAsked => "not as asked",
+            Self::NodesDown => "nodes down",
+            Self::AllDown => "all down",
+            Self::NoLeader => "no leader",
+            Self::Violated => "violated",
         }
     }
 
     /// The outcome in a few words, for human output.
     pub fn label(self) -> &'static str {
         match self {
-            OutcomeKind::AsAsked => "as requested",
-            OutcomeKind::NotAsAsked => "not as requested",
+            Self::AsAsked => "as requested",
+            Self::NotAsAsked => "not as requested",
             _ => self.name(),
         }
     }
@@ -78,21 +78,19 @@ impl OutcomeKind {
     /// Describes the state of a cluster with this outcome.
     pub fn description(self) -> &'static str {
         match self {
-            OutcomeKind::AsAsked => {
+            Self::AsAsked => {
                 "One controller is active, every process runs, features and voters are as requested, and every invariant holds."
             }
-            OutcomeKind::Refused => {
+            Self::Refused => {
                 "The same, but a controller refused a request, and features and voters are as they were before it."
             }
-            OutcomeKind::NotAsAsked => {
+            Self::NotAsAsked => {
                 "A controller is active, every process runs, no request was refused, and yet features or voters are not as requested."
             }
-            OutcomeKind::NodesDown => {
-                "A controller is active, and the processes of other nodes exit."
-            }
-            OutcomeKind::AllDown => "Every process exits.",
-            OutcomeKind::NoLeader => "Processes run, and no controller becomes active.",
-            OutcomeKind::Violated => {
+            Self::NodesDown => "A controller is active, and the processes of other nodes exit.",
+            Self::AllDown => "Every process exits.",
+            Self::NoLeader => "Processes run, and no controller becomes active.",
+            Self::Violated => {
                 "An invariant does not hold: what was committed is lost, or was never written."
             }
         }
@@ -106,44 +104,38 @@ impl OutcomeKind {
             .any(|node| node.refusal.is_some() || node.hangs.is_some());
         let (expected, _) = path.expected_state();
         match last.verdict {
-            _ if !rehearsal.violations.is_empty() => OutcomeKind::Violated,
-            PhaseVerdict::NoLeader => OutcomeKind::NoLeader,
-            PhaseVerdict::Exited => OutcomeKind::AllDown,
+            _ if !rehearsal.violations.is_empty() => Self::Violated,
+            PhaseVerdict::NoLeader => Self::NoLeader,
+            PhaseVerdict::Exited => Self::AllDown,
             PhaseVerdict::Active if is_down || !last.audit.brokers.not_serving.is_empty() => {
-                OutcomeKind::NodesDown
+                Self::NodesDown
             }
-            PhaseVerdict::Active if last.audit.brokers.under_replicated > 0 => {
-                OutcomeKind::NotAsAsked
-            }
-            PhaseVerdict::Active if last.facts.as_ref() == Some(&expected.facts) => {
-                OutcomeKind::AsAsked
-            }
-            PhaseVerdict::Active if is_explained_by_refusal(path, rehearsal) => {
-                OutcomeKind::Refused
-            }
-            PhaseVerdict::Active => OutcomeKind::NotAsAsked,
+            PhaseVerdict::Active if last.audit.brokers.under_replicated > 0 => Self::NotAsAsked,
+            PhaseVerdict::Active if last.facts.as_ref() == Some(&expected.facts) => Self::AsAsked,
+            PhaseVerdict::Active if is_explained_by_refusal(path, rehearsal) => Self::Refused,
+            PhaseVerdict::Active => Self::NotAsAsked,
         }
     }
 }
 
-/// Whether a request was refused, and the steps that were granted lead to the final features and voters.
+/// Whether a request was refused, and the steps that succeeded lead to the final features and voters.
 fn is_explained_by_refusal(path: &Path, rehearsal: &Rehearsal) -> bool {
     let mut possible = vec![ExpectedState::formatted(path)];
     for (entry, phase) in path.legs.iter().zip(&rehearsal.phases[1..]) {
         // A request that timed out may have taken effect, but one that reached no active controller has not.
-        let is_granted = phase
+        let succeeded = phase
             .codes
             .last()
             .map_or(phase.verdict == PhaseVerdict::Active, |code| {
                 *code == ResponseCode::NONE
             });
-        let skipped = if is_granted {
+        let skipped = if succeeded {
             Vec::new()
         } else {
             possible.clone()
         };
         for state in &mut possible {
-            state.take(&entry.step).ok();
+            state.apply(&entry.step).ok();
         }
         for state in skipped {
             if possible.iter().all(|other| other.facts != state.facts) {
@@ -165,32 +157,28 @@ impl UnsupportedOperation {
     /// operation excuses a violation.
     pub fn allows(self, ending: OutcomeKind) -> bool {
         use OutcomeKind::{AllDown, AsAsked, NoLeader, NodesDown, NotAsAsked, Refused};
-        let endings: &[OutcomeKind] = match self {
-            UnsupportedOperation::OlderThanTool | UnsupportedOperation::UnknownLevel => {
+        let allowed: &[OutcomeKind] = match self {
+            Self::OlderThanTool | Self::UnknownLevel => {
                 &[AsAsked, Refused, NotAsAsked, NodesDown, AllDown, NoLeader]
             }
-            UnsupportedOperation::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
+            Self::KRaftVersionTooEarly => &[AsAsked, Refused, NotAsAsked],
             // The level is unchanged, and a release that starts later may not support it.
-            UnsupportedOperation::UnsupportedLevel | UnsupportedOperation::Downgrade => {
+            Self::UnsupportedLevel | Self::Downgrade => {
                 &[AsAsked, Refused, NodesDown, AllDown, NoLeader]
             }
-            UnsupportedOperation::StaticVoters => &[AsAsked, Refused],
-            UnsupportedOperation::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
-            UnsupportedOperation::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
+            Self::StaticVoters => &[AsAsked, Refused],
+            Self::ImpossibleVoters => &[AsAsked, Refused, NoLeader],
+            Self::MajorityLost => &[AsAsked, Refused, NotAsAsked, NoLeader],
         };
-        endings.contains(&ending)
+        allowed.contains(&ending)
     }
 
     /// Whether a process on such a path may exit for this reason.
     pub(super) fn allows_exit(self, reason: ExitReason) -> bool {
         let is_level = matches!(reason, ExitReason::LevelTooOld | ExitReason::LevelTooNew);
         match self {
-            UnsupportedOperation::OlderThanTool => {
-                is_level || reason == ExitReason::NoMetadataVersion
-            }
-            UnsupportedOperation::UnknownLevel
-            | UnsupportedOperation::UnsupportedLevel
-            | UnsupportedOperation::Downgrade => is_level,
+            Self::OlderThanTool => is_level || reason == ExitReason::NoMetadataVersion,
+            Self::UnknownLevel | Self::UnsupportedLevel | Self::Downgrade => is_level,
             _ => false,
         }
     }
@@ -279,7 +267,7 @@ impl Outcome {
     }
 
     /// The violations of the caller's invariants.
-    pub(super) fn own_violations(&self) -> impl Iterator<Item = &Violation> {
+    pub(super) fn custom_violations(&self) -> impl Iterator<Item = &Violation> {
         let all = self.violations().iter();
         all.filter(|violation| matches!(violation.breach, Breach::Own { .. }))
     }
@@ -304,13 +292,13 @@ impl Outcome {
     /// The run as a scenario, which has the same events and the same hash. Its comment names the faults that did not fire, and
     /// the violations that it cannot check.
     pub fn scenario(&self) -> Scenario {
-        let own = self.own_violations().map(|violation| {
+        let custom = self.custom_violations().map(|violation| {
             format!(
                 "this file does not check an invariant of the program that wrote it: {violation}"
             )
         });
         let mut comment = vec![format!("{}{}", self.topology, self.path)];
-        comment.extend(self.unfired_lines().chain(own));
+        comment.extend(self.unfired_lines().chain(custom));
         Scenario::made(&comment.join("\n"), &self.rehearsal.script)
     }
 }

@@ -86,10 +86,10 @@ impl Path {
 
     /// The faults, each with the number of its phase.
     pub(super) fn faults(&self) -> impl Iterator<Item = (usize, &PhaseFault)> {
-        let of_steps = self.legs.iter().map(|entry| &entry.trouble);
-        let all = std::iter::once(&self.start.trouble).chain(of_steps);
+        let step_faults = self.legs.iter().map(|entry| &entry.trouble);
+        let all = std::iter::once(&self.start.trouble).chain(step_faults);
         all.enumerate()
-            .filter_map(|(at, fault)| Some((at, fault.as_ref()?)))
+            .filter_map(|(phase, fault)| Some((phase, fault.as_ref()?)))
     }
 
     pub(super) fn plan(&self, seed: u64, quirks: &BugOverrides) -> Plan {
@@ -99,7 +99,7 @@ impl Path {
         plan.phase_limit = PHASE_LIMIT;
         plan.attempts = ATTEMPTS;
         plan.steps = self.legs.iter().map(|entry| entry.step.clone()).collect();
-        let faults = self.faults().map(|(at, fault)| (at, fault.clone()));
+        let faults = self.faults().map(|(phase, fault)| (phase, fault.clone()));
         plan.troubles = faults.collect();
         plan
     }

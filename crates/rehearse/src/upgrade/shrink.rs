@@ -29,12 +29,12 @@ impl Path {
             changed(&|path| path.keep_nodes(3, 0)),
             changed(&|path| path.keep_nodes(path.voters, 0)),
         ];
-        for at in (0..self.legs.len()).rev() {
-            paths.push(changed(&|path| _ = path.legs.remove(at)));
+        for index in (0..self.legs.len()).rev() {
+            paths.push(changed(&|path| _ = path.legs.remove(index)));
         }
         paths.push(changed(&|path| path.start.trouble = None));
-        for at in 0..self.legs.len() {
-            paths.push(changed(&|path| path.legs[at].trouble = None));
+        for index in 0..self.legs.len() {
+            paths.push(changed(&|path| path.legs[index].trouble = None));
         }
         paths.push(changed(&|path| path.checkpoints = Checkpoints::Hourly));
         paths.push(changed(&|path| path.metadata_version = None));
@@ -52,9 +52,9 @@ impl Path {
         }
         self.voters = self.voters.min(voters);
         self.observers = self.observers.min(observers);
-        let left: BTreeSet<NodeId> = self.nodes().into_iter().collect();
-        let is_left = |fault: &PhaseFault| match fault {
-            PhaseFault::Crash(id, _) => left.contains(id),
+        let remaining: BTreeSet<NodeId> = self.nodes().into_iter().collect();
+        let still_applies = |fault: &PhaseFault| match fault {
+            PhaseFault::Crash(id, _) => remaining.contains(id),
             PhaseFault::LeadersCutOff => true,
         };
         self.legs.retain(|entry| match &entry.step {
@@ -64,7 +64,7 @@ impl Path {
             | Step::Reformat(id)
             | Step::Stop(id)
             | Step::Start(id, _)
-            | Step::UnregisterController(id) => left.contains(id),
+            | Step::UnregisterController(id) => remaining.contains(id),
             Step::Restart(..)
             | Step::Roll(..)
             | Step::UpdateFeature { .. }
@@ -72,11 +72,11 @@ impl Path {
             | Step::UnregisterBroker(_)
             | Step::CreateTopic(..) => true,
         });
-        self.start.trouble = self.start.trouble.take().filter(is_left);
+        self.start.trouble = self.start.trouble.take().filter(still_applies);
         for PathStep { step, trouble } in &mut self.legs {
-            *trouble = trouble.take().filter(is_left);
+            *trouble = trouble.take().filter(still_applies);
             if let Step::Restart(changes, _) | Step::Roll(changes, _) = step {
-                changes.releases.retain(|id, _| left.contains(id));
+                changes.releases.retain(|id, _| remaining.contains(id));
             }
         }
     }

@@ -20,7 +20,7 @@ impl Table {
     /// The cells that occurred, each with its number of paths.
     pub fn cells(&self) -> impl Iterator<Item = (Option<UnsupportedOperation>, OutcomeKind, u64)> {
         let cells = self.0.iter();
-        cells.map(|((operation, ending), count)| (*operation, *ending, *count))
+        cells.map(|((operation, kind), count)| (*operation, *kind, *count))
     }
 
     /// Adds the counts of `other`.
@@ -35,20 +35,16 @@ impl FromIterator<(Option<UnsupportedOperation>, OutcomeKind, u64)> for Table {
     fn from_iter<I: IntoIterator<Item = (Option<UnsupportedOperation>, OutcomeKind, u64)>>(
         cells: I,
     ) -> Self {
-        Table(
-            cells
-                .into_iter()
-                .map(|(operation, ending, count)| ((operation, ending), count))
-                .collect(),
-        )
+        let entry = |(operation, kind, count)| ((operation, kind), count);
+        Table(cells.into_iter().map(entry).collect())
     }
 }
 
 /// Formats the table as Markdown. An empty cell is an outcome that is not allowed, and 0 is one that is allowed but did not occur.
 impl fmt::Display for Table {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let endings = OutcomeKind::ALL.map(OutcomeKind::label).join(" | ");
-        writeln!(f, "| the operator | {endings} |")?;
+        let labels = OutcomeKind::ALL.map(OutcomeKind::label).join(" | ");
+        writeln!(f, "| the operator | {labels} |")?;
         writeln!(f, "|---{}|", "|---".repeat(OutcomeKind::ALL.len()))?;
         let rows = std::iter::once(None).chain(UnsupportedOperation::ALL.map(Some));
         for operation in rows {
@@ -56,9 +52,9 @@ impl fmt::Display for Table {
                 "does only what is supported",
                 UnsupportedOperation::description,
             );
-            let cells = OutcomeKind::ALL.map(|ending| {
-                let is_allowed = operation.is_none_or(|operation| operation.allows(ending));
-                match self.0.get(&(operation, ending)) {
+            let cells = OutcomeKind::ALL.map(|kind| {
+                let is_allowed = operation.is_none_or(|operation| operation.allows(kind));
+                match self.0.get(&(operation, kind)) {
                     Some(count) => count.to_string(),
                     None if is_allowed => "0".to_owned(),
                     None => String::new(),

@@ -11,23 +11,23 @@ fn a_path_is_a_scenario_with_the_same_hash() {
         let outcome = run(&Path::generate(seed, scope), seed);
         let text = outcome.scenario().to_string();
         let scenario = parse(&text).expect("a path's run can be read again");
-        let again = scenarios::run(&scenario, &Options::default(), &mut |_| {
+        let replayed = scenarios::run(&scenario, &Options::default(), &mut |_| {
             unreachable!("no file is named")
         });
-        let again = again.expect("a path's run can be run again");
-        assert_eq!(again.hash, outcome.rehearsal.hash, "seed {seed}: {text}");
+        let replayed = replayed.expect("a path's run can be run again");
+        assert_eq!(replayed.hash, outcome.rehearsal.hash, "seed {seed}: {text}");
     }
 }
 
 #[test]
 fn simpler_paths_are_smaller_and_stay_supported() {
-    let weight = |path: &Path| path.to_string().len();
+    let length = |path: &Path| path.to_string().len();
     for seed in 0..200 {
         let path = Path::generate(seed, Scope::Supported);
         assert_eq!(path.expected_state().1, None, "{path}");
         for simpler in path.simpler() {
             assert_eq!(simpler.expected_state().1, None, "{simpler}");
-            assert!(weight(&simpler) <= weight(&path), "{simpler} of {path}");
+            assert!(length(&simpler) <= length(&path), "{simpler} of {path}");
         }
     }
 }

@@ -57,13 +57,10 @@ impl Unavailable {
     }
 }
 
-/// `broker 11`, `brokers 11, 12`
+/// Formats broker ids as `broker 11` or `brokers 11, 12`.
 pub fn named(ids: &[NodeId]) -> String {
-    format!(
-        "broker{} {}",
-        if ids.len() == 1 { "" } else { "s" },
-        sequence(ids)
-    )
+    let plural = if ids.len() == 1 { "" } else { "s" };
+    format!("broker{plural} {}", sequence(ids))
 }
 
 /// Formats one line for each group of brokers with the same text.
@@ -71,11 +68,8 @@ pub(super) fn by_text(all: &[(NodeId, String)]) -> Vec<String> {
     let groups = all.chunk_by(|a, b| a.1 == b.1);
     groups
         .map(|group| {
-            format!(
-                "{}: {}",
-                named(&group.iter().map(|(id, _)| *id).collect::<Vec<_>>()),
-                group[0].1
-            )
+            let ids: Vec<_> = group.iter().map(|(id, _)| *id).collect();
+            format!("{}: {}", named(&ids), group[0].1)
         })
         .collect()
 }

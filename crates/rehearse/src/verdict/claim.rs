@@ -1,5 +1,5 @@
-//! Combines all obligations into one claim about the data. The first line, the JSON, the requirements and the claim of each procedure
-//! are read from it.
+//! Combines the results for all logs and replicas into one claim: the data is kept, lost or unknown. The headline, the JSON and
+//! `--require` all use it.
 
 use super::{Problem, ProblemKind, Requirement};
 use crate::diagnose::Cause;
@@ -84,7 +84,7 @@ impl Claim {
             && self.doubt <= Some(Doubt::Gap)
     }
 
-    /// The reason why a log that is given is not shown to be kept.
+    /// Why a given log may not be kept; `None` if the only doubts are absent nodes or empty logs.
     pub(crate) fn doubt_about_given(&self) -> Option<Doubt> {
         self.doubt.filter(|doubt| *doubt > Doubt::NoContent)
     }

@@ -17,69 +17,56 @@ use crate::diagnose::deduplicate;
 use crate::facts::deciding_feature;
 use crate::{DamageKind, PhaseOutcome, Plan, PlannedNode, StartOrder, Step, Timings};
 
-pub(super) fn of_input(given: &Inputs, plan: &Plan) -> Vec<Problem> {
-    let damage = given.inventory.damage().iter();
+pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
+    let damage = inputs.inventory.damage().iter();
     let damage =
-        damage.filter(|file| !given.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
-    let exits = given
+        damage.filter(|file| !inputs.is_live_copy(file.node) || file.kind != DamageKind::TornTail);
+    let exits = inputs
         .nodes
         .iter()
         .filter_map(|(id, node)| Some(ProblemKind::EntryPoint(*id, node.exit.clone()?)));
-    let check = &given.check;
+    let check = &inputs.check;
     let assumed = check
         .assumptions
         .iter()
-        .filter(|assumption| !given.is_confirmed(assumption));
+        .filter(|assumption| !inputs.is_confirmed(assumption));
+    let faults = deduplicate(check.faults.iter().chain(&inputs.next_restart.faults));
+    let warnings = deduplicate(check.warnings.iter().chain(&inputs.next_restart.warnings));
+    let ignored = ignored_properties(plan);
     let kinds = damage
         .cloned()
         .map(ProblemKind::Damage)
-        .chain(all_logs_torn(given, plan))
+        .chain(all_logs_torn(inputs, plan))
         .chain(exits)
-        .chain(
-            deduplicate(check.faults.iter().chain(&given.next_restart.faults))
-                .into_iter()
-                .map(ProblemKind::Fault),
-        )
-        .chain(
-            deduplicate(check.warnings.iter().chain(&given.next_restart.warnings))
-                .into_iter()
-                .map(ProblemKind::Irregularity),
-        )
+        .chain(faults.into_iter().map(ProblemKind::Fault))
+        .chain(warnings.into_iter().map(ProblemKind::Irregularity))
         .chain(assumed.cloned().map(ProblemKind::Assumption))
-        .chain(
-            ignored_properties(plan)
-                .into_iter()
-                .map(ProblemKind::IgnoredProperty),
-        );
+        .chain(ignored.into_iter().map(ProblemKind::IgnoredProperty));
     let volumes = plan
         .nodes
         .iter()
-        .filter_map(|node| without_volume(given, plan, node));
+        .filter_map(|node| without_volume(inputs, plan, node));
     kinds.map(Problem::from).chain(volumes).collect()
 }
 
-/// The copy of a running node is expected to be torn.
-fn all_logs_torn(given: &Inputs, plan: &Plan) -> Option<ProblemKind> {
+/// Reports that every log has a torn tail, unless the nodes were running when they were copied.
+fn all_logs_torn(inputs: &Inputs, plan: &Plan) -> Option<ProblemKind> {
     let is_torn = |id: &NodeId| {
-        let mut damage = given.inventory.damage().iter();
+        let mut damage = inputs.inventory.damage().iter();
         damage.any(|damage| damage.kind == DamageKind::TornTail && damage.node == *id)
     };
-    let ids: BTreeSet<NodeId> = plan
-        .nodes
-        .iter()
-        .map(|node| node.config.node_id())
-        .collect();
-    (!given.is_live && ids.len() > 1 && ids.iter().all(is_torn))
+    let ids: BTreeSet<NodeId> = plan.node_ids().collect();
+    (!inputs.is_live && ids.len() > 1 && ids.iter().all(is_torn))
         .then(|| ProblemKind::AllLogsTorn(ids.into_iter().collect()))
 }
 
-fn without_volume(given: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
-    let id = node.config.node_id();
-    let input = given.nodes.get(&id)?;
+fn without_volume(inputs: &Inputs, plan: &Plan, node: &PlannedNode) -> Option<Problem> {
+    let id = node.id();
+    let input = inputs.nodes.get(&id)?;
     let has_data = !input.is_formatted_in_memory && node.disk.files_in("").next().is_some();
     let dir = input.without_volume.first()?.clone();
     let changes = |(config, release): (&NodeConfig, Release)| {
-        release != node.release || config.server().lines != node.config.server().lines
+        release != node.release || config.server().lines != node.server().lines
     };
     let step = plan.starts(node).position(changes);
     let is_replaced = step.is_some();
@@ -105,30 +92,27 @@ fn ignored_properties(plan: &Plan) -> BTreeSet<RemovedProperty> {
     ignored
 }
 
-/// With `--start-order`, the user has chosen the majority.
-pub(super) fn majority_behind(given: &Inputs, results: &Timings) -> Option<ProblemKind> {
+/// Reports that a majority of the voters lacks records, unless `--start-order` fixes who starts first.
+pub(super) fn majority_behind(inputs: &Inputs, results: &Timings) -> Option<ProblemKind> {
     let facts = results.endings.first()?.example.phases[0].facts.as_ref()?;
-    let behind = given.behind(&facts.voters);
-    let is_open =
-        given.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
-    is_open.then_some(ProblemKind::MajorityBehind(behind))
+    let behind = inputs.behind(&facts.voters);
+    let is_possible =
+        inputs.plans[0].order == StartOrder::ByChance && behind.len() > facts.voters.len() / 2;
+    is_possible.then_some(ProblemKind::MajorityBehind(behind))
 }
 
-pub(super) fn of_runs(plan: &Plan, results: &Timings) -> Vec<Problem> {
+pub(super) fn run_problems(plan: &Plan, results: &Timings) -> Vec<Problem> {
     let mut problems: Vec<Problem> = Vec::new();
     let steps = std::iter::once(None).chain(plan.steps.iter().map(Some));
-    for (at, step) in steps.enumerate() {
-        problems.extend(loss(results, at));
-        problems.extend(message_loss(results, at));
+    for (index, step) in steps.enumerate() {
+        problems.extend(loss(results, index));
+        problems.extend(message_loss(results, index));
         for group in &results.endings {
             let phases = &group.example.phases;
-            for kind in [
-                of_phase(step, &phases[at]),
-                lasting_effects(step, phases, at),
-            ]
-            .concat()
-            {
-                let (step, runs) = (Some(at), group.runs.len());
+            let mut kinds = phase_problems(step, &phases[index]);
+            kinds.extend(permanent_effects(step, phases, index));
+            for kind in kinds {
+                let (step, runs) = (Some(index), group.runs.len());
                 match problems
                     .iter_mut()
                     .find(|problem| problem.step == step && problem.kind == kind)
@@ -158,14 +142,9 @@ pub(super) fn of_runs(plan: &Plan, results: &Timings) -> Vec<Problem> {
 }
 
 /// Everything that any run loses in a phase.
-fn loss(results: &Timings, at: usize) -> Option<Problem> {
-    let runs = results.count_where(|run| run.phases[at].loses_metadata());
-    let phases = || {
-        results
-            .endings
-            .iter()
-            .map(|group| &group.example.phases[at])
-    };
+fn loss(results: &Timings, index: usize) -> Option<Problem> {
+    let runs = results.count_where(|run| run.phases[index].loses_metadata());
+    let phases = || results.phase_outcomes(index);
     let mut ranges = Vec::new();
     // Runs with the same outcome can have different leaders, which only `Timings::losses` records.
     for loss in &results.losses {
@@ -180,43 +159,40 @@ fn loss(results: &Timings, at: usize) -> Option<Problem> {
         .collect();
     (runs > 0).then_some(Problem {
         kind: ProblemKind::Loss { missing, ranges },
-        step: Some(at),
+        step: Some(index),
         runs: Some(runs),
     })
 }
 
-fn message_loss(results: &Timings, at: usize) -> Option<Problem> {
-    let phases = results
-        .endings
-        .iter()
-        .map(|group| &group.example.phases[at]);
+fn message_loss(results: &Timings, index: usize) -> Option<Problem> {
+    let phases = results.phase_outcomes(index);
     let mut losses: BTreeSet<_> = phases
         .flat_map(|phase| phase.audit.messages.losses.clone())
         .collect();
     crate::MessageLoss::dedup(&mut losses);
     let worst = losses.iter().map(|loss| loss.certain).max()?;
     let runs = results.count_where(|run| {
-        run.phases[at]
-            .audit
-            .messages
-            .losses
-            .iter()
-            .any(|loss| loss.certain == worst)
+        let losses = &run.phases[index].audit.messages.losses;
+        losses.iter().any(|loss| loss.certain == worst)
     });
     Some(Problem {
         kind: ProblemKind::Messages(losses),
-        step: Some(at),
+        step: Some(index),
         runs: Some(runs),
     })
 }
 
 /// The irreversible changes of a step, and the registrations that block it or outlast the plan.
-fn lasting_effects(step: Option<&Step>, phases: &[PhaseOutcome], at: usize) -> Vec<ProblemKind> {
-    let (audit, mut kinds) = (&phases[at].audit, Vec::new());
+fn permanent_effects(
+    step: Option<&Step>,
+    phases: &[PhaseOutcome],
+    index: usize,
+) -> Vec<ProblemKind> {
+    let (audit, mut kinds) = (&phases[index].audit, Vec::new());
     let is_dynamic = |phase: &PhaseOutcome| Some(phase.facts.as_ref()?.level(KRAFT_VERSION) > 0);
     if let Some(Step::UpdateFeature { feature, .. }) = step
-        && phases[..at].iter().rev().find_map(is_dynamic) == Some(false)
-        && phases[at..].iter().find_map(is_dynamic) == Some(true)
+        && phases[..index].iter().rev().find_map(is_dynamic) == Some(false)
+        && phases[index..].iter().find_map(is_dynamic) == Some(true)
     {
         kinds.push(ProblemKind::DynamicQuorum {
             is_requested: feature == KRAFT_VERSION,
@@ -226,11 +202,13 @@ fn lasting_effects(step: Option<&Step>, phases: &[PhaseOutcome], at: usize) -> V
         kinds.push(ProblemKind::RemovedConfigs(audit.removed_configs.clone()));
     }
     let has_blocked = |id: NodeId| {
-        let mut earlier = phases[..at].iter().flat_map(|phase| &phase.audit.leftovers);
+        let mut earlier = phases[..index]
+            .iter()
+            .flat_map(|phase| &phase.audit.leftovers);
         earlier.any(|leftover| leftover.id == id && leftover.blocks.is_some())
     };
     let leftovers = audit.leftovers.iter().filter(|leftover| {
-        leftover.blocks.is_some() || at + 1 == phases.len() && !has_blocked(leftover.id)
+        leftover.blocks.is_some() || index + 1 == phases.len() && !has_blocked(leftover.id)
     });
     kinds.extend(leftovers.cloned().map(ProblemKind::Leftover));
     kinds
@@ -243,16 +221,13 @@ fn explains_missing_effect(kind: &ProblemKind) -> bool {
     )
 }
 
-fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
+fn phase_problems(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
     let (audit, brokers) = (&phase.audit, &phase.audit.brokers);
     let down: Vec<NodeId> = phase
         .unhealthy()
         .filter(|id| phase.nodes[id].leader.is_none() || !brokers.not_serving.contains_key(id))
         .collect();
-    let has_version = phase
-        .facts
-        .as_ref()
-        .is_some_and(|facts| facts.metadata_version.is_some());
+    let has_version = phase.has_metadata_version();
     let mut kinds = Vec::new();
     if phase.leader.is_none() {
         kinds.push(ProblemKind::NoController);
@@ -260,12 +235,8 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
         kinds.extend((!has_version).then_some(ProblemKind::NoMetadataVersion));
         kinds.extend((!audit.is_compared).then_some(ProblemKind::NotCompared));
         if down.is_empty() {
-            kinds.extend(
-                phase
-                    .findings
-                    .first()
-                    .map(|finding| ProblemKind::Degraded(finding.cause)),
-            );
+            let cause = phase.findings.first().map(|finding| finding.cause);
+            kinds.extend(cause.map(ProblemKind::Degraded));
         } else {
             kinds.push(ProblemKind::NodesDown(down));
         }
@@ -312,10 +283,10 @@ fn of_phase(step: Option<&Step>, phase: &PhaseOutcome) -> Vec<ProblemKind> {
             audit.no_quorum_without.iter().copied().collect(),
         )),
     }
-    let barred = phase
+    let blocked = phase
         .way_back
         .iter()
         .filter(|rollback| rollback.barred_by.is_some());
-    kinds.extend(barred.map(|rollback| ProblemKind::NoRollback(rollback.release)));
+    kinds.extend(blocked.map(|rollback| ProblemKind::NoRollback(rollback.release)));
     kinds
 }

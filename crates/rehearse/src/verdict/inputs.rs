@@ -33,7 +33,7 @@ pub struct NodeInput {
     pub not_checked: Vec<(&'static str, String)>,
     /// Parts of its deployment that are not simulated, and that could keep it from working.
     pub assumed: Vec<String>,
-    /// Whether it takes part in elections only if those parts work.
+    /// Whether it can vote only if the `assumed` parts work.
     pub is_vote_assumed: bool,
     /// Host names of controllers that no service of its Compose project has, each with the service that is meant.
     pub unknown_hosts: Vec<(String, String)>,
@@ -120,7 +120,7 @@ impl Inputs {
             let given = || plans[0].nodes.iter();
             let mut voters = given().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
             Arc::make_mut(&mut inventory.partitions).lacks_metadata =
-                voters.any(|id| given().all(|node| node.config.node_id() != id));
+                voters.any(|id| given().all(|node| node.id() != id));
         }
         for plan in &mut plans {
             inventory.partitions.assume_clean_shutdowns(plan);
@@ -137,17 +137,13 @@ impl Inputs {
             }
         }
         let next_restart = NextRestart::of(&plans, &inventory);
-        // Only the first violation of an invariant is reported, so a bug that has its finding would hide any other.
+        // Only the first violation of an invariant is reported. Disable the bugs that findings already cover, so that they hide no
+        // other violation.
         for plan in &mut plans {
-            if !plan
-                .nodes
-                .iter()
-                .flat_map(|node| plan.starts(node))
-                .any(|(_, release)| release.is_jars())
-            {
-                plan.quirks
-                    .without
-                    .extend(next_restart.reported_bugs.iter().map(|id| (*id).to_owned()));
+            let is_real = |node| plan.starts(node).any(|(_, release)| release.is_jars());
+            if !plan.nodes.iter().any(is_real) {
+                let bugs = next_restart.reported_bugs.iter();
+                plan.quirks.without.extend(bugs.map(|id| (*id).to_owned()));
             }
         }
         let mut inputs = Inputs {
@@ -172,7 +168,7 @@ impl Inputs {
             .retain(|fault| !fault.is_dismissed_by(name));
     }
 
-    fn is_open(&self, finding: &Finding) -> bool {
+    fn is_unconfirmed(&self, finding: &Finding) -> bool {
         !self
             .confirmed
             .iter()
@@ -182,7 +178,7 @@ impl Inputs {
     /// The controllers that are not voters, unless the operator has confirmed that they are intended.
     pub(crate) fn observers(&self, plan: &Plan, results: &crate::Timings) -> Option<Finding> {
         super::observers::finding(plan, results)
-            .filter(|finding| self.check.faults.is_empty() && self.is_open(finding))
+            .filter(|finding| self.check.faults.is_empty() && self.is_unconfirmed(finding))
     }
 
     /// The plans to run. Copies of running nodes have caught up in them.
@@ -204,10 +200,7 @@ impl Inputs {
     }
 
     pub(crate) fn has_node(&self, id: NodeId) -> bool {
-        self.plans[0]
-            .nodes
-            .iter()
-            .any(|node| node.config.node_id() == id)
+        self.plans[0].node(id).is_some()
     }
 
     pub(crate) fn nodes_with(&self, predicate: impl Fn(&NodeInput) -> bool) -> Vec<NodeId> {
@@ -218,13 +211,13 @@ impl Inputs {
     pub(crate) fn cross_check(&self, plan: &Plan) -> CrossCheck {
         let containers = self.nodes_with(|node| node.is_container);
         let mut check = CrossCheck::of(plan, &self.inventory, &containers);
-        // A part that is not read may put a container on the network of its host.
+        // A Compose setting that is not simulated may put a container on its host's network.
         let isolated = self.nodes_with(|node| node.is_container && node.assumed.is_empty());
         check.add_connections(plan, self.plans[0].nodes.len(), &isolated);
         let unknown_hosts = self.nodes.values().flat_map(|node| &node.unknown_hosts);
         check
             .faults
-            .extend(host_names::finding(unknown_hosts).filter(|fault| self.is_open(fault)));
+            .extend(host_names::finding(unknown_hosts).filter(|fault| self.is_unconfirmed(fault)));
         let parts: BTreeSet<&str> = self
             .nodes
             .values()
@@ -237,9 +230,9 @@ impl Inputs {
             let controllers = plan
                 .nodes
                 .iter()
-                .filter(|node| node.config.server().has_role(ProcessRole::Controller));
+                .filter(|node| node.server().has_role(ProcessRole::Controller));
             let (unsure, verified): (Vec<_>, Vec<_>) =
-                controllers.partition(|node| doubtful.contains(&node.config.node_id()));
+                controllers.partition(|node| doubtful.contains(&node.id()));
             let decides_leader = !unsure.is_empty() && verified.len() <= unsure.len();
             check.assumptions.push(Assumption::Deployment {
                 what,
@@ -264,7 +257,7 @@ impl Inputs {
         check
     }
 
-    /// The voters that start without records of another node. A majority of them can elect a leader that lacks those.
+    /// The voters that lack records of another node. If they are a majority, they can elect a leader without those records.
     pub(crate) fn behind(&self, voters: &[NodeId]) -> Vec<NodeId> {
         let skew = self.inventory.skew().filter(|_| self.is_live);
         let caught_up = skew.map(|skew| skew.behind).unwrap_or_default();

@@ -55,11 +55,11 @@ pub struct Verdict<'a> {
 }
 
 impl<'a> Verdict<'a> {
-    /// Derives the verdict from `timings`, the runs of one of the plans of `given`.
-    pub fn of(given: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
+    /// Derives the verdict from `timings`, the runs of one of the plans of `inputs`.
+    pub fn of(inputs: &Inputs, plan: &'a Plan, timings: &'a Timings) -> Self {
         let messages = Trial::of(timings).messages;
-        let obligations = given.inventory.obligations_after(&timings.audits());
-        let mut not_checked = unchecked::all(given, &obligations, &messages);
+        let obligations = inputs.inventory.obligations_after(&timings.audits());
+        let mut not_checked = unchecked::all(inputs, &obligations, &messages);
         not_checked.extend(unchecked::on_real_nodes(timings));
         let unknown = obligations
             .iter()
@@ -71,17 +71,17 @@ impl<'a> Verdict<'a> {
             problems: Vec::new(),
             not_checked,
             messages,
-            notes: notes(given, &obligations),
+            notes: notes(inputs, &obligations),
             obligations,
             fails_from: Status::Failed,
         };
         verdict.add((!unknown.is_empty()).then(|| ProblemKind::UnknownLogs(unknown).into()));
-        verdict.add(detection::of_runs(plan, timings));
-        verdict.add(detection::of_input(given, plan));
-        let observers = given.observers(plan, timings);
+        verdict.add(detection::run_problems(plan, timings));
+        verdict.add(detection::input_problems(inputs, plan));
+        let observers = inputs.observers(plan, timings);
         verdict.add(observers.map(|finding| ProblemKind::Irregularity(finding).into()));
         if verdict.is_lossless() {
-            verdict.add(detection::majority_behind(given, timings).map(Problem::from));
+            verdict.add(detection::majority_behind(inputs, timings).map(Problem::from));
         }
         verdict.add((timings.count() == 0).then_some(ProblemKind::Interrupted.into()));
         verdict
@@ -109,10 +109,10 @@ impl<'a> Verdict<'a> {
         let unproven = claim
             .unmet(requirement)
             .filter(|_| self.timings.count() > 0 || requirement != Requirement::NoLoss);
-        let breaks = |problem: &&Problem| match (requirement, &problem.kind) {
+        let violates = |problem: &&Problem| match (requirement, &problem.kind) {
             (_, Kind::Assumption(assumption)) => assumption.decides_leader(),
             (_, Kind::Unmet(..)) => false,
-            // The runs do not show what such a node does.
+            // The runs may not show the effect of a wrong address or a damaged file.
             (_, Kind::Fault(finding))
                 if matches!(finding.cause, Cause::OtherAddress | Cause::DamagedFile) =>
             {
@@ -137,7 +137,7 @@ impl<'a> Verdict<'a> {
             ),
             (Requirement::Healthy, kind) => kind.status() >= Status::Unhealthy,
         };
-        let unmet = self.problems.iter().find(breaks).map(|problem| Problem {
+        let unmet = self.problems.iter().find(violates).map(|problem| Problem {
             kind: Kind::Unmet(requirement, problem.headline(self.timings)),
             ..*problem
         });
@@ -187,7 +187,7 @@ impl<'a> Verdict<'a> {
         self.claim().finds_no_loss()
     }
 
-    /// 1, 130 after an interruption, or 0.
+    /// 1 if the status is at least `fails_from`, 130 after an interruption, and otherwise 0.
     pub fn exit_status(&self) -> u8 {
         if self.status() >= self.fails_from {
             1
@@ -221,14 +221,14 @@ impl<'a> Verdict<'a> {
             problem.kind.status() >= Status::Unhealthy && !matches!(problem.kind, Kind::Unmet(..))
         };
         let worst = all().find(is_cause).or(all().next())?;
-        let instead = match &worst.kind {
+        let root_cause = match &worst.kind {
             Kind::Violation(_) => all().find(|problem| matches!(problem.kind, Kind::Fault(_))),
             kind if kind.status() == Status::Unhealthy && !kind.is_loss() => {
                 all().find(|problem| self.hides_loss(problem))
             }
             _ => None,
         };
-        Some(instead.unwrap_or(worst)).filter(|problem| problem.kind.status() > Status::Passed)
+        Some(root_cause.unwrap_or(worst)).filter(|problem| problem.kind.status() > Status::Passed)
     }
 
     /// The first line of `rehearse`.
@@ -270,11 +270,8 @@ impl<'a> Verdict<'a> {
     /// The distinct remedies of the problems, the most severe first.
     pub fn remedies(&self) -> Vec<String> {
         let mut remedies = Vec::new();
-        for remedy in self
-            .problems
-            .iter()
-            .filter_map(|problem| problem.kind.remedy())
-        {
+        let problems = self.problems.iter();
+        for remedy in problems.filter_map(|problem| problem.kind.remedy()) {
             if !remedies.contains(&remedy) {
                 remedies.push(remedy);
             }
@@ -292,22 +289,22 @@ impl<'a> Verdict<'a> {
             1 | 2 => format!("; assumed: {}", kinds.join(", ")),
             count => format!("; {count} kinds of assumptions"),
         };
-        text::fitted(wordings, &suffix)
+        text::fit_headline(wordings, &suffix)
     }
 }
 
-fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
+fn notes(inputs: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     // An archive of `collect` says itself whether its node was running.
-    let is_collected = !given.nodes_with(|node| node.is_complete).is_empty();
-    let skew = given.inventory.skew();
-    let skew = skew.filter(|_| given.is_live || !given.inventory.differences().is_empty());
+    let is_collected = !inputs.nodes_with(|node| node.is_complete).is_empty();
+    let skew = inputs.inventory.skew();
+    let skew = skew.filter(|_| inputs.is_live || !inputs.inventory.differences().is_empty());
     let mut notes: Vec<String> = Vec::new();
     notes.extend(skew.map(|skew| match nodes(&skew.behind) {
-        behind if given.is_live && is_collected => format!(
+        behind if inputs.is_live && is_collected => format!(
             "{skew}: the rehearsal lets the running {behind} catch up with node {} first",
             skew.ahead
         ),
-        behind if given.is_live => format!(
+        behind if inputs.is_live => format!(
             "{skew}: --live-copies lets {behind} catch up with node {} first",
             skew.ahead
         ),
@@ -315,18 +312,18 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "{skew}: if they were copied from running nodes one after the other, add --live-copies"
         ),
     }));
-    if given.is_live && !is_collected && notes.is_empty() {
+    if inputs.is_live && !is_collected && notes.is_empty() {
         notes.push(
             "--live-copies extends no metadata log: no undamaged log is a shorter prefix of the others"
                 .to_owned(),
         );
     }
-    let uncommitted = &given.inventory.uncommitted.held_by;
-    if !given.is_live && !uncommitted.is_empty() {
+    let uncommitted = &inputs.inventory.uncommitted.held_by;
+    if !inputs.is_live && !uncommitted.is_empty() {
         notes.push(format!("the log of {} ends in changes of fencing, leaders and ISRs that most voters lack; they count as uncommitted", nodes(uncommitted)));
     }
-    if given.inventory.is_new_cluster()
-        && given.plans[0]
+    if inputs.inventory.is_new_cluster()
+        && inputs.plans[0]
             .nodes
             .iter()
             .all(|node| node.disk.files_in("").next().is_none())
@@ -335,11 +332,11 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
             "no directory is formatted; --new-cluster formats all nodes in memory".to_owned(),
         );
     }
-    let confirmed = given
+    let confirmed = inputs
         .check
         .assumptions
         .iter()
-        .filter(|assumption| given.is_confirmed(assumption));
+        .filter(|assumption| inputs.is_confirmed(assumption));
     notes.extend(confirmed.map(|assumption| format!("you have confirmed that {assumption}")));
     let forks = obligations.iter().filter_map(|log| match &log.status {
         LogStatus::Lost(_, entities) if !entities.is_empty() => {
@@ -350,7 +347,7 @@ fn notes(given: &Inputs, obligations: &[Obligation]) -> Vec<String> {
     let forks: Vec<String> = forks.collect();
     for note in forks
         .iter()
-        .chain(given.nodes.values().flat_map(|node| &node.notes))
+        .chain(inputs.nodes.values().flat_map(|node| &node.notes))
     {
         if !notes.contains(note) {
             notes.push(note.clone());

@@ -12,14 +12,11 @@ const ASSUMPTION: &str = crate::diagnose::Assumption::OBSERVERS;
 
 /// The controllers that are observers at the end of the plan. `None` if the quorum has other findings, which come first.
 pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
-    let end = results.endings.first()?.example.phases.last()?;
-    let voters = &end
-        .facts
-        .as_ref()
-        .filter(|_| end.findings.is_empty())?
-        .voters;
-    let mut observers: Vec<NodeId> = end.nodes.keys().copied().collect();
-    observers.retain(|id| !voters.contains(id) && is_forgotten(plan, end, *id));
+    let last_phase = results.endings.first()?.example.phases.last()?;
+    let facts = last_phase.facts.as_ref();
+    let voters = &facts.filter(|_| last_phase.findings.is_empty())?.voters;
+    let mut observers: Vec<NodeId> = last_phase.nodes.keys().copied().collect();
+    observers.retain(|id| !voters.contains(id) && is_unintended_observer(plan, last_phase, *id));
     let subject = match observers.as_slice() {
         [] => return None,
         [id] => format!("controller {id} is not a voter"),
@@ -40,15 +37,17 @@ pub(crate) fn finding(plan: &Plan, results: &Timings) -> Option<Finding> {
             Vec::new(),
         )
     };
-    let finding = Finding::new(Cause::OtherVoters, description).about(None, ASSUMPTION);
-    Some(finding.with_headline(headline).with_procedures(
-        (end.facts.as_ref()?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure),
-    ))
+    let finding = Finding::new(Cause::OtherVoters, description).with_key(None, ASSUMPTION);
+    Some(
+        finding.with_headline(headline).with_procedures(
+            (facts?.level(records::feature::KRAFT_VERSION) > 0).then_some(procedure),
+        ),
+    )
 }
 
 /// Whether it is a running controller that neither a step nor the node itself adds or removes.
-fn is_forgotten(plan: &Plan, end: &PhaseOutcome, id: NodeId) -> bool {
-    let node = &end.nodes[&id];
+fn is_unintended_observer(plan: &Plan, last_phase: &PhaseOutcome, id: NodeId) -> bool {
+    let node = &last_phase.nodes[&id];
     let is_planned = [Step::AddVoter(id), Step::RemoveVoter(id)]
         .iter()
         .any(|step| plan.steps.contains(step));

@@ -114,82 +114,80 @@ impl From<ProblemKind> for Problem {
 
 impl ProblemKind {
     /// The name in JSON, the status, and the rank among problems with this status.
-    fn row(&self) -> (&'static str, Status, u8) {
+    fn attributes(&self) -> (&'static str, Status, u8) {
         match self {
-            ProblemKind::Loss { .. } => ("loss", Status::Failed, 0),
-            ProblemKind::Messages(losses) if losses.iter().any(|loss| loss.certain) => {
+            Self::Loss { .. } => ("loss", Status::Failed, 0),
+            Self::Messages(losses) if losses.iter().any(|loss| loss.certain) => {
                 ("messages-lost", Status::Failed, 0)
             }
-            ProblemKind::Messages(_) => ("messages-possibly-lost", Status::Unhealthy, 0),
-            ProblemKind::NoVolume {
+            Self::Messages(_) => ("messages-possibly-lost", Status::Unhealthy, 0),
+            Self::NoVolume {
                 is_replaced: true, ..
             } => ("no-volume", Status::Failed, 0),
-            ProblemKind::NoVolume { .. } => ("no-volume", Status::Warning, 3),
-            ProblemKind::Fault(_) => ("fault", Status::Unhealthy, 4),
-            ProblemKind::Irregularity(_) => ("irregularity", Status::Warning, 0),
-            ProblemKind::Assumption(_) => ("assumption", Status::Warning, 4),
-            ProblemKind::Damage(damage) if damage.kind == DamageKind::TornTail => {
+            Self::NoVolume { .. } => ("no-volume", Status::Warning, 3),
+            Self::Fault(_) => ("fault", Status::Unhealthy, 4),
+            Self::Irregularity(_) => ("irregularity", Status::Warning, 0),
+            Self::Assumption(_) => ("assumption", Status::Warning, 4),
+            Self::Damage(damage) if damage.kind == DamageKind::TornTail => {
                 ("torn-tail", Status::Warning, 0)
             }
-            ProblemKind::Damage(_) => ("damage", Status::Failed, 1),
-            ProblemKind::EntryPoint(..) => ("entry-point-exits", Status::Failed, 1),
-            ProblemKind::Violation(_) => ("violation", Status::Failed, 2),
-            ProblemKind::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
-            ProblemKind::NoController => ("no-controller", Status::Unhealthy, 0),
-            ProblemKind::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
-            ProblemKind::AllLogsTorn(_) => ("all-logs-torn", Status::Unhealthy, 0),
-            ProblemKind::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
-            ProblemKind::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
-            ProblemKind::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
-            ProblemKind::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
-            ProblemKind::Partitions(unavailable) if unavailable.when == When::Downtime => {
+            Self::Damage(_) => ("damage", Status::Failed, 1),
+            Self::EntryPoint(..) => ("entry-point-exits", Status::Failed, 1),
+            Self::Violation(_) => ("violation", Status::Failed, 2),
+            Self::Unmet(..) => ("unmet-requirement", Status::Failed, 3),
+            Self::NoController => ("no-controller", Status::Unhealthy, 0),
+            Self::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
+            Self::AllLogsTorn(_) => ("all-logs-torn", Status::Unhealthy, 0),
+            Self::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
+            Self::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
+            Self::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
+            Self::BrokersDown(_) => ("brokers-down", Status::Unhealthy, 3),
+            Self::Partitions(unavailable) if unavailable.when == When::Downtime => {
                 ("partitions-unavailable", Status::Passed, 0)
             }
-            ProblemKind::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
-            ProblemKind::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
-            ProblemKind::NotCompared => ("not-compared", Status::Unhealthy, 4),
-            ProblemKind::Leftover(leftover) => match leftover.blocks {
+            Self::Partitions(_) => ("partitions-unavailable", Status::Warning, 2),
+            Self::BrokerWarnings(_) => ("broker-error", Status::Warning, 3),
+            Self::NotCompared => ("not-compared", Status::Unhealthy, 4),
+            Self::Leftover(leftover) => match leftover.blocks {
                 _ if leftover.is_voter_not_given() => ("voter-not-given", Status::Unhealthy, 4),
                 Some(_) => ("leftover-registration", Status::Unhealthy, 4),
                 None => ("leftover-registration", Status::Warning, 0),
             },
-            ProblemKind::DynamicQuorum { is_requested: true } => {
-                ("dynamic-quorum", Status::Passed, 0)
-            }
-            ProblemKind::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
-            ProblemKind::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
-            ProblemKind::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
-            ProblemKind::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
-            ProblemKind::Refused => ("refused", Status::Unhealthy, 5),
-            ProblemKind::Degraded(_) => ("degraded", Status::Unhealthy, 6),
-            ProblemKind::Interrupted => ("interrupted", Status::Incomplete, 0),
-            ProblemKind::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
-            ProblemKind::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
-            ProblemKind::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
-            ProblemKind::Downtime => ("downtime", Status::Passed, 0),
-            ProblemKind::NoRollback(_) => ("no-rollback", Status::Passed, 1),
+            Self::DynamicQuorum { is_requested: true } => ("dynamic-quorum", Status::Passed, 0),
+            Self::DynamicQuorum { .. } => ("dynamic-quorum", Status::Warning, 4),
+            Self::RemovedConfigs(_) => ("removed-configs", Status::Warning, 1),
+            Self::NoEffect(_) => ("no-effect", Status::Unhealthy, 5),
+            Self::UnknownLogs(_) => ("unknown-logs", Status::Warning, 0),
+            Self::Refused => ("refused", Status::Unhealthy, 5),
+            Self::Degraded(_) => ("degraded", Status::Unhealthy, 6),
+            Self::Interrupted => ("interrupted", Status::Incomplete, 0),
+            Self::OldBrokers { .. } => ("old-brokers", Status::Warning, 1),
+            Self::Outage(_) => ("quorum-unavailable", Status::Warning, 2),
+            Self::IgnoredProperty(_) => ("ignored-property", Status::Warning, 3),
+            Self::Downtime => ("downtime", Status::Passed, 0),
+            Self::NoRollback(_) => ("no-rollback", Status::Passed, 1),
         }
     }
 
     pub fn name(&self) -> &'static str {
-        self.row().0
+        self.attributes().0
     }
 
     pub fn status(&self) -> Status {
-        self.row().1
+        self.attributes().1
     }
 
     pub(super) fn rank(&self) -> u8 {
-        self.row().2
+        self.attributes().2
     }
 
     /// Whether data is lost, or may be.
     pub fn is_loss(&self) -> bool {
         matches!(
             self,
-            ProblemKind::Loss { .. }
-                | ProblemKind::Messages(_)
-                | ProblemKind::NoVolume {
+            Self::Loss { .. }
+                | Self::Messages(_)
+                | Self::NoVolume {
                     is_replaced: true,
                     ..
                 }
@@ -200,21 +198,21 @@ impl ProblemKind {
     pub fn is_on_top(&self) -> bool {
         !matches!(
             self,
-            ProblemKind::OldBrokers { .. }
-                | ProblemKind::Outage(_)
-                | ProblemKind::Downtime
-                | ProblemKind::DynamicQuorum { .. }
-                | ProblemKind::RemovedConfigs(_)
-                | ProblemKind::BrokersDown(_)
-                | ProblemKind::BrokerWarnings(_)
-                | ProblemKind::Partitions(_)
+            Self::OldBrokers { .. }
+                | Self::Outage(_)
+                | Self::Downtime
+                | Self::DynamicQuorum { .. }
+                | Self::RemovedConfigs(_)
+                | Self::BrokersDown(_)
+                | Self::BrokerWarnings(_)
+                | Self::Partitions(_)
         )
     }
 
     /// The lines that explain it, unless the findings and responses of its step already do.
     pub fn details(&self) -> Vec<String> {
         match self {
-            ProblemKind::Loss { missing, ranges } => {
+            Self::Loss { missing, ranges } => {
                 let entities = missing
                     .first()
                     .map(|_| format!("lost: {}", entity_list(missing)));
@@ -223,44 +221,42 @@ impl ProblemKind {
                     .chain(ranges.iter().map(ToString::to_string))
                     .collect()
             }
-            ProblemKind::Messages(losses) => text::message_losses(losses),
-            ProblemKind::NoVolume { node, dir, .. } => vec![format!(
+            Self::Messages(losses) => text::message_losses(losses),
+            Self::NoVolume { node, dir, .. } => vec![format!(
                 "node {node}: {dir} is not on a volume, and another image or environment means a new container: mount a volume there, and copy the data into it first"
             )],
-            ProblemKind::Fault(finding) | ProblemKind::Irregularity(finding) => {
+            Self::Fault(finding) | Self::Irregularity(finding) => {
                 vec![finding.to_string()]
             }
-            ProblemKind::Assumption(assumption) => vec![text::assumed(assumption)],
-            ProblemKind::Damage(damage) => vec![damage.to_string()],
-            ProblemKind::EntryPoint(id, exit) => vec![
+            Self::Assumption(assumption) => vec![text::assumed(assumption)],
+            Self::Damage(damage) => vec![damage.to_string()],
+            Self::EntryPoint(id, exit) => vec![
                 format!("node {id}: {}", exit.text),
                 format!("the rest shows what Kafka would do if node {id} got that far"),
             ],
-            ProblemKind::IgnoredProperty(property) => vec![property.to_string()],
-            ProblemKind::Violation(violation) => vec![violation.to_string()],
-            ProblemKind::Unmet(requirement, why) => vec![format!("{}: {why}", unmet(*requirement))],
-            ProblemKind::Interrupted => {
+            Self::IgnoredProperty(property) => vec![property.to_string()],
+            Self::Violation(violation) => vec![violation.to_string()],
+            Self::Unmet(requirement, why) => vec![format!("{}: {why}", unmet(*requirement))],
+            Self::Interrupted => {
                 vec!["the result is partial: the runs that were not made may end worse".to_owned()]
             }
-            ProblemKind::OldBrokers { feature, brokers } => {
+            Self::OldBrokers { feature, brokers } => {
                 let groups = brokers.chunk_by(|a, b| a.max_level == b.max_level);
                 groups.map(|group| old_brokers(feature, group)).collect()
             }
-            ProblemKind::Outage(ids) => {
+            Self::Outage(ids) => {
                 let prefix = if ids.len() == 1 { "" } else { "any one of " };
                 vec![format!(
                     "there is no quorum while {prefix}{} is down: no majority of the voters is left",
                     nodes(ids)
                 )]
             }
-            ProblemKind::BrokersDown(all) | ProblemKind::BrokerWarnings(all) => {
-                brokers::by_text(all)
-            }
-            ProblemKind::Partitions(unavailable) => unavailable.details(),
-            ProblemKind::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
-            ProblemKind::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
-            ProblemKind::Leftover(leftover) => vec![leftover.explanation()],
-            ProblemKind::RemovedConfigs(configs) => vec![format!(
+            Self::BrokersDown(all) | Self::BrokerWarnings(all) => brokers::by_text(all),
+            Self::Partitions(unavailable) => unavailable.details(),
+            Self::Downtime => vec!["there is no quorum while all nodes are down".to_owned()],
+            Self::DynamicQuorum { .. } => vec![BECOMES_DYNAMIC.to_owned()],
+            Self::Leftover(leftover) => vec![leftover.explanation()],
+            Self::RemovedConfigs(configs) => vec![format!(
                 "with eligible leader replicas, Kafka removes {}",
                 entity_list(configs)
             )],
@@ -271,12 +267,12 @@ impl ProblemKind {
     /// What the operator can do about it, if that needs no recovery procedure.
     pub fn remedy(&self) -> Option<String> {
         match self {
-            ProblemKind::Leftover(leftover) => Some(leftover.remedy()),
-            ProblemKind::NoEffect(effect) => effect.remedy(),
-            ProblemKind::DynamicQuorum {
+            Self::Leftover(leftover) => Some(leftover.remedy()),
+            Self::NoEffect(effect) => effect.remedy(),
+            Self::DynamicQuorum {
                 is_requested: false,
             } => Some(STAY_STATIC.to_owned()),
-            ProblemKind::RemovedConfigs(_) => {
+            Self::RemovedConfigs(_) => {
                 Some("set min.insync.replicas for the cluster or for topics first".to_owned())
             }
             _ => None,
@@ -292,7 +288,7 @@ fn unmet(requirement: Requirement) -> String {
     format!("--require {name} is not met")
 }
 
-fn times_of_loss(results: &Timings) -> String {
+fn loss_frequency(results: &Timings) -> String {
     let count =
         results.count_where(|run| run.phases.iter().any(crate::PhaseOutcome::loses_metadata));
     text::times(count, results)
@@ -310,7 +306,7 @@ fn partitions_lost(losses: &BTreeSet<MessageLoss>) -> String {
     format!("{what} in {}", counted(names.len() as u64, "partition"))
 }
 
-/// `step` is the one that replaces the container, or 0.
+/// `step` is the number of the step that replaces the container, or 0 if there is none.
 fn without_volume(node: NodeId, step: usize) -> String {
     match step {
         0 => format!("node {node} keeps its data only as long as its container"),
@@ -357,7 +353,7 @@ impl Problem {
             format!("after step {step}")
         };
         match &self.kind {
-            Kind::Loss { .. } => format!("LOSS{}", times_of_loss(results)),
+            Kind::Loss { .. } => format!("LOSS{}", loss_frequency(results)),
             Kind::Messages(losses) => format!("{}{times}", partitions_lost(losses)),
             Kind::NoVolume { node, .. } => without_volume(*node, step),
             Kind::Fault(finding) | Kind::Irregularity(finding) => finding.headline().to_owned(),

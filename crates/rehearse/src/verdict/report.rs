@@ -134,10 +134,10 @@ impl MessagesReport {
 impl Verdict<'_> {
     /// What `rehearse --json` prints as `verdict`.
     pub fn report(&self) -> VerdictReport {
-        self.report_under(self.headline())
+        self.report_with_headline(self.headline())
     }
 
-    pub(crate) fn report_under(&self, headline: String) -> VerdictReport {
+    pub(crate) fn report_with_headline(&self, headline: String) -> VerdictReport {
         let problems = self.problems.iter().filter(|problem| {
             problem.kind.status() > Status::Passed
                 || matches!(problem.kind, ProblemKind::DynamicQuorum { .. })

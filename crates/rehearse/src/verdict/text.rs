@@ -15,7 +15,7 @@ const MAX_NAMED_LOSSES: usize = 8;
 const MAX_HEADLINE_CHARS: usize = 160;
 
 /// The first of the wordings that fits into the first line together with `suffix`. If none does, the last one is cut.
-pub(super) fn fitted(wordings: &[String], suffix: &str) -> String {
+pub(super) fn fit_headline(wordings: &[String], suffix: &str) -> String {
     let max_chars = MAX_HEADLINE_CHARS.saturating_sub(suffix.chars().count());
     if let Some(whole) = wordings
         .iter()
@@ -33,7 +33,7 @@ pub(super) fn fitted(wordings: &[String], suffix: &str) -> String {
 
 pub(super) fn assumed(assumption: &Assumption) -> String {
     let what = match assumption {
-        // Each of them has its own line.
+        // The report lists each unchecked part on its own line.
         Assumption::Deployment { .. } => {
             "the parts of the deployment that are not checked do no harm".to_owned()
         }
@@ -83,11 +83,11 @@ pub struct LostRange {
 impl LostRange {
     /// Merges a loss into `ranges`.
     pub(crate) fn add(ranges: &mut Vec<LostRange>, loss: &Loss) {
-        let same = |range: &&mut LostRange| {
+        let is_same = |range: &&mut LostRange| {
             (range.offsets, range.epoch, &range.held_by)
                 == (loss.offsets, loss.epoch, &loss.held_by)
         };
-        if ranges.iter_mut().find(same).is_none() {
+        if ranges.iter_mut().find(is_same).is_none() {
             ranges.push(LostRange {
                 offsets: loss.offsets,
                 epoch: loss.epoch,
@@ -95,7 +95,7 @@ impl LostRange {
                 leaders: Vec::new(),
             });
         }
-        let range = ranges.iter_mut().find(same).expect("it was just added");
+        let range = ranges.iter_mut().find(is_same).expect("it was just added");
         if let LossCause::NotOnLeader(leader) = loss.cause
             && !range.leaders.contains(&leader)
         {
@@ -156,13 +156,16 @@ pub(crate) fn message_losses<'a>(losses: impl IntoIterator<Item = &'a MessageLos
 
 #[cfg(test)]
 mod tests {
-    use super::fitted;
+    use super::fit_headline;
 
     #[test]
     fn a_long_first_line_is_replaced_or_cut_and_keeps_its_suffix() {
         let long = "nœud ".repeat(40);
-        assert_eq!(fitted(&[long.clone(), "short".to_owned()], "!"), "short!");
-        let cut = fitted(&[long], "!");
+        assert_eq!(
+            fit_headline(&[long.clone(), "short".to_owned()], "!"),
+            "short!"
+        );
+        let cut = fit_headline(&[long], "!");
         assert!(cut.ends_with("nœud …!") && cut.chars().count() <= 160);
     }
 }

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use crate::inventory::{Doubt, LogStatus, Obligation};
-use crate::text::first_of;
+use crate::text::abbreviated;
 use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
-use config::ServerConfig;
+
 use engine::describe::{counted, nodes};
 use invariants::Skip;
 use records::NodeId;
@@ -42,12 +42,8 @@ impl Unchecked {
     }
 }
 
-fn servers(given: &Inputs) -> impl Iterator<Item = &ServerConfig> {
-    given.plans[0].nodes.iter().map(|node| node.config.server())
-}
-
 pub(super) fn all(
-    given: &Inputs,
+    inputs: &Inputs,
     obligations: &[Obligation],
     messages: &Messages,
 ) -> Vec<Unchecked> {
@@ -63,14 +59,14 @@ pub(super) fn all(
             nodes: node.into_iter().collect(),
         }),
     };
-    for config in given.plans[0].all_configs() {
+    for config in inputs.plans[0].all_configs() {
         let all = config::preflight::not_checked(config.server()).into_iter();
         // A rehearsal simulates the broker, so that part is checked.
         for part in all.filter(|part| *part != config::preflight::NotChecked::BrokerHalf) {
             add(part.name(), part.to_string(), Some(config.node_id()));
         }
     }
-    for (id, node) in &given.nodes {
+    for (id, node) in &inputs.nodes {
         for (name, what) in &node.not_checked {
             add(name, what.clone(), Some(*id));
         }
@@ -98,13 +94,13 @@ pub(super) fn all(
         };
         add(name, what, obligation.node());
     }
-    for id in &given.next_restart.unchecked {
+    for id in &inputs.next_restart.unchecked {
         let what = "whether a restart is safe after the recent deletions, because the log cannot be replayed";
         add("restart", what.to_owned(), Some(*id));
     }
-    add_brokers(given, &mut add);
-    add_messages(given, messages, &mut add);
-    if given.inventory.is_new_cluster() {
+    add_brokers(inputs, &mut add);
+    add_messages(inputs, messages, &mut add);
+    if inputs.inventory.is_new_cluster() {
         let what = "directories that are not given: no given log has content, so this counts as a new cluster";
         add("other-directories", what.to_owned(), None);
     }
@@ -132,17 +128,14 @@ pub(super) fn on_real_nodes(timings: &Timings) -> Option<Unchecked> {
 }
 
 fn add_messages(
-    given: &Inputs,
+    inputs: &Inputs,
     messages: &Messages,
     add: &mut impl FnMut(&'static str, String, Option<NodeId>),
 ) {
     if messages.unchecked > 0 && messages.unknown.is_empty() {
         let partitions = counted(messages.unchecked as u64, "partition");
-        add(
-            "messages",
-            format!("the messages of {partitions}: no broker is given"),
-            None,
-        );
+        let what = format!("the messages of {partitions}: no broker is given");
+        add("messages", what, None);
     }
     let mut by_reason = BTreeMap::<_, (Vec<String>, BTreeSet<NodeId>)>::new();
     for replica in &messages.unknown {
@@ -152,12 +145,12 @@ fn add_messages(
     }
     for (reason, (mut names, ids)) in by_reason {
         names.dedup();
-        // The 50 partitions of the offsets topic would otherwise hide the operator's own.
+        // The 50 partitions of the offsets topic would otherwise hide the operator's topics.
         names.sort_by_key(|name| name.starts_with("__"));
         let partitions = counted(names.len() as u64, "partition");
         let what = format!(
             "the messages of {partitions} ({}): {reason}",
-            first_of(&names)
+            abbreviated(&names)
         );
         let kind = match reason {
             UnknownReason::RestoredDisks => "restored-disks",
@@ -167,13 +160,13 @@ fn add_messages(
             add(kind, what.clone(), Some(id));
         }
     }
-    for id in given.inventory.nodes_with_strays() {
+    for id in inputs.inventory.nodes_with_strays() {
         let what = "the messages in folders named -stray, which a broker has given up because the metadata did not know them";
         add("stray-partitions", what.to_owned(), Some(id));
     }
 }
 
-fn of_brokers(brokers: &[NodeId]) -> Option<String> {
+fn describe_brokers(brokers: &[NodeId]) -> Option<String> {
     match brokers.len() {
         0 => None,
         1 => Some(format!(
@@ -190,38 +183,36 @@ fn of_brokers(brokers: &[NodeId]) -> Option<String> {
     }
 }
 
-/// The simulation matches an address by its port if a listener has no host.
-fn with_other_voters(given: &Inputs) -> impl Iterator<Item = NodeId> {
+/// The nodes that name a voter address which no controller lists. A run can miss this, because a listener without a host matches by
+/// port alone.
+fn with_other_voters(inputs: &Inputs) -> impl Iterator<Item = NodeId> {
     let is_listed = move |voter| {
-        servers(given).any(|server| {
+        inputs.plans[0].servers().any(|server| {
             server.has_role(config::ProcessRole::Controller) && server.quorum_voters.contains(voter)
         })
     };
-    servers(given)
+    inputs.plans[0]
+        .servers()
         .filter(move |server| !server.quorum_voters.iter().all(is_listed))
         .map(|server| server.node_id)
 }
 
-fn add_brokers(given: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
-    let is_absent = |id: &NodeId| !given.has_node(*id);
-    let brokers: Vec<NodeId> = given
-        .inventory
-        .brokers()
-        .into_iter()
-        .filter(is_absent)
-        .collect();
-    if let Some(what) = of_brokers(&brokers) {
+fn add_brokers(inputs: &Inputs, add: &mut impl FnMut(&'static str, String, Option<NodeId>)) {
+    let mut brokers = inputs.inventory.brokers();
+    brokers.retain(|id| !inputs.has_node(*id));
+    if let Some(what) = describe_brokers(&brokers) {
         add("brokers", what, None);
     }
-    let mut given_brokers = given.inventory.brokers();
+    let mut given_brokers = inputs.inventory.brokers();
     given_brokers.retain(|id| {
-        given.inventory.partitions.not_copied.contains(id) && given.inventory.lacks_partitions(*id)
+        inputs.inventory.partitions.not_copied.contains(id)
+            && inputs.inventory.lacks_partitions(*id)
     });
     for id in given_brokers {
         let what = "the partitions of brokers whose given directories have none: if the real ones are empty too, their messages are gone";
         add("no-partitions", what.to_owned(), Some(id));
     }
-    for id in with_other_voters(given) {
+    for id in with_other_voters(inputs) {
         let what = "whether brokers reach the voters at addresses that no controller lists";
         add("voter-addresses", what.to_owned(), Some(id));
     }

@@ -93,25 +93,16 @@ fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Opt
     let candidates = sources.iter().map(|log| {
         let snapshots = log.whole_snapshots().filter(|(_, snapshot)| {
             let file = path::join(leader.partition_dir(), path::file_name(&snapshot.file));
-            leader
-                .disk()
-                .look(&file)
-                .is_some_and(|bytes| bytes == snapshot.bytes)
+            let content = leader.disk().look(&file);
+            content.is_some_and(|bytes| bytes == snapshot.bytes)
         });
         let snapshot_end = snapshots.map(|(id, _)| id.offset).max().unwrap_or(0);
-        (
-            log,
-            identical_end(log, &batches).max(snapshot_end),
-            snapshot_end,
-        )
+        let end = identical_end(log, &batches).max(snapshot_end);
+        (log, end, snapshot_end)
     });
     let best = candidates.max_by_key(|(log, end, snapshot_end)| {
-        (
-            *end,
-            *snapshot_end,
-            !log.is_corrupt(),
-            log.node == leader.id(),
-        )
+        let is_leader = log.node == leader.id();
+        (*end, *snapshot_end, !log.is_corrupt(), is_leader)
     });
     match best? {
         (log, end @ 1.., _) => Some((log, end)),
@@ -121,18 +112,16 @@ fn origin<'a>(sources: &'a [Source], leader: &Machine, empty: &'a Source) -> Opt
 
 /// The end of the last batch of `log` that `batches` has too, or 0.
 fn identical_end(log: &Source, batches: &LogBatches) -> i64 {
-    let at = |offset: i64| {
+    let batch_at = |offset: i64| {
         batches
             .get(batches.index_at(offset))
             .filter(|batch| batch.base_offset() == offset)
     };
-    let content = log
-        .content
-        .iter()
-        .rev()
-        .find_map(|(offset, own)| at(*offset).filter(|batch| identity(batch) == identity(own)));
+    let content = log.batches.iter().rev().find_map(|(offset, own)| {
+        batch_at(*offset).filter(|batch| identity(batch) == identity(own))
+    });
     let no_op = log.no_ops.iter().rev().find_map(|(offset, checksum)| {
-        at(*offset).filter(|batch| {
+        batch_at(*offset).filter(|batch| {
             batch.stored_checksum() == *checksum
                 && log.epoch_at(*offset) == Some(batch.leader_epoch())
         })
@@ -155,22 +144,19 @@ fn judge_log(
 ) -> Judgement {
     let loses_snapshot = match relation.prefix {
         Prefix::Forked(_) => true,
-        Prefix::Shared(Witness::Identical | Witness::Remains) => end < log.start(),
+        Prefix::Shared(Witness::Identical | Witness::ReadablePart) => end < log.start(),
         Prefix::Shared(Witness::EqualAcrossGap) if relation.fork.is_none() => false,
         _ if relation.fork.is_some() => end < log.snapshot_end(),
         _ => {
-            end < log
-                .known_states()
-                .map(|known| *known.start())
-                .min()
-                .unwrap_or(0)
+            let starts = log.known_states().map(|known| *known.start());
+            end < starts.min().unwrap_or(0)
         }
     };
     let holes = history.holes.iter().filter(|hole| hole.start < log.end);
     let unread = holes
         .map(|hole| (hole.start, hole.end.min(log.end) - 1))
         .chain(loses_snapshot.then(|| (end, end.max(log.snapshot_end() - 1))));
-    let tail = history.content.range(end.min(log.end)..log.end);
+    let tail = history.batches.range(end.min(log.end)..log.end);
     let lost = lost_span(tail.map(|(_, batch)| batch), unread, uncommitted);
     let status = match (lost, &relation.prefix) {
         (None, Prefix::Shared(_)) => LogStatus::Kept(Proof(())),

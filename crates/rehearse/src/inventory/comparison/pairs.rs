@@ -28,11 +28,11 @@ impl Relation {
             .clone()
     }
 
-    /// Whether there is a witness for the records below the fork, and no gap.
+    /// Whether the files show, without a gap, that the records below the fork are equal.
     pub(crate) fn has_common_prefix(&self) -> bool {
         matches!(
             self.prefix,
-            Prefix::Shared(Witness::Identical | Witness::Remains)
+            Prefix::Shared(Witness::Identical | Witness::ReadablePart)
         )
     }
 
@@ -61,19 +61,19 @@ fn relate(log: &Source, other: &Source) -> Relation {
         are_unrelated.then_some(0),
     ];
     let fork = forks.into_iter().flatten().min();
-    let prefix = prefix(log, other, fork.unwrap_or(shorter));
+    let prefix = compare_prefix(log, other, fork.unwrap_or(shorter));
     let last_deleted = log.start().max(other.start()).clamp(1, shorter) - 1;
-    let hidden = matches!(prefix, Prefix::Forked(_)).then_some(last_deleted);
+    let snapshot_fork = matches!(prefix, Prefix::Forked(_)).then_some(last_deleted);
     Relation {
-        fork: fork.or(hidden),
+        fork: fork.or(snapshot_fork),
         prefix,
     }
 }
 
 /// The first batch or epoch of `log` that `other` cannot have.
 fn first_contradiction(log: &Source, other: &Source) -> Option<i64> {
-    let batch = log.content.iter().find(|(offset, batch)| {
-        other.content.get(offset).map(identity) != Some(identity(batch)) && other.has(**offset)
+    let batch = log.batches.iter().find(|(offset, batch)| {
+        other.batches.get(offset).map(identity) != Some(identity(batch)) && other.has(**offset)
     });
     // Epochs never decrease along a log.
     let epochs = log.known_epochs().filter(|(newer, high)| {
@@ -99,12 +99,12 @@ fn overlap(log: &Source, other: &Source) -> bool {
     starts_in(log, other) || starts_in(other, log)
 }
 
-/// Judges the records below `end`, where no batch contradicts another.
-fn prefix(log: &Source, other: &Source, end: i64) -> Prefix {
+/// Compares the records below `end`, where no batch contradicts another.
+fn compare_prefix(log: &Source, other: &Source, end: i64) -> Prefix {
     if end <= 0 || have_same_base(log, other, end) {
         return Prefix::Shared(Witness::Identical);
     }
-    match by_state(log, other, end) {
+    match compare_by_state(log, other, end) {
         // The states lack the records of unknown types, so their equality proves nothing.
         Prefix::Shared(
             Witness::Identical | Witness::EqualAcrossGap | Witness::ExtendedAcrossGap,
@@ -118,7 +118,7 @@ fn has_unknown_type(log: &Source) -> bool {
         .whole_snapshots()
         .flat_map(|(_, snapshot)| &snapshot.batches);
     let data = snapshots
-        .chain(log.content.values())
+        .chain(log.batches.values())
         .filter(|batch| !batch.is_control());
     Schemas::Declared.has_new_records()
         && data
@@ -126,8 +126,8 @@ fn has_unknown_type(log: &Source) -> bool {
             .any(|record| record.carried().is_some())
 }
 
-/// Judges the records below `end` by the metadata that they lead to.
-fn by_state(log: &Source, other: &Source, end: i64) -> Prefix {
+/// Compares the records below `end` by the metadata that they lead to.
+fn compare_by_state(log: &Source, other: &Source, end: i64) -> Prefix {
     let common = log.known_states().flat_map(|own| {
         other.known_states().filter_map(move |theirs| {
             let last = end.min(*own.end()).min(*theirs.end());
@@ -135,14 +135,14 @@ fn by_state(log: &Source, other: &Source, end: i64) -> Prefix {
         })
     });
     if let Some(offset) = common.max() {
-        return at_one_offset(&state_at(log, offset), &state_at(other, offset));
+        return compare_states(&state_at(log, offset), &state_at(other, offset));
     }
-    let is_blank = |log: &Source| log.content.is_empty() && log.known_states().next().is_none();
+    let is_blank = |log: &Source| log.batches.is_empty() && log.known_states().next().is_none();
     if is_blank(log)
         || is_blank(other)
         || (log.is_corrupt() || other.is_corrupt()) && overlap(log, other)
     {
-        return Prefix::Shared(Witness::Remains);
+        return Prefix::Shared(Witness::ReadablePart);
     }
     let last_state = |log: &Source, end: i64| {
         let below = log.known_states().filter(|known| *known.start() <= end);
@@ -154,7 +154,7 @@ fn by_state(log: &Source, other: &Source, end: i64) -> Prefix {
             .zip(to)
             .filter(|(from, to)| from < to)
         {
-            return match across_gap(earlier, from, later, to) {
+            return match compare_across_gap(earlier, from, later, to) {
                 // The records after the damage in the earlier log were not compared.
                 Prefix::Shared(Witness::EqualAcrossGap | Witness::ExtendedAcrossGap)
                     if from < end =>
@@ -182,11 +182,13 @@ fn have_same_base(log: &Source, other: &Source, end: i64) -> bool {
             .iter()
             .map(|batch| &batch.bytes()[BATCH_OVERHEAD..])
     }
-    let twins = log.whole_snapshots().filter_map(|(id, own)| {
-        let (_, theirs) = other.whole_snapshots().find(|(same, _)| same == id)?;
+    let shared_snapshots = log.whole_snapshots().filter_map(|(id, own)| {
+        let (_, theirs) = other
+            .whole_snapshots()
+            .find(|(their_id, _)| their_id == id)?;
         (id.offset <= end).then_some((id.offset, own, theirs))
     });
-    let newest = twins.max_by_key(|(offset, ..)| *offset);
+    let newest = shared_snapshots.max_by_key(|(offset, ..)| *offset);
     let base = newest.map_or(0, |(offset, ..)| offset);
     newest.is_none_or(|(_, own, theirs)| records(own).eq(records(theirs)))
         && log.readable_from(base).min(other.readable_from(base)) >= end
@@ -200,7 +202,7 @@ fn state_at(log: &Source, offset: i64) -> Arc<State> {
     cache.get_or_insert_with(replay).1.clone()
 }
 
-fn at_one_offset(own: &State, theirs: &State) -> Prefix {
+fn compare_states(own: &State, theirs: &State) -> Prefix {
     let differences = differing(own, theirs);
     // A release may leave the configs that it does not support out of its snapshots, so their absence proves no fork.
     let proves_fork = |entity: &Entity| {
@@ -217,13 +219,13 @@ fn at_one_offset(own: &State, theirs: &State) -> Prefix {
 }
 
 /// Compares the metadata of `earlier` at `from` with the first snapshot of `later`, at `to`.
-fn across_gap(earlier: &Source, from: i64, later: &Source, to: i64) -> Prefix {
+fn compare_across_gap(earlier: &Source, from: i64, later: &Source, to: i64) -> Prefix {
     let after = state_at(later, to);
     // Retention deletes whole segments, so a log usually has batches below its first snapshot.
     if later.readable_from(from) >= to {
         let mut contents = earlier.contents_at(from);
         later.replay(&mut contents, from, to);
-        return at_one_offset(&contents.into_state(), &after);
+        return compare_states(&contents.into_state(), &after);
     }
     let before = state_at(earlier, from);
     let mut differences = differing(&before, &after);

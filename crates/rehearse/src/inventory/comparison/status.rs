@@ -5,7 +5,7 @@ use std::fmt;
 
 use crate::inventory::entity::Entity;
 
-/// Shows that the comparison has decided a [`LogStatus`]. It omits the witness, so that runs with different leaders stay one outcome.
+/// A token that only the `comparison` module can construct. It has no data, so that runs with different leaders compare equal.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Proof(pub(super) ());
 

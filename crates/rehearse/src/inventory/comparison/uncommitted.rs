@@ -40,8 +40,8 @@ impl Uncommitted {
             else {
                 continue;
             };
-            // The majority may be restored from a backup, so any other change, or a later election, makes the whole tail count.
-            let tail: Vec<&Batch> = log.content.range(end..).map(|(_, batch)| batch).collect();
+            // The majority may be restored from a backup, so any other change, or a later election, makes truncating the tail a loss.
+            let tail: Vec<&Batch> = log.batches.range(end..).map(|(_, batch)| batch).collect();
             let no_ops = log
                 .no_ops
                 .iter()
@@ -52,7 +52,7 @@ impl Uncommitted {
             };
             if tail.first().is_some_and(is_recent)
                 && no_ops.count() <= MAX_TAIL_NO_OPS
-                && tail.iter().copied().all(is_about_liveness)
+                && tail.iter().copied().all(changes_only_liveness)
             {
                 found.batches.extend(tail.into_iter().map(identity));
                 found.held_by.push(log.node);
@@ -67,7 +67,7 @@ impl Uncommitted {
 }
 
 /// Whether a batch changes only the fencing of brokers, and the leaders and ISRs of partitions.
-fn is_about_liveness(batch: &Batch) -> bool {
+fn changes_only_liveness(batch: &Batch) -> bool {
     !batch.is_control()
         && invariants::records(batch)
             .iter()

@@ -25,13 +25,10 @@ impl Script<'_> {
         let changed = |path: &str| self.changed.get(&(id, path.to_owned())).copied();
         // A directory that was created is empty, but a log that was unpacked has all its files.
         let parent = path::parent(path);
-        let of_parent = changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG);
-        changed(path).or(of_parent).unwrap_or_else(|| {
-            let is_real = self
-                .inputs
-                .nodes
-                .get(&id)
-                .is_none_or(|node| !node.is_formatted_in_memory);
+        let inherited = changed(parent).filter(|exists| !exists || path::file_name(parent) == LOG);
+        changed(path).or(inherited).unwrap_or_else(|| {
+            let input = self.inputs.nodes.get(&id);
+            let is_real = input.is_none_or(|node| !node.is_formatted_in_memory);
             let disk = self.given(id).filter(|_| is_real).map(|node| &node.disk);
             disk.is_some_and(|disk| disk.look(path).is_some() || disk.clone().list(path).is_ok())
         })
@@ -51,20 +48,11 @@ impl Script<'_> {
         )];
         let mut dirs = self
             .given(id)
-            .map_or(Vec::new(), |node| node.config.server().all_directories());
-        dirs.extend(
-            self.inputs
-                .nodes
-                .get(&id)
-                .into_iter()
-                .flat_map(|node| node.other_directories.clone()),
-        );
-        let has_links = self
-            .inputs
-            .nodes
-            .get(&id)
-            .is_some_and(|node| node.has_links);
-        let links = if has_links { 'L' } else { 'H' };
+            .map_or(Vec::new(), |node| node.server().all_directories());
+        let input = self.inputs.nodes.get(&id);
+        dirs.extend(input.iter().flat_map(|node| node.other_directories.clone()));
+        let has_links = input.is_some_and(|node| node.has_links);
+        let link_flag = if has_links { 'L' } else { 'H' };
         for (number, dir) in (1..).zip(&dirs) {
             let files = [META, legacy::FILE_NAME, LOG].map(|name| path::join(dir, name));
             let files = files.iter().filter(|file| self.exists(id, file));
@@ -75,7 +63,7 @@ impl Script<'_> {
             if !files.is_empty() {
                 let into = format!("{backup}/dir-{number}");
                 commands.push(format!(
-                    "mkdir {into} && cp -pR{links} {} {into}/",
+                    "mkdir {into} && cp -pR{link_flag} {} {into}/",
                     files.join(" ")
                 ));
             }
@@ -86,12 +74,8 @@ impl Script<'_> {
             "metadata"
         };
         for command in commands {
-            self.add(
-                Some(id),
-                Action::Backup,
-                format!("back up the configuration and the {what}"),
-                Some(command),
-            );
+            let text = format!("back up the configuration and the {what}");
+            self.add(Some(id), Action::Backup, text, Some(command));
         }
     }
 
@@ -172,32 +156,28 @@ impl Script<'_> {
     pub(super) fn copy_log(&mut self, from: NodeId, to: NodeId) {
         let archive = format!("log-{:08x}-node-{from}.tar", self.tag);
         let [source, target] = [from, to].map(|id| self.server(id).metadata_log_dir);
-        let votes = quorum_state::FILE_NAME;
+        let state_file = quorum_state::FILE_NAME;
         if self.packed.insert(from) {
             let shell = format!(
-                "(umask 077; tar -chf {archive} --exclude {votes} -C {} {LOG})",
+                "(umask 077; tar -chf {archive} --exclude {state_file} -C {} {LOG})",
                 self.on_host(from, &source)
             );
             self.edit(from, "pack the metadata log".to_owned(), shell);
         }
-        self.add(
-            Some(to),
-            Action::Transfer,
-            format!("fetch {archive} from the host of node {from}"),
-            None,
-        );
+        let text = format!("fetch {archive} from the host of node {from}");
+        self.add(Some(to), Action::Transfer, text, None);
         let folder = path::join(&target, LOG);
-        let has_votes = self.exists(to, &path::join(&folder, votes));
+        let has_state_file = self.exists(to, &path::join(&folder, state_file));
         let aside = self.move_aside(to, &folder);
         self.create_dir(to, &target);
         let shell = format!("tar -xf {archive} -C {}", self.on_host(to, &target));
         self.edit(to, "unpack the metadata log".to_owned(), shell);
-        if let Some(aside) = aside.filter(|_| has_votes) {
-            let shell = format!("cp -p {aside}/{votes} {}/", self.on_host(to, &folder));
+        if let Some(aside) = aside.filter(|_| has_state_file) {
+            let shell = format!("cp -p {aside}/{state_file} {}/", self.on_host(to, &folder));
             self.edit(to, "keep the node's own votes".to_owned(), shell);
         }
         self.changed.extend([
-            ((to, path::join(&folder, votes)), has_votes),
+            ((to, path::join(&folder, state_file)), has_state_file),
             ((to, folder), true),
         ]);
     }

@@ -75,11 +75,12 @@ struct Script<'a> {
     serving: Vec<NodeId>,
     /// Paths that earlier instructions created (true) or moved away (false).
     changed: BTreeMap<(NodeId, String), bool>,
+    /// The nodes whose metadata logs were already archived for a transfer.
     packed: BTreeSet<NodeId>,
     instructions: Vec<Instruction>,
 }
 
-/// `plan` has the edits of the steps.
+/// Renders the steps as instructions. `plan` must already include their edits.
 pub(super) fn instructions(
     inputs: &Inputs,
     deployment: &dyn Deployment,
@@ -90,12 +91,8 @@ pub(super) fn instructions(
     let mut digest = Digest::new();
     digest.write_u64(steps.len() as u64);
     for node in &inputs.plans[0].nodes {
-        let config = node
-            .config
-            .server()
-            .lines
-            .iter()
-            .filter(|(key, _)| !releases::may_be_secret(key));
+        let lines = node.server().lines.iter();
+        let config = lines.filter(|(key, _)| !releases::may_be_secret(key));
         config.for_each(|(_, value)| digest.write_bytes(value.as_bytes()));
         node.disk
             .files_in("")
@@ -113,7 +110,7 @@ pub(super) fn instructions(
         releases: plan
             .nodes
             .iter()
-            .map(|node| (node.config.node_id(), node.release))
+            .map(|node| (node.id(), node.release))
             .collect(),
         stopped: BTreeSet::new(),
         serving: Vec::new(),
@@ -148,21 +145,14 @@ impl<'a> Script<'a> {
         });
     }
 
-    /// `None` for a node that the procedure creates.
+    /// The node as it was given; `None` if the procedure creates it.
     fn given(&self, id: NodeId) -> Option<&'a PlannedNode> {
-        self.inputs.plans[0]
-            .nodes
-            .iter()
-            .find(|node| node.config.node_id() == id)
+        self.inputs.plans[0].node(id)
     }
 
     /// A node's configuration after the edits.
     fn config(&self, id: NodeId) -> node::NodeConfig {
-        let node = self
-            .plan
-            .nodes
-            .iter()
-            .find(|node| node.config.node_id() == id);
+        let node = self.plan.node(id);
         let config = node.and_then(|node| self.plan.edited_config(node));
         config.expect("a procedure that was tried has a valid configuration for each of its nodes")
     }
@@ -184,17 +174,13 @@ impl<'a> Script<'a> {
             ProcedureStep::Start(releases) => {
                 self.releases.extend(releases);
                 for (id, release) in releases {
-                    let unless = if self.stopped.remove(id) {
+                    let suffix = if self.stopped.remove(id) {
                         ""
                     } else {
                         ", unless it runs"
                     };
-                    self.add(
-                        Some(*id),
-                        Action::Start,
-                        format!("start Kafka {release}{unless}"),
-                        None,
-                    );
+                    let text = format!("start Kafka {release}{suffix}");
+                    self.add(Some(*id), Action::Start, text, None);
                 }
             }
             ProcedureStep::Wait(condition, ids) => self.wait(*condition, ids),
@@ -206,18 +192,14 @@ impl<'a> Script<'a> {
     fn stop(&mut self, ids: &[NodeId]) {
         self.stopped.extend(ids);
         let all = &self.inputs.plans[0].nodes;
-        if all.iter().all(|node| ids.contains(&node.config.node_id())) {
+        if all.iter().all(|node| ids.contains(&node.id())) {
             let text =
                 "stop all given nodes cleanly, brokers first, and disable automatic restarts";
             return self.add(None, Action::Stop, text, None);
         }
         for id in ids {
-            self.add(
-                Some(*id),
-                Action::Stop,
-                "stop Kafka cleanly, and disable automatic restarts",
-                None,
-            );
+            let text = "stop Kafka cleanly, and disable automatic restarts";
+            self.add(Some(*id), Action::Stop, text, None);
         }
     }
 

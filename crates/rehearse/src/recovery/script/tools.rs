@@ -47,53 +47,46 @@ impl Script<'_> {
             .cluster_id
             .as_deref()
             .map_or_else(|| variable.to_owned(), quoted);
-        // Joined by `=`, an id may begin with a dash.
-        let mut words = vec![format!(
+        // The `=` is needed because an id may begin with a dash.
+        let mut arguments = vec![format!(
             "kafka-storage.sh format --ignore-formatted -c {} --cluster-id={cluster}",
             self.properties(id)
         )];
-        words.extend(
-            format
-                .metadata_version
-                .iter()
-                .map(|version| format!("--release-version {}", quoted(version))),
-        );
-        words.extend(format.voters.map(|voters| match voters {
+        if let Some(version) = &format.metadata_version {
+            arguments.push(format!("--release-version {}", quoted(version)));
+        }
+        arguments.extend(format.voters.map(|voters| match voters {
             FormatVoters::Standalone => "--standalone".to_owned(),
             _ => "--no-initial-controllers".to_owned(),
         }));
-        self.add(
-            Some(id),
-            Action::Edit,
-            "format the directories that have no meta.properties",
-            Some(words.join(" ")),
-        );
+        let text = "format the directories that have no meta.properties";
+        self.add(Some(id), Action::Edit, text, Some(arguments.join(" ")));
     }
 
     /// A request to the running quorum.
     pub(super) fn request(&mut self, step: &Step) {
-        let mut started: Vec<NodeId> = self.releases.keys().copied().collect();
-        started.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
-        let addresses: Vec<String> = started.iter().map(|id| self.address(*id)).collect();
-        let to = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
+        let mut controllers: Vec<NodeId> = self.releases.keys().copied().collect();
+        controllers.retain(|id| self.server(*id).has_role(config::ProcessRole::Controller));
+        let addresses: Vec<String> = controllers.iter().map(|id| self.address(*id)).collect();
+        let bootstrap = format!("--bootstrap-controller {}", quoted(&addresses.join(",")));
         let (node, shell) = match step {
             Step::UpdateFeature { feature, level, .. } if feature == METADATA_VERSION => (
-                started[0],
+                controllers[0],
                 Some(format!(
-                    "kafka-features.sh {to} upgrade --metadata {}",
+                    "kafka-features.sh {bootstrap} upgrade --metadata {}",
                     level_name(feature, *level)
                 )),
             ),
             Step::UpdateFeature { feature, level, .. } => (
-                started[0],
+                controllers[0],
                 Some(format!(
-                    "kafka-features.sh {to} upgrade --feature {feature}={level}"
+                    "kafka-features.sh {bootstrap} upgrade --feature {feature}={level}"
                 )),
             ),
             Step::AddVoter(id) => (
                 *id,
                 Some(format!(
-                    "kafka-metadata-quorum.sh {to} --command-config {} add-controller",
+                    "kafka-metadata-quorum.sh {bootstrap} --command-config {} add-controller",
                     self.properties(*id)
                 )),
             ),
@@ -101,12 +94,12 @@ impl Script<'_> {
                 let directory = voter_directory(self.facts, *id);
                 let remove = |directory| {
                     format!(
-                        "kafka-metadata-quorum.sh {to} remove-controller --controller-id {id} --controller-directory-id={directory}"
+                        "kafka-metadata-quorum.sh {bootstrap} remove-controller --controller-id {id} --controller-directory-id={directory}"
                     )
                 };
                 (*id, directory.map(remove))
             }
-            _ => (started[0], None),
+            _ => (controllers[0], None),
         };
         self.add(Some(node), Action::Admin, step.to_string(), shell);
     }
@@ -133,12 +126,8 @@ impl Script<'_> {
             "printf '%s\\n' {list} > {file} && kafka-leader-election.sh --bootstrap-server {address} --election-type unclean --path-to-json-file {file}"
         );
         let node = broker.or(self.releases.keys().next().copied());
-        self.add(
-            node,
-            Action::Admin,
-            "elect a running replica where a partition has no leader",
-            Some(shell),
-        );
+        let text = "elect a running replica where a partition has no leader";
+        self.add(node, Action::Admin, text, Some(shell));
     }
 }
 
@@ -151,14 +140,9 @@ fn client_address(server: &config::ServerConfig) -> Option<String> {
         .iter();
     let all = all.filter(|listener| !server.controller_listener_names.contains(&listener.name));
     let listener = all.min_by_key(|listener| listener.security_protocol != "PLAINTEXT")?;
-    Some(
-        match listener
-            .host
-            .as_deref()
-            .filter(|_| !listener.binds_everywhere())
-        {
-            Some(host) if host.contains(':') => format!("[{host}]:{}", listener.port),
-            host => format!("{}:{}", host.unwrap_or("localhost"), listener.port),
-        },
-    )
+    let host = listener.host.as_deref();
+    Some(match host.filter(|_| !listener.binds_everywhere()) {
+        Some(host) if host.contains(':') => format!("[{host}]:{}", listener.port),
+        host => format!("{}:{}", host.unwrap_or("localhost"), listener.port),
+    })
 }
