@@ -9,13 +9,13 @@ use tempfile::TempDir;
 
 use crate::entry::files_below;
 
-/// Lists the other files of a folder with their sizes, because cleaners delete old files and leave the folders.
+/// Lists the other files of a folder with their sizes, to detect files that a cache cleaner has deleted.
 const MANIFEST: &str = ".manifest";
 
 /// kraftsim's directory in the user's cache, which may not exist yet; `None` if the user has no home.
 pub fn cache_directory() -> Option<PathBuf> {
-    let named = std::env::var_os("XDG_CACHE_HOME").filter(|directory| !directory.is_empty());
-    let cache = named
+    let configured = std::env::var_os("XDG_CACHE_HOME").filter(|directory| !directory.is_empty());
+    let cache = configured
         .map(PathBuf::from)
         .or_else(|| Some(std::env::home_dir()?.join(".cache")))?;
     std::path::absolute(cache.join("kraftsim")).ok()
@@ -81,11 +81,11 @@ fn folder_in(
     if folder.exists() {
         fs::remove_dir_all(&folder).map_err(unwritable)?;
     }
-    let fresh = TempDir::new_in(cache).map_err(unwritable)?;
-    fill(fresh.path())?;
-    let listed =
-        manifest(fresh.path()).and_then(|list| fs::write(fresh.path().join(MANIFEST), list));
-    match listed.and_then(|()| fs::rename(&fresh, &folder)) {
+    let staging = TempDir::new_in(cache).map_err(unwritable)?;
+    fill(staging.path())?;
+    let written =
+        manifest(staging.path()).and_then(|list| fs::write(staging.path().join(MANIFEST), list));
+    match written.and_then(|()| fs::rename(&staging, &folder)) {
         Err(error) if !is_complete(&folder) => Err(unwritable(error)),
         _ => Ok(folder),
     }

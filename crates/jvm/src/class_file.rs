@@ -27,15 +27,9 @@ impl ClassFile {
             has_code: false,
         };
         parser.constant_pool()?;
-        parser.plain(2)?;
-        let own = parser.index()?;
-        let name = parser
-            .constants
-            .get(own)?
-            .1
-            .try_into()
-            .ok()
-            .map(u16::from_be_bytes)?;
+        parser.hash_bytes(2)?;
+        let this_class = parser.index()?;
+        let name = u16::from_be_bytes(parser.constants.get(this_class)?.1.try_into().ok()?);
         let name = String::from_utf8_lossy(parser.constants.get(usize::from(name))?.1).into_owned();
         parser.reference()?;
         parser.list(Parser::reference)?;
@@ -50,10 +44,10 @@ impl ClassFile {
     }
 }
 
-/// Adds what it reads to a digest, with each constant in the place of its index.
+/// Hashes what it reads. A constant pool reference is hashed as the constant's value, not as its index.
 struct Parser<'a> {
     rest: &'a [u8],
-    /// The tag and the content of each.
+    /// The constant pool: the tag and the content of each entry.
     constants: Vec<(u8, &'a [u8])>,
     digest: Digest,
     has_code: bool,
@@ -64,19 +58,19 @@ impl<'a> Parser<'a> {
         self.rest.try_get_u16().ok().map(usize::from)
     }
 
-    fn sized(&mut self) -> Option<&'a [u8]> {
+    fn length_prefixed(&mut self) -> Option<&'a [u8]> {
         let length = self.rest.try_get_u32().ok()? as usize;
         self.rest.split_off(..length)
     }
 
-    fn plain(&mut self, length: usize) -> Option<&'a [u8]> {
+    fn hash_bytes(&mut self, length: usize) -> Option<&'a [u8]> {
         self.rest
             .split_off(..length)
             .inspect(|bytes| self.digest.write_bytes(bytes))
     }
 
     fn list(&mut self, read: impl Fn(&mut Self) -> Option<()>) -> Option<()> {
-        (0..self.plain(2)?.get_u16()).try_for_each(|_| read(self))
+        (0..self.hash_bytes(2)?.get_u16()).try_for_each(|_| read(self))
     }
 
     fn within(&mut self, part: &'a [u8], read: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
@@ -91,11 +85,11 @@ impl<'a> Parser<'a> {
         while self.constants.len() < count {
             let tag = self.rest.try_get_u8().ok()?;
             let length = match tag {
-                1 => self.index()?,
-                7 | 8 | 16 | 19 | 20 => 2,
-                15 => 3,
-                3 | 4 | 9..=12 | 17 | 18 => 4,
-                5 | 6 => 8,
+                1 => self.index()?,            // Utf8
+                7 | 8 | 16 | 19 | 20 => 2,     // Class, String, MethodType, Module, Package
+                15 => 3,                       // MethodHandle
+                3 | 4 | 9..=12 | 17 | 18 => 4, // Integer, Float, and pairs of indexes
+                5 | 6 => 8,                    // Long, Double
                 _ => return None,
             };
             self.constants.push((tag, self.rest.split_off(..length)?));
@@ -129,7 +123,7 @@ impl<'a> Parser<'a> {
 
     /// A field or a method.
     fn member(&mut self) -> Option<()> {
-        self.plain(2)?;
+        self.hash_bytes(2)?;
         self.reference()?;
         self.reference()?;
         self.attributes()
@@ -137,7 +131,7 @@ impl<'a> Parser<'a> {
 
     fn attributes(&mut self) -> Option<()> {
         for _ in 0..self.index()? {
-            let (name, content) = (self.index()?, self.sized()?);
+            let (name, content) = (self.index()?, self.length_prefixed()?);
             self.within(content, |parser| match parser.constants.get(name)?.1 {
                 b"Code" => parser.code(),
                 b"ConstantValue" => parser.reference(),
@@ -160,7 +154,7 @@ impl<'a> Parser<'a> {
 
     fn element(&mut self, depth: u8) -> Option<()> {
         let depth = depth.checked_sub(1)?;
-        match self.plain(1)?[0] {
+        match self.hash_bytes(1)?[0] {
             b'@' => self.annotation(depth),
             b'[' => self.list(|array| array.element(depth)),
             b'e' => self.reference().and(self.reference()),
@@ -171,14 +165,14 @@ impl<'a> Parser<'a> {
     fn code(&mut self) -> Option<()> {
         self.has_code = true;
         self.rest.split_off(..4)?;
-        let code = self.sized()?;
+        let code = self.length_prefixed()?;
         self.within(code, |parser| {
             while !parser.rest.is_empty() {
                 parser.instruction(code.len() - parser.rest.len())?;
             }
             Some(())
         })?;
-        self.list(|handler| handler.plain(6).and(handler.reference()))
+        self.list(|handler| handler.hash_bytes(6).and(handler.reference()))
     }
 
     fn instruction(&mut self, offset: usize) -> Option<()> {
@@ -187,7 +181,7 @@ impl<'a> Parser<'a> {
         const TABLE_SWITCH: u8 = 170;
         const LOOKUP_SWITCH: u8 = 171;
         const WIDE: u8 = 196;
-        let opcode = self.plain(1)?[0];
+        let opcode = self.hash_bytes(1)?[0];
         match opcode {
             LDC => {
                 let index = self.rest.try_get_u8().ok()?;
@@ -196,7 +190,7 @@ impl<'a> Parser<'a> {
             // These name a constant, a field, a method or a class.
             19 | 20 | 178..=187 | 189 | 192 | 193 | 197 => self.reference()?,
             // The padding, and the default target.
-            TABLE_SWITCH | LOOKUP_SWITCH => _ = self.plain(7 - offset % 4)?,
+            TABLE_SWITCH | LOOKUP_SWITCH => _ = self.hash_bytes(7 - offset % 4)?,
             _ => {}
         }
         let operand_bytes = match opcode {
@@ -204,14 +198,14 @@ impl<'a> Parser<'a> {
             17 | IINC | 153..=168 | 185 | 186 | 198 | 199 => 2,
             200 | 201 => 4,
             TABLE_SWITCH => {
-                let mut bounds = self.plain(8)?;
+                let mut bounds = self.hash_bytes(8)?;
                 4 * (u64::from(bounds.get_i32().abs_diff(bounds.get_i32())) + 1)
             }
-            LOOKUP_SWITCH => 8 * u64::from(self.plain(4)?.get_u32()),
+            LOOKUP_SWITCH => 8 * u64::from(self.hash_bytes(4)?.get_u32()),
             WIDE if self.rest.first() == Some(&IINC) => 5,
             WIDE => 3,
             _ => 0,
         };
-        self.plain(operand_bytes.try_into().ok()?).map(drop)
+        self.hash_bytes(operand_bytes.try_into().ok()?).map(drop)
     }
 }

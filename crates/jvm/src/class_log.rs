@@ -13,7 +13,7 @@ use node::external::DriverError;
 
 #[derive(Default)]
 pub(crate) struct ClassLogs {
-    /// Each log stays open, because a JVM deletes its directory. The JVM holds a clone of the lease while it runs.
+    /// Each log stays open, because a JVM's directory is deleted when it exits. The `Arc` is a lease that the JVM holds while it runs.
     open: Vec<(File, Arc<()>)>,
     classes: BTreeSet<String>,
 }
@@ -34,11 +34,11 @@ fn read(file: &mut File, classes: &mut BTreeSet<String>) -> io::Result<()> {
 impl ClassLogs {
     /// Creates a log in the directory of a new JVM. Returns the JVM's option, and its lease.
     pub(crate) fn add(&mut self, directory: &Path) -> io::Result<(String, Arc<()>)> {
-        for (mut ended, _) in self
+        for (mut file, _) in self
             .open
             .extract_if(.., |(_, lease)| Arc::strong_count(lease) == 1)
         {
-            read(&mut ended, &mut self.classes)?;
+            read(&mut file, &mut self.classes)?;
         }
         let (path, lease) = (directory.join("initialized"), Arc::new(()));
         self.open.push((File::create_new(&path)?, lease.clone()));

@@ -64,12 +64,8 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     });
     jars.sort();
     for (module, _) in MODULES {
-        if jars
-            .iter()
-            .filter_map(|jar| version_of(jar, module))
-            .count()
-            > 1
-        {
+        let versions = jars.iter().filter_map(|jar| version_of(jar, module));
+        if versions.count() > 1 {
             return Err(DriverError(format!(
                 "{} has several {module}*.jar, of which Java would use only one",
                 directory.display()
@@ -79,7 +75,7 @@ fn jars_in(directory: &Path) -> Result<Vec<Entry>, DriverError> {
     jars.iter().map(|jar| Entry::jar(jar)).collect()
 }
 
-/// A directory of classes or resources. Java would ignore a wrong directory, and the unpatched classes would pass in its place.
+/// A directory of classes or resources. Java would ignore a wrong directory, and the run would silently test the unpatched classes.
 fn classes_in(directory: &Path) -> Result<Entry, DriverError> {
     let names = files_below(directory).map_err(|error| unreadable(directory, &error))?;
     let contains = |extension: &str| names.iter().any(|name| has_extension(name, extension));
@@ -144,9 +140,9 @@ fn has_classes(directory: &Path) -> bool {
     files_below(directory).is_ok_and(|names| names.iter().any(|name| has_extension(name, "class")))
 }
 
-/// The version of the first entry that states one for the clients, or else of any module's jar.
+/// The version of kafka-clients, or else the version in the name of the raft or metadata jar.
 fn kafka_version(entries: &[Entry]) -> Option<String> {
-    let of_clients = entries.iter().find_map(|entry| {
+    let clients_version = entries.iter().find_map(|entry| {
         version_of(&entry.path, MODULES[0].0)
             .map(str::to_owned)
             .or_else(|| {
@@ -156,13 +152,13 @@ fn kafka_version(entries: &[Entry]) -> Option<String> {
                     .find_map(|line| Some(line.strip_prefix("version=")?.trim().to_owned()))
             })
     });
-    let of_module = |entry: &Entry| {
+    let module_version = |entry: &Entry| {
         MODULES[1..3]
             .iter()
             .find_map(|(module, _)| version_of(&entry.path, module))
             .map(str::to_owned)
     };
-    of_clients.or_else(|| entries.iter().find_map(of_module))
+    clients_version.or_else(|| entries.iter().find_map(module_version))
 }
 
 fn package_of(file: &str) -> &str {
@@ -217,10 +213,10 @@ impl ClassPath {
             })
     }
 
-    /// Refuses a directory whose classes are all hidden, because the unpatched classes would pass in their place.
+    /// Rejects a directory whose classes are all shadowed by earlier entries: the run would silently test the unpatched classes.
     pub(crate) fn check_order(&self) -> Result<(), DriverError> {
-        let hidden = self.entries.iter().enumerate().find(|(at, entry)| {
-            let is_hidden = |file: &str| {
+        let shadowed = self.entries.iter().enumerate().find(|(at, entry)| {
+            let is_shadowed = |file: &str| {
                 self.entries[..*at]
                     .iter()
                     .any(|earlier| earlier.files.contains_key(file))
@@ -230,9 +226,9 @@ impl ClassPath {
                 .class_files()
                 .filter(|file| !file.contains('$'))
                 .peekable();
-            entry.path.is_dir() && outer.peek().is_some() && outer.all(is_hidden)
+            entry.path.is_dir() && outer.peek().is_some() && outer.all(is_shadowed)
         });
-        hidden.map_or(Ok(()), |(_, entry)| {
+        shadowed.map_or(Ok(()), |(_, entry)| {
             let path = entry.path.display();
             Err(DriverError(format!(
                 "no class of {path} is used, because earlier entries have them all; put it first"
@@ -278,7 +274,7 @@ impl ClassPath {
         let old = baseline.classes();
         let packages: BTreeSet<&str> = old.values().map(|(_, file)| package_of(file)).collect();
         // A release's tarball has many more modules than its server needs. A new module runs only if a changed class refers to it.
-        let is_further_module = |entry: &&Entry| {
+        let is_new_module = |entry: &&Entry| {
             let has_version = name_of(&entry.path)
                 .split('-')
                 .skip(1)
@@ -289,10 +285,10 @@ impl ClassPath {
                     .class_files()
                     .any(|file| packages.contains(package_of(file)))
         };
-        let further: BTreeSet<_> = self
+        let new_modules: BTreeSet<_> = self
             .entries
             .iter()
-            .filter(is_further_module)
+            .filter(is_new_module)
             .map(|entry| entry.path.as_os_str())
             .collect();
         let (mut with_code, mut without_code) = (BTreeSet::new(), BTreeSet::new());
@@ -306,7 +302,7 @@ impl ClassPath {
                     continue;
                 }
                 Some((other, file_before)) => ClassFile::parse(&other.read(file_before)?),
-                None if further.contains(entry.path.as_os_str()) => continue,
+                None if new_modules.contains(entry.path.as_os_str()) => continue,
                 None => None,
             };
             match ClassFile::parse(&entry.read(file)?) {

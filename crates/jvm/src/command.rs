@@ -1,4 +1,4 @@
-//! The frames for the JVM. `Bridge.java` and `Server.java` read them.
+//! Encodes the commands that are sent to the JVM. `Bridge.java` and `Server.java` decode them.
 
 use std::collections::BTreeMap;
 
@@ -11,12 +11,13 @@ const FORMAT: u8 = 0;
 const START: u8 = 1;
 const STEP: u8 = 2;
 const DROP: u8 = 3;
+const LOGGING_FLAG: u8 = 0x80;
 
-/// The process that a command is for, and whether each of its disk operations waits for a verdict.
+/// The process that a command is for, and whether it waits for the simulated result of each disk operation.
 #[derive(Clone, Copy)]
 pub(crate) struct Target {
     pub(crate) id: u32,
-    pub(crate) confirms: bool,
+    pub(crate) confirms_writes: bool,
 }
 
 struct Frame(Vec<u8>);
@@ -29,7 +30,7 @@ impl Frame {
         out.put_u64(moment.now.as_micros());
         out.put_i64(moment.wall_ms);
         out.put_u64(moment.seed);
-        out.put_u8(target.confirms.into());
+        out.put_u8(target.confirms_writes.into());
         Frame(out)
     }
 
@@ -119,8 +120,8 @@ pub(crate) fn step(target: Target, step: &Step) -> Vec<u8> {
 }
 
 /// The same command, whose reply also has what Kafka logs.
-pub(crate) fn logged(command: &[u8]) -> Vec<u8> {
-    [&[command[0] | 0x80], &command[1..]].concat()
+pub(crate) fn with_logging(command: &[u8]) -> Vec<u8> {
+    [&[command[0] | LOGGING_FLAG], &command[1..]].concat()
 }
 
 pub(crate) fn drop(id: u32) -> Vec<u8> {
@@ -128,14 +129,9 @@ pub(crate) fn drop(id: u32) -> Vec<u8> {
 }
 
 /// The result of a disk operation: whether the process has crashed, and the error, which is empty after a success.
-pub(crate) fn verdict(result: &disk::Result<()>) -> Vec<u8> {
+pub(crate) fn disk_result(result: &disk::Result<()>) -> Vec<u8> {
     let mut out = Frame(vec![u8::from(*result == Err(disk::DiskError::Crash))]);
-    out.bytes(
-        result
-            .as_ref()
-            .err()
-            .map(ToString::to_string)
-            .unwrap_or_default(),
-    );
+    let error = result.as_ref().err().map(ToString::to_string);
+    out.bytes(error.unwrap_or_default());
     out.0
 }

@@ -9,7 +9,7 @@ use std::time::SystemTime;
 use node::external::DriverError;
 use rawzip::{CompressionMethod, ZipArchive, ZipArchiveEntryWayfinder};
 
-/// All of Kafka has a tenth of this.
+/// About ten times the number of files in a build of Kafka.
 const MAX_FILES: usize = 200_000;
 const MAX_FILE_BYTES: u64 = 64 << 20;
 
@@ -29,7 +29,7 @@ pub(crate) fn is_logging_backend(path: &Path) -> bool {
 pub(crate) fn has_extension(path: impl AsRef<Path>, extension: &str) -> bool {
     path.as_ref()
         .extension()
-        .is_some_and(|own| own == extension)
+        .is_some_and(|actual| actual == extension)
 }
 
 pub(crate) fn unreadable(path: &Path, error: &io::Error) -> DriverError {
@@ -128,21 +128,11 @@ impl Entry {
                     .map_err(|error| unreadable(&file, &error))?,
             );
             let checksum = u64::from(crc.amount()) << 32 | u64::from(crc.sum());
-            Ok((
-                name,
-                Member {
-                    checksum,
-                    in_jar: None,
-                },
-            ))
+            let in_jar = None;
+            Ok((name, Member { checksum, in_jar }))
         };
-        Ok(Entry::new(
-            path,
-            names
-                .into_iter()
-                .map(member)
-                .collect::<Result<_, DriverError>>()?,
-        ))
+        let files: Result<_, DriverError> = names.into_iter().map(member).collect();
+        Ok(Entry::new(path, files?))
     }
 
     fn new(path: &Path, files: BTreeMap<String, Member>) -> Self {
@@ -181,14 +171,13 @@ impl Entry {
         self.modified != self.last_modified()
     }
 
-    /// The content of one of its files.
     pub(crate) fn read(&self, name: &str) -> Result<Vec<u8>, DriverError> {
         let read = || {
-            let Some((place, method)) = self.files[name].in_jar else {
+            let Some((location, method)) = self.files[name].in_jar else {
                 return read_limited(File::open(self.path.join(name))?);
             };
             let archive = archive(&self.path, &mut vec![0; rawzip::RECOMMENDED_BUFFER_SIZE])?;
-            let file = archive.get_entry(place).map_err(io::Error::other)?;
+            let file = archive.get_entry(location).map_err(io::Error::other)?;
             if method == CompressionMethod::Store {
                 read_limited(file.reader())
             } else {

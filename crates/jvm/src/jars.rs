@@ -32,7 +32,7 @@ impl Jars {
     /// that name, Maven fetches the release once.
     pub fn open(path: &Path) -> Result<&'static Jars, DriverError> {
         let launcher: &Launcher = Box::leak(Box::new(Launcher::new(path)?));
-        let jars = Jars::over(
+        let jars = Jars::with_connector(
             path.to_owned(),
             launcher.class_path.base,
             Box::new(move || Ok(Box::new(launcher.start()?))),
@@ -45,7 +45,11 @@ impl Jars {
         Ok(jars)
     }
 
-    pub(crate) fn over(path: PathBuf, base: Release, connect: Box<Connect>) -> &'static Jars {
+    pub(crate) fn with_connector(
+        path: PathBuf,
+        base: Release,
+        connect: Box<Connect>,
+    ) -> &'static Jars {
         Box::leak(Box::new(Jars {
             path,
             base,
@@ -93,7 +97,7 @@ impl Jars {
         launcher.map_or(Ok(()), |launcher| launcher.class_path.check_unchanged())
     }
 
-    /// Whether they have run a tool or a node.
+    /// Whether these jars have run a storage tool or a node.
     pub fn were_used(&self) -> bool {
         !lock(&self.slots).is_empty()
     }
@@ -134,7 +138,7 @@ impl Jars {
         }
     }
 
-    /// A process in the JVM of this thread, or else in one that no process uses.
+    /// Creates a process in this thread's JVM, or else in an idle or new JVM.
     fn process(&'static self) -> Process {
         let (mut slots, owner) = (lock(&self.slots), std::thread::current().id());
         // A locked slot is in use by another thread.

@@ -44,15 +44,15 @@ pub(crate) fn reason(output: &str) -> String {
     lines[lines.len().saturating_sub(MAX_REASON_LINES)..].join("; ")
 }
 
-/// Reads a JVM's output until it exits, copies it to `shown`, and returns its end.
-fn follow(mut output: PipeReader, mut shown: Option<io::Stderr>) -> Vec<u8> {
-    let (mut end, mut buffer) = (Vec::new(), [0; 8192]);
+/// Reads a JVM's output until it exits, copies it to `echo`, and returns the last `MAX_OUTPUT_BYTES`.
+fn tail_output(mut output: PipeReader, mut echo: Option<io::Stderr>) -> Vec<u8> {
+    let (mut tail, mut buffer) = (Vec::new(), [0; 8192]);
     while let Ok(length @ 1..) = output.read(&mut buffer) {
-        shown.take_if(|stderr| stderr.write_all(&buffer[..length]).is_err());
-        end.extend_from_slice(&buffer[..length]);
-        end.drain(..end.len().saturating_sub(MAX_OUTPUT_BYTES));
+        echo.take_if(|stderr| stderr.write_all(&buffer[..length]).is_err());
+        tail.extend_from_slice(&buffer[..length]);
+        tail.drain(..tail.len().saturating_sub(MAX_OUTPUT_BYTES));
     }
-    end
+    tail
 }
 
 type Channel = (Box<dyn Write + Send>, Box<dyn Read + Send>);
@@ -60,7 +60,7 @@ type Channel = (Box<dyn Write + Send>, Box<dyn Read + Send>);
 /// Connects the commands and the replies, and sends everything else that the JVM prints to `output`.
 fn connect(java: &mut Command, options: &Options, output: PipeWriter) -> io::Result<Channel> {
     java.stderr(output.try_clone()?);
-    // Agents such as the debugger's print to standard output. A socket leaves it to them, but is slower than pipes.
+    // Agents such as the debugger print to standard output. With user options, frames therefore use a socket, which is slower.
     #[cfg(unix)]
     if !options.variables().is_empty() {
         let (ours, theirs) = std::os::unix::net::UnixStream::pair()?;
@@ -81,7 +81,7 @@ pub(crate) struct Jvm {
     replies: BufReader<Box<dyn Read + Send>>,
     /// Receives the end of its output when it has exited.
     output: mpsc::Receiver<Vec<u8>>,
-    /// The variables that have given it options.
+    /// The environment variables that supplied JVM options.
     variables: Vec<&'static str>,
     failure: Option<DriverError>,
     /// The files of its nodes.
@@ -105,9 +105,9 @@ impl Jvm {
         };
         let (reader, writer) = io::pipe().map_err(failed)?;
         let (commands, replies) = connect(&mut java, options, writer).map_err(failed)?;
-        let ((sender, output), shown) = (mpsc::channel(), options.shows_output().then(io::stderr));
+        let ((sender, output), echo) = (mpsc::channel(), options.shows_output().then(io::stderr));
         std::thread::Builder::new()
-            .spawn(move || sender.send(follow(reader, shown)))
+            .spawn(move || sender.send(tail_output(reader, echo)))
             .map_err(failed)?;
         // Ctrl-C is for kraftsim, which then shuts the run down cleanly. A suspended JVM would not notice that, so it gets the signal
         // too.
@@ -148,15 +148,15 @@ impl Jvm {
         Ok(reply.into())
     }
 
-    fn end(&mut self) -> io::Result<ExitStatus> {
+    fn kill(&mut self) -> io::Result<ExitStatus> {
         // It may have exited already.
         let _ = self.child.kill();
         self.child.wait()
     }
 
-    /// Ends the JVM after a failed transfer, and collects what is known about the reason.
+    /// Kills the JVM after a failed transfer, and collects what is known about the reason.
     fn diagnose(&mut self, error: &io::Error) -> DriverError {
-        let (status, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.end()) {
+        let (status, printed) = match (self.output.recv_timeout(EXIT_TIMEOUT), self.kill()) {
             (Ok(mut printed), Ok(status)) => {
                 // A socket may have been reset, which leaves nothing to add.
                 let _ = self.replies.read_to_end(&mut printed);
@@ -198,7 +198,7 @@ impl Pipe for Jvm {
 impl Drop for Jvm {
     fn drop(&mut self) {
         // Nothing depends on the exit status of a JVM that is no longer needed.
-        let _ = self.end();
+        let _ = self.kill();
     }
 }
 

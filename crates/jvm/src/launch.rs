@@ -32,15 +32,14 @@ const SOURCES: &[(&str, &str)] = sources!(
     "TracedFileSystem" "TracedPath" "TracedProvider" "Undrivable" "Versions" "Watchdog" "Xoshiro"
 );
 
-/// A program of the JDK.
-fn tool(name: &str) -> PathBuf {
+fn jdk_tool(name: &str) -> PathBuf {
     let home = std::env::var_os("JAVA_HOME").filter(|home| !home.is_empty());
     home.map_or(name.into(), |home| Path::new(&home).join("bin").join(name))
 }
 
 /// The file in which the JDK states its vendor and version.
 fn jdk_release() -> Option<Vec<u8>> {
-    let java = tool("java").with_extension(std::env::consts::EXE_EXTENSION);
+    let java = jdk_tool("java").with_extension(std::env::consts::EXE_EXTENSION);
     let path = std::env::var_os("PATH").unwrap_or_default();
     let java = std::env::split_paths(&path)
         .find_map(|directory| directory.join(&java).canonicalize().ok())?;
@@ -56,7 +55,7 @@ fn sources_digest() -> Digest {
 }
 
 fn compile(directory: &Path) -> Result<(), DriverError> {
-    let mut javac = Command::new(tool("javac"));
+    let mut javac = Command::new(jdk_tool("javac"));
     javac.args(["-J-XX:TieredStopAtLevel=1", "-J-XX:+UseSerialGC"]);
     javac
         .args([
@@ -120,12 +119,8 @@ impl Launcher {
         let mut digest = sources_digest();
         digest.write_u64(self.class_path.digest());
         digest.write_bytes(&jdk_release().unwrap_or_default());
-        for option in self
-            .options
-            .arguments()
-            .into_iter()
-            .chain(self.options.given())
-        {
+        let arguments = self.options.arguments();
+        for option in arguments.into_iter().chain(self.options.user_options()) {
             digest.write_bytes(option.as_bytes());
         }
         format!("{:016x}", digest.value())
@@ -150,7 +145,7 @@ impl Launcher {
 
     /// A short run of another main class. It has none of the user's options, which are meant for the nodes.
     pub(crate) fn program(&self, main: &str) -> Result<Command, DriverError> {
-        let mut java = Command::new(tool("java"));
+        let mut java = Command::new(jdk_tool("java"));
         java.args(["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp"])
             .arg(self.java_class_path()?)
             .arg(main);
@@ -168,16 +163,13 @@ impl Launcher {
             .or_else(|_| TempDir::with_prefix("kraftsim-"))
             .map_err(|error| DriverError(format!("the JVM has no temporary directory: {error}")))?;
         let unwritable = |error: io::Error| {
-            let place = directory.path().display();
+            let path = directory.path().display();
             DriverError(format!(
-                "the JVM's temporary files in {place} cannot be written: {error}"
+                "the JVM's temporary files in {path} cannot be written: {error}"
             ))
         };
-        std::fs::write(
-            directory.path().join("classes"),
-            self.class_path.kafka_files().join("\n"),
-        )
-        .map_err(unwritable)?;
+        let classes = self.class_path.kafka_files().join("\n");
+        std::fs::write(directory.path().join("classes"), classes).map_err(unwritable)?;
         let (class_log, log_lease) = lock(&self.class_logs)
             .add(directory.path())
             .map_err(unwritable)?;
@@ -191,13 +183,9 @@ impl Launcher {
             }
             leases.push(lease.clone());
         }
-        let mut java = Command::new(tool("java"));
-        java.arg(format!(
-            "-XX:ErrorFile={}",
-            std::env::temp_dir()
-                .join("kraftsim-hs_err_%p.log")
-                .display()
-        ));
+        let mut java = Command::new(jdk_tool("java"));
+        let error_file = std::env::temp_dir().join("kraftsim-hs_err_%p.log");
+        java.arg(format!("-XX:ErrorFile={}", error_file.display()));
         java.args(arguments)
             .arg(class_log)
             .arg("-cp")

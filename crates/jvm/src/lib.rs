@@ -1,13 +1,13 @@
-//! Runs Kafka's own classes in a JVM, as nodes of the simulated world. Its API is not stable.
+//! Runs real Kafka classes in a JVM, as nodes of the simulated world. Its API is not stable.
 //!
 //! Reading order:
 //!
-//! * [`Jars`] is a build of Kafka as a driver.
+//! * [`Jars`] is a build of Kafka, and starts its nodes.
 //! * `class_path`, `entry`, `class_file` and `version` say what a build consists of. `maven` fetches a release into the `cache`.
 //! * `launch` compiles the Java sources in `java/`, and starts a `jvm` with its `options` and its `class_log`.
 //! * `levels` asks a build for its feature levels and record versions.
-//! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` has its file operations on the simulated
-//!   disk, and `logs` what it logs.
+//! * `process` is one node in a JVM. `command` and `reply` are the frames on its pipes, `mirror` repeats its file operations on the simulated
+//!   disk, and `logs` collects its log messages.
 
 mod cache;
 mod class_file;

@@ -7,7 +7,7 @@ use determinism::Time;
 /// Beyond this, the older half of the entries is dropped.
 const MAX_BYTES: usize = 64 << 20;
 
-/// A message of Kafka.
+/// One log message.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct LogEntry {
@@ -23,7 +23,7 @@ pub struct LogEntry {
 #[derive(Debug, Default)]
 #[non_exhaustive]
 pub struct Logs {
-    /// Each with its node id, in the order of the run.
+    /// The node id and the message, in chronological order.
     pub entries: Vec<(i32, LogEntry)>,
     /// The number of early entries that were dropped to limit the size.
     pub dropped: usize,

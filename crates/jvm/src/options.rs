@@ -1,4 +1,4 @@
-//! [`Options`]: the options of a JVM, which are kraftsim's and the user's.
+//! [`Options`]: combines kraftsim's default JVM options with the user's.
 
 const OPTIONS: &[&str] = &[
     // The optimizing compiler needs more time than it saves in runs of up to a minute.
@@ -34,8 +34,8 @@ const OPTIONS: &[&str] = &[
     "-Duser.timezone=UTC",
     "-Duser.language=en",
 ];
-/// Further options, separated by spaces. With it, the JVM's output is shown, and the build's own logging is available.
-const OWN_VARIABLE: &str = "KRAFTSIM_JAVA_OPTS";
+/// Extra options, separated by spaces. Setting it also shows the JVM's output and enables the build's logging backend.
+const KRAFTSIM_VARIABLE: &str = "KRAFTSIM_JAVA_OPTS";
 /// The variables that every JVM reads by itself.
 pub(crate) const JAVA_VARIABLES: [&str; 3] =
     ["JAVA_TOOL_OPTIONS", "JDK_JAVA_OPTIONS", "_JAVA_OPTIONS"];
@@ -49,7 +49,7 @@ fn is_debugger(option: &str) -> bool {
 
 impl Options {
     pub(crate) fn from_environment() -> Self {
-        let names = JAVA_VARIABLES.into_iter().chain([OWN_VARIABLE]);
+        let names = JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]);
         Options(
             names
                 .filter_map(|name| Some((name, std::env::var(name).ok()?)))
@@ -62,26 +62,26 @@ impl Options {
         self.0.iter().map(|(name, _)| *name).collect()
     }
 
-    /// The options in all variables.
-    pub(crate) fn given(&self) -> impl Iterator<Item = &str> {
+    pub(crate) fn user_options(&self) -> impl Iterator<Item = &str> {
         self.0
             .iter()
             .flat_map(|(_, value)| value.split_whitespace())
     }
 
     pub(crate) fn has_debugger(&self) -> bool {
-        self.given().any(is_debugger)
+        self.user_options().any(is_debugger)
     }
 
     pub(crate) fn shows_output(&self) -> bool {
-        self.variables().contains(&OWN_VARIABLE) || self.has_debugger()
+        self.variables().contains(&KRAFTSIM_VARIABLE) || self.has_debugger()
     }
 
     /// The command line. It omits the defaults with which the JVM would refuse an option of the user.
     pub(crate) fn arguments(&self) -> Vec<&str> {
         let collectors = ["Serial", "Parallel", "G1", "Z", "Shenandoah", "Epsilon"]
             .map(|name| format!("-XX:+Use{name}GC"));
-        let has_option = |prefix: &str| self.given().any(|option| option.starts_with(prefix));
+        let has_option =
+            |prefix: &str| self.user_options().any(|option| option.starts_with(prefix));
         let mut arguments = OPTIONS.to_vec();
         if !collectors.iter().any(|collector| has_option(collector)) {
             arguments.push("-XX:+UseSerialGC");
@@ -93,8 +93,8 @@ impl Options {
             // Log4j's complaint that it has no backend could be mistaken for the cause of a failure.
             arguments.push("-Dlog4j2.statusLoggerLevel=OFF");
         }
-        let own = self.0.iter().filter(|(name, _)| *name == OWN_VARIABLE);
-        arguments.extend(own.flat_map(|(_, value)| value.split_whitespace()));
+        let extra = self.0.iter().filter(|(name, _)| *name == KRAFTSIM_VARIABLE);
+        arguments.extend(extra.flat_map(|(_, value)| value.split_whitespace()));
         arguments
     }
 }
@@ -114,9 +114,9 @@ mod tests {
 
     #[test]
     fn a_default_gives_way_to_a_conflicting_option_in_any_variable() {
-        for variable in JAVA_VARIABLES.into_iter().chain([OWN_VARIABLE]) {
-            let defaults = |given: &str| {
-                let options = Options(vec![(variable, given.to_owned())]);
+        for variable in JAVA_VARIABLES.into_iter().chain([KRAFTSIM_VARIABLE]) {
+            let defaults = |user_options: &str| {
+                let options = Options(vec![(variable, user_options.to_owned())]);
                 ["-XX:+UseSerialGC", "-Xms"].map(|prefix| {
                     options
                         .arguments()

@@ -50,10 +50,10 @@ pub(crate) fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
 }
 
 pub(crate) struct Process {
-    jars: &'static Shared,
+    shared: &'static Shared,
     slot: Arc<Mutex<Slot>>,
     id: u32,
-    /// The JVM in which it lives; `None` before its first command, and after it has hung.
+    /// The slot's generation when this process last ran; `None` before its first command, and after it has hung.
     generation: Option<u32>,
     /// All frames that it has received. They alone determine its state, so they rebuild it in another JVM.
     history: Vec<Vec<u8>>,
@@ -62,14 +62,14 @@ pub(crate) struct Process {
 }
 
 impl Process {
-    pub(crate) fn new(jars: &'static Shared, slot: Arc<Mutex<Slot>>) -> Self {
+    pub(crate) fn new(shared: &'static Shared, slot: Arc<Mutex<Slot>>) -> Self {
         let id = {
             let mut slot = lock(&slot);
             slot.next_id += 1;
             slot.next_id
         };
         Process {
-            jars,
+            shared,
             slot,
             id,
             generation: None,
@@ -87,7 +87,7 @@ impl Process {
     pub(crate) fn target(&self, disk: &dyn Disk) -> Target {
         Target {
             id: self.id,
-            confirms: disk.writes_may_fail(),
+            confirms_writes: disk.writes_may_fail(),
         }
     }
 
@@ -97,15 +97,15 @@ impl Process {
         mut frame: Vec<u8>,
         disk: &mut dyn Disk,
     ) -> Result<Vec<Output>, DriverError> {
-        let (shared, confirms) = (self.slot.clone(), disk.writes_may_fail());
-        let mut slot = lock(&shared);
-        self.revive(&mut slot)?;
+        let (slot, confirms_writes) = (self.slot.clone(), disk.writes_may_fail());
+        let mut slot = lock(&slot);
+        self.ensure_running(&mut slot)?;
         let (mut outputs, mut result) = (Vec::new(), Ok(()));
         let mut is_command = true;
         loop {
             let pipe = slot.pipe.as_mut().expect("it was revived");
             let mut reply = Reader(match self.logged_node {
-                Some(_) if is_command => pipe.exchange(&command::logged(&frame))?,
+                Some(_) if is_command => pipe.exchange(&command::with_logging(&frame))?,
                 _ => pipe.exchange(&frame)?,
             });
             is_command = false;
@@ -116,19 +116,19 @@ impl Process {
                 };
                 match reply.item().ok_or_else(malformed)? {
                     Item::End => return Ok(outputs),
-                    Item::Confirm => break command::verdict(&result),
+                    Item::Confirm => break command::disk_result(&result),
                     Item::Log(entry) => logs::add(self.logged_node, entry),
                     Item::Failure(what) => return Err(DriverError(what)),
                     Item::Hang(stack) => {
                         (slot.pipe, self.generation) = (None, None);
                         self.history.clear();
-                        self.jars.note(format!("a step did not end, at {stack}"));
-                        return Ok(vec![endless()]);
+                        self.shared.note(format!("a step did not end, at {stack}"));
+                        return Ok(vec![endless_loop_fault()]);
                     }
                     Item::Disk(operation) => {
                         result = operation.apply(disk);
                         match &result {
-                            Err(error) if !confirms => return Err(refused(error)),
+                            Err(error) if !confirms_writes => return Err(refused(error)),
                             Err(DiskError::Crash) => outputs.push(Output::Crashed),
                             _ => {}
                         }
@@ -138,11 +138,11 @@ impl Process {
                         .try_for_each(|(path, size)| mirror::compare(disk, path, *size))?,
                     Item::NewerVersion(api, used) => {
                         let limit = "so newer versions are not tested";
-                        self.jars.note(format!(
+                        self.shared.note(format!(
                             "{api} requests are sent in version {used}, {limit}"
                         ));
                     }
-                    Item::Note(note) => self.jars.note(note),
+                    Item::Note(note) => self.shared.note(note),
                     Item::Output(output) => outputs.push(output),
                 }
             };
@@ -150,13 +150,13 @@ impl Process {
     }
 
     /// Starts a JVM if there is none, and replays this process in it.
-    fn revive(&mut self, slot: &mut Slot) -> Result<(), DriverError> {
-        self.jars.check()?;
+    fn ensure_running(&mut self, slot: &mut Slot) -> Result<(), DriverError> {
+        self.shared.check()?;
         let pipe = if let Some(pipe) = &mut slot.pipe {
             pipe
         } else {
             slot.generation += 1;
-            slot.pipe.insert((self.jars.connect)()?)
+            slot.pipe.insert((self.shared.connect)()?)
         };
         if self.generation.replace(slot.generation) != Some(slot.generation) {
             for frame in &self.history {
@@ -172,7 +172,7 @@ fn refused(error: &DiskError) -> DriverError {
 }
 
 /// The stack is left out, because the moment at which it was taken is not deterministic.
-fn endless() -> Output {
+fn endless_loop_fault() -> Output {
     Output::Fault(Fault {
         severity: Severity::Endless,
         exception: None,

@@ -28,7 +28,7 @@ const END: &[u8] = &[0];
 const FAILURE: &[u8] = &[4, 2, b'x', 0];
 const HANG: &[u8] = &[6, 2, b'x'];
 
-/// Three tools run and are dropped, and then the nodes start.
+/// The index of the command that starts the third node. Three format commands, three drops and two starts precede it.
 const THIRD_START: usize = 8;
 
 /// The digest of each command, with its reply.
@@ -40,9 +40,9 @@ fn digest(frame: &[u8]) -> u64 {
     digest.value()
 }
 
-struct With<F>(F);
+struct FnPipe<F>(F);
 
-impl<F: FnMut(&[u8]) -> Result<Bytes, DriverError> + Send> Pipe for With<F> {
+impl<F: FnMut(&[u8]) -> Result<Bytes, DriverError> + Send> Pipe for FnPipe<F> {
     fn exchange(&mut self, frame: &[u8]) -> Result<Bytes, DriverError> {
         self.0(frame)
     }
@@ -65,7 +65,7 @@ fn record(directory: &Path) {
     let shared = recorded.clone();
     let connect = move || -> Result<Box<dyn Pipe>, DriverError> {
         let (mut jvm, out) = (launcher.start()?, shared.clone());
-        Ok(Box::new(With(move |frame: &[u8]| {
+        Ok(Box::new(FnPipe(move |frame: &[u8]| {
             let (reply, mut out) = (jvm.exchange(frame)?, lock(&out));
             out.put_u64(digest(frame));
             out.put_u64(reply.len() as u64);
@@ -73,7 +73,7 @@ fn record(directory: &Path) {
             Ok(reply)
         })))
     };
-    let jars = Jars::over(PathBuf::new(), Release::V4_4_0, Box::new(connect));
+    let jars = Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect));
     assert!(play(jars).is_some());
     jars.shut_down();
     let mut file = flate2::write::GzEncoder::new(
@@ -96,17 +96,15 @@ fn exchanges() -> Exchanges {
     .collect()
 }
 
-/// Jars whose every JVM expects the next of these commands. The second result has the digests of the commands that each JVM received.
+/// Fake jars that replay `exchanges`. Also returns the digests of the commands that each JVM received.
 fn replaying(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>>) {
     let received = Arc::new(Mutex::new(Vec::new()));
-    let (shared, rest) = (
-        received.clone(),
-        Arc::new(Mutex::new(exchanges.into_iter())),
-    );
+    let shared = received.clone();
+    let rest = Arc::new(Mutex::new(exchanges.into_iter()));
     let connect = move || -> Result<Box<dyn Pipe>, DriverError> {
         let (received, rest) = (shared.clone(), rest.clone());
         lock(&received).push(Vec::new());
-        Ok(Box::new(With(move |frame: &[u8]| {
+        Ok(Box::new(FnPipe(move |frame: &[u8]| {
             lock(&received).last_mut().unwrap().push(digest(frame));
             let next = lock(&rest)
                 .next()
@@ -121,7 +119,7 @@ fn replaying(exchanges: Exchanges) -> (&'static Jars, Arc<Mutex<Vec<Vec<u64>>>>)
         })))
     };
     (
-        Jars::over(PathBuf::new(), Release::V4_4_0, Box::new(connect)),
+        Jars::with_connector(PathBuf::new(), Release::V4_4_0, Box::new(connect)),
         received,
     )
 }
@@ -143,8 +141,12 @@ fn a_quorum_of_real_nodes_survives_a_power_loss() {
 fn a_reply_that_is_not_understood_leaves_no_verdict() {
     let all = exchanges();
     for at in [0, all.len() / 3, all.len() / 2] {
-        let cut = all[at].1.slice(..all[at].1.len() - END.len());
-        for reply in [Bytes::from_static(FAILURE), Bytes::from_static(&[99]), cut] {
+        let truncated = all[at].1.slice(..all[at].1.len() - END.len());
+        for reply in [
+            Bytes::from_static(FAILURE),
+            Bytes::from_static(&[99]),
+            truncated,
+        ] {
             let mut changed = all.clone();
             changed[at].1 = reply;
             let (jars, received) = replaying(changed);

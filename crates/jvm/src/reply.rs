@@ -1,4 +1,4 @@
-//! The frames of the JVM. `Pipe.java` writes them.
+//! Decodes the JVM's replies. `Pipe.java` encodes them, and defines the numeric tags.
 
 use std::collections::BTreeSet;
 use std::sync::{Mutex, PoisonError};
@@ -28,7 +28,7 @@ pub(crate) enum Item {
     Disk(Operation),
     /// The real files with their sizes.
     Listing(Vec<(String, i64)>),
-    /// The build has a newer version of this API than the one that it was made to use.
+    /// An API, and the version to which kraftsim pinned it although the build supports a newer version.
     NewerVersion(String, i64),
     /// Something that the bridge leaves untested in this build.
     Note(String),
@@ -86,7 +86,7 @@ impl Reader {
     }
 
     fn leader(&mut self) -> Option<LeaderAndEpoch> {
-        let leader = known(self.int()?).map(NodeId);
+        let leader = non_negative(self.int()?).map(NodeId);
         Some(LeaderAndEpoch {
             leader,
             epoch: self.int()?,
@@ -151,7 +151,7 @@ impl Reader {
                 epoch: self.int()?,
                 uses_zero_checkpoint: self.flag()?,
                 bootstrap_records: self.int()?,
-                open_transaction: known(self.long()?),
+                open_transaction: non_negative(self.long()?),
                 records: self.list(Self::blob)?,
             }),
             15 => Output::Fault(Fault {
@@ -241,7 +241,7 @@ impl Reader {
             role: self.role()?,
             leader: self.leader()?,
             voted: Some(self.key()?).filter(|key| key.id.0 >= 0),
-            high_watermark: known(self.long()?),
+            high_watermark: non_negative(self.long()?),
             log_start: self.long()?,
             log_end: self.long()?,
             snapshot: Some(self.snapshot()?).filter(|id| id.offset >= 0),
@@ -255,20 +255,20 @@ impl Reader {
             is_catching_up: self.flag()?,
             loader_leader: self.leader()?,
             is_registered: self.flag()?,
-            claim_epoch: known(self.int()?),
-            next_write_offset: known(self.long()?),
+            claim_epoch: non_negative(self.int()?),
+            next_write_offset: non_negative(self.long()?),
             last_change: self.long()?,
-            last_periodic_change: known(self.long()?),
+            last_periodic_change: non_negative(self.long()?),
         })
     }
 }
 
 /// Kafka uses -1 for a number that it does not know.
-fn known<T: Default + PartialOrd>(number: T) -> Option<T> {
+fn non_negative<T: Default + PartialOrd>(number: T) -> Option<T> {
     (number >= T::default()).then_some(number)
 }
 
-/// The journal holds the names of exceptions and of their places as constants, and a build has only a few.
+/// The journal stores exception names and locations as `&'static str`. A build has few, so each is leaked once.
 fn interned(name: String) -> &'static str {
     static NAMES: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
     let mut names = NAMES.lock().unwrap_or_else(PoisonError::into_inner);

@@ -25,14 +25,14 @@ fn numbers(version: &str) -> Option<(u32, u32, u32)> {
 
 /// The newest modelled release that is not newer than this version.
 fn nearest(version: &str) -> Option<Release> {
-    let own = match numbers(version)? {
+    let wanted = match numbers(version)? {
         // Confluent's builds have the major version plus four, and their own patch numbers.
         (major, minor, _) if version.ends_with("-ccs") => (major.checked_sub(4)?, minor, u32::MAX),
-        own => own,
+        wanted => wanted,
     };
     let mut all = Release::ALL.into_iter();
-    all.rfind(|release| numbers(release.name()).is_some_and(|known| known <= own))
-        .filter(|_| (own.0, own.1) >= OLDEST_LINE)
+    all.rfind(|release| numbers(release.name()).is_some_and(|known| known <= wanted))
+        .filter(|_| (wanted.0, wanted.1) >= OLDEST_LINE)
 }
 
 #[cfg(test)]

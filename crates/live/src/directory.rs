@@ -1,4 +1,5 @@
-//! The metadata log directory of a live node: Kafka's lock, and a mark of how far live nodes have written the log.
+//! The metadata log directory of a live node: Kafka's lock file, and a marker file that records how far live nodes have written the
+//! log.
 
 use std::fs::{File, OpenOptions};
 use std::io::{self, Seek as _, Write as _};
@@ -13,15 +14,15 @@ use rustix::fs::{FlockOperation, fcntl_lock};
 use crate::error::LiveError;
 
 pub(crate) const LOCK: &str = ".lock";
-/// It is inside the folder of the log, so that it is copied and removed with it. Kafka ignores it.
-const MARK: &str = "kraftsim-live";
+/// The marker file is inside the log's folder, so that both are copied and removed together. Kafka ignores it.
+const MARKER_FILE: &str = "kraftsim-live";
 
 /// The real disk, for the one process that has the lock.
 pub(crate) struct Directory {
     disk: StdDisk,
     _lock: File,
-    mark_path: String,
-    mark: Option<File>,
+    marker_path: String,
+    marker: Option<File>,
 }
 
 /// Java locks files with `fcntl`, which does not see the `flock` of the standard library.
@@ -75,46 +76,46 @@ impl Directory {
         let mut directory = Directory {
             disk,
             _lock: lock,
-            mark_path: path::join(&log_dir, MARK),
-            mark: None,
+            marker_path: path::join(&log_dir, MARKER_FILE),
+            marker: None,
         };
         let entries = match disk.list(&log_dir) {
             Err(DiskError::NotFound { .. }) => Vec::new(),
             entries => entries?,
         };
         let end = log_end(&entries);
-        let is_used = end.is_some() || entries.iter().any(is_snapshot);
+        let has_records = end.is_some() || entries.iter().any(is_snapshot);
         let end = end.unwrap_or_else(|| position(&format!("{:020}.log", 0), 0));
-        let mark = read_if_exists(&mut disk, &directory.mark_path)?;
+        let marker = read_if_exists(&mut disk, &directory.marker_path)?;
         let is_own =
-            mark.is_some_and(|mark| mark.len() == end.len() && end.as_bytes() <= &mark[..]);
-        if is_used && !is_own && !allows_foreign_log {
+            marker.is_some_and(|marker| marker.len() == end.len() && end.as_bytes() <= &marker[..]);
+        if has_records && !is_own && !allows_foreign_log {
             return Err(LiveError::ForeignLog {
                 dir: dir.to_owned(),
             });
         }
         disk.create_dir_all(&log_dir)?;
-        directory.write_mark(&end)?;
+        directory.write_marker(&end)?;
         Ok(directory)
     }
 
-    /// The mark is written before the log grows, so that `kill -9` cannot leave the log ahead of the mark. It is not synced: after a
-    /// power loss, the log may count as foreign.
-    fn write_mark(&mut self, position: &str) -> disk::Result<()> {
+    /// The marker is written before the log grows, so that `kill -9` cannot leave the log ahead of it. It is not synced: after a power
+    /// loss, the log may be mistaken for one that Kafka wrote.
+    fn write_marker(&mut self, position: &str) -> disk::Result<()> {
         let mut write = || -> io::Result<()> {
-            let file = if let Some(file) = &mut self.mark {
+            let file = if let Some(file) = &mut self.marker {
                 file
             } else {
-                let file = open(&self.mark_path)?;
+                let file = open(&self.marker_path)?;
                 file.set_len(position.len() as u64)?;
-                self.mark.insert(file)
+                self.marker.insert(file)
             };
             file.rewind()?;
             file.write_all(position.as_bytes())
         };
         write().map_err(|error| DiskError::Failed {
             operation: Operation::Append,
-            path: self.mark_path.clone(),
+            path: self.marker_path.clone(),
             reason: error.to_string(),
         })
     }
@@ -140,7 +141,7 @@ impl Disk for Directory {
     fn append(&mut self, file: &str, bytes: &Bytes) -> disk::Result<()> {
         if FileKind::of_name(path::file_name(file)) == FileKind::Segment {
             let size = self.disk.size(file)?.unwrap_or(0) + bytes.len() as u64;
-            self.write_mark(&position(path::file_name(file), size))?;
+            self.write_marker(&position(path::file_name(file), size))?;
         }
         self.disk.append(file, bytes)
     }

@@ -66,16 +66,10 @@ impl LiveNode {
             .enable_all()
             .build()
             .map_err(LiveError::Runtime)?;
-        // Only the first address counts: with another one of `localhost`, a port that is in use would go unnoticed.
+        // Bind only the first address. Falling back to the other address of `localhost` would hide that the port is in use.
         let bind = async {
-            TcpListener::bind(
-                network
-                    .resolve(&address)
-                    .await?
-                    .get(..1)
-                    .unwrap_or_default(),
-            )
-            .await
+            let resolved = network.resolve(&address).await?;
+            TcpListener::bind(resolved.get(..1).unwrap_or_default()).await
         };
         let listener = runtime.block_on(bind).map_err(|error| LiveError::Listen {
             address: address.to_string(),
@@ -90,24 +84,24 @@ impl LiveNode {
         })
     }
 
-    /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. `start` gets its wall clock here.
+    /// Runs until the node has a fatal fault, or has stopped after SIGTERM or SIGINT. Sets the wall clock and properties of `start`.
     pub fn run(
         mut self,
         rules: Rules,
         mut start: Start,
         record: Option<File>,
     ) -> Result<Ended, LiveError> {
-        let since_1970 = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
+        let unix_time = SystemTime::UNIX_EPOCH.elapsed().unwrap_or_default();
         (start.wall_clock_ms, start.properties) =
-            (since_1970.as_millis() as i64, self.config.lines.clone());
-        let began = Instant::now();
+            (unix_time.as_millis() as i64, self.config.lines.clone());
+        let started_at = Instant::now();
         let node_start = start.node(self.config.clone(), rules);
         let recording = record
             .map(|file| Writer::begin(file, start, &self.config, &mut self.directory))
             .transpose()?;
         self.runtime.block_on(async {
             let (events, inbox) = mpsc::channel(MAX_CONNECTIONS);
-            stop_at_signals(&events).map_err(LiveError::Runtime)?;
+            stop_on_signals(&events).map_err(LiveError::Runtime)?;
             let node =
                 Node::start(node_start, Time::ZERO, &mut self.directory).map_err(|error| {
                     match error {
@@ -127,10 +121,10 @@ impl LiveNode {
                 server: Server::default(),
                 directory: self.directory,
                 recording,
-                began,
+                started_at,
                 network: self.network,
                 events,
-                requests: 0,
+                request_count: 0,
                 responders: BTreeMap::new(),
                 connections: BTreeMap::new(),
             };
@@ -139,7 +133,7 @@ impl LiveNode {
     }
 }
 
-fn stop_at_signals(events: &mpsc::Sender<Event>) -> io::Result<()> {
+fn stop_on_signals(events: &mpsc::Sender<Event>) -> io::Result<()> {
     for kind in [SignalKind::terminate(), SignalKind::interrupt()] {
         let mut signal = signal(kind)?;
         let events = events.clone();
@@ -157,17 +151,17 @@ struct Driver {
     server: Server,
     directory: Directory,
     recording: Option<Writer>,
-    began: Instant,
+    started_at: Instant,
     network: Network,
     events: mpsc::Sender<Event>,
-    requests: u64,
+    request_count: u64,
     responders: BTreeMap<u64, Responder>,
     connections: BTreeMap<u64, (mpsc::UnboundedSender<Bytes>, AbortHandle)>,
 }
 
 impl Driver {
     fn now(&self) -> Time {
-        Time::from_micros(self.began.elapsed().as_micros() as u64)
+        Time::from_micros(self.started_at.elapsed().as_micros() as u64)
     }
 
     /// The node and its disk operations run on the one thread of the runtime. Sockets get their turn between two steps.
@@ -180,7 +174,8 @@ impl Driver {
                     tokio::task::yield_now().await;
                 } else {
                     sleep_until(
-                        self.began + Duration::from_micros(at.min(now + MAX_SLEEP).as_micros()),
+                        self.started_at
+                            + Duration::from_micros(at.min(now + MAX_SLEEP).as_micros()),
                     )
                     .await;
                 }
@@ -209,9 +204,9 @@ impl Driver {
         match event {
             Event::Input(input) => self.step(&input),
             Event::Request(frame, responder) => {
-                self.requests += 1;
-                self.responders.insert(self.requests, responder);
-                self.step(&Input::Request(self.requests, frame))
+                self.request_count += 1;
+                self.responders.insert(self.request_count, responder);
+                self.step(&Input::Request(self.request_count, frame))
             }
         }
     }
@@ -236,20 +231,17 @@ impl Driver {
             );
         }
         for output in step.outputs {
-            self.apply_outputs(output);
+            self.apply_output(output);
         }
         Ok(step.ended)
     }
 
     /// A channel without a receiver belongs to a connection that has ended, so its frames are dropped.
-    fn apply_outputs(&mut self, output: Output) {
+    fn apply_output(&mut self, output: Output) {
         match output {
             Output::Respond(number, response) => {
-                drop(
-                    self.responders
-                        .remove(&number)
-                        .map(|responder| responder.send(response)),
-                );
+                let responder = self.responders.remove(&number);
+                drop(responder.map(|responder| responder.send(response)));
             }
             Output::Connect(number, to) => {
                 let (sender, requests) = mpsc::unbounded_channel();

@@ -1,9 +1,9 @@
-//! Runs a controller node on tokio, with real sockets, the real disk and the real clock. It is a laboratory tool.
+//! Runs a controller node on tokio, with real sockets, the real disk and the real clock. It is not for production.
 //!
 //! This crate only moves bytes and keeps time. The protocol is in [`server`], and the node is the one that the simulator runs.
 //!
 //! Reading order: [`Options`], [`LiveNode`] (the start and the loop), `sockets`, `network` (which addresses are allowed),
-//! `directory` (the lock, and whose log it is), `properties` (which have an effect), [`recording`].
+//! `directory` (locking, and detecting a log that Kafka wrote), `properties` (the supported settings), [`recording`].
 
 mod directory;
 mod driver;

@@ -32,7 +32,7 @@ fn loopback_addresses(host: &str) -> Vec<IpAddr> {
 }
 
 impl Network {
-    /// The socket addresses to try. Peers can name any address, so each connection asks again.
+    /// The socket addresses to try. Peers can name any address, so this is checked for each connection.
     pub(crate) async fn resolve(
         self,
         Address { host, port }: &Address,
@@ -82,11 +82,11 @@ impl Network {
         let voters = config
             .quorum_voters
             .iter()
-            .map(|(_, at)| ("controller.quorum.voters", &*at.host));
+            .map(|(_, address)| ("controller.quorum.voters", &*address.host));
         let servers = config
             .quorum_bootstrap_servers
             .iter()
-            .map(|at| ("controller.quorum.bootstrap.servers", &*at.host));
+            .map(|address| ("controller.quorum.bootstrap.servers", &*address.host));
         let advertised = config.advertised_listeners.iter().flatten();
         let advertised = advertised
             .filter_map(|listener| Some(("advertised.listeners", listener.host.as_deref()?)));
@@ -119,7 +119,7 @@ mod tests {
                 .await
                 .unwrap();
             assert!(
-                !found.is_empty() && found.iter().all(|at| at.ip().is_loopback()),
+                !found.is_empty() && found.iter().all(|address| address.ip().is_loopback()),
                 "{host}"
             );
         }

@@ -52,7 +52,7 @@ const HONOURED: &[&str] = &[
     "unstable.metadata.versions.enable",
 ];
 
-/// The limits of the connections of other processes. A property can only lower them.
+/// The limits for incoming connections. A property can only lower them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct SocketLimits {
     pub(crate) request_bytes: usize,
@@ -107,7 +107,8 @@ fn is_honoured(config: &ServerConfig, key: &str) -> bool {
 pub struct IgnoredProperties {
     /// Their keys, in alphabetical order.
     pub names: Vec<String>,
-    /// The number of further lines: those that do not look like properties, and all unknown keys beside a secret. They may be the rest of a password, so they are not named.
+    /// The number of ignored lines that are not named because they may continue a password: malformed lines, and unknown keys if the
+    /// file has a secret.
     pub unnamed: usize,
 }
 
@@ -139,7 +140,7 @@ mod tests {
 
     use super::*;
 
-    fn config(release: Release, more: &[(&str, &str)]) -> ServerConfig {
+    fn config(release: Release, extra: &[(&str, &str)]) -> ServerConfig {
         let needed = [
             ("process.roles", "controller"),
             ("node.id", "1"),
@@ -147,12 +148,12 @@ mod tests {
             ("controller.listener.names", "CONTROLLER"),
             ("listeners", "CONTROLLER://localhost:9093"),
         ];
-        ServerConfig::parse(&release.rules(), needed.iter().chain(more).copied()).unwrap()
+        ServerConfig::parse(&release.rules(), needed.iter().chain(extra).copied()).unwrap()
     }
 
     #[test]
     fn every_property_without_an_effect_is_reported() {
-        let more = [
+        let extra = [
             ("controller.quorum.auto.join.enable", "false"),
             ("min.insync.replicas", "2"),
             ("num.network.threads", "2"),
@@ -160,15 +161,15 @@ mod tests {
             ("rest.of.the.password", ""),
             ("some.plugin.key", "1"),
         ];
-        let new = IgnoredProperties::of(&config(Release::V4_4_0, &more));
+        let new = IgnoredProperties::of(&config(Release::V4_4_0, &extra));
         assert_eq!(new.names, ["num.network.threads", "ssl.key.password"]);
         assert_eq!(new.unnamed, 2);
-        let without_secret = IgnoredProperties::of(&config(Release::V4_4_0, &more[4..]));
+        let without_secret = IgnoredProperties::of(&config(Release::V4_4_0, &extra[4..]));
         assert_eq!(without_secret.names, ["some.plugin.key"]);
-        let old = IgnoredProperties::of(&config(Release::V3_9_2, &more));
+        let old = IgnoredProperties::of(&config(Release::V3_9_2, &extra));
         assert_eq!(
             (&*old.names[0], &old.names[1..]),
-            (more[0].0, &new.names[..])
+            (extra[0].0, &new.names[..])
         );
     }
 
@@ -199,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn every_honoured_key_is_one_of_kafka() {
+    fn every_honoured_key_is_defined_by_kafka() {
         let configs =
             [Release::V3_7_2, Release::V3_9_2, Release::V4_4_0].map(|release| config(release, &[]));
         for key in HONOURED {

@@ -51,12 +51,12 @@ pub struct Start {
 }
 
 impl Start {
-    /// The start of a node with this configuration and these rules.
+    /// The arguments for starting a node with this configuration and these rules.
     pub fn node(&self, config: ServerConfig, rules: Rules) -> NodeStart {
         NodeStart {
             config: Arc::new(NodeConfig::new(config)),
             rules: Arc::new(rules),
-            // Only with these parts do the sessions of brokers expire.
+            // Broker sessions expire only with `AllRoles`.
             parts: Parts::AllRoles,
             chance: NodeRng::from_rng(Rng::from_seed(self.seed)),
             wall_clock: raft::WallClock::starting_at(self.wall_clock_ms),
@@ -77,7 +77,7 @@ impl Start {
         let files = self
             .files
             .iter()
-            .map(|(path, content)| Ok((path.clone(), decoded(content, 1)?)));
+            .map(|(path, content)| Ok((path.clone(), decode_base64(content, 1)?)));
         files.collect()
     }
 
@@ -132,13 +132,13 @@ impl Writer {
         (start.version, start.lenient) = (VERSION, true);
         start.read_files(config, disk)?;
         let mut writer = Writer(file);
-        writer.line(&start)?;
+        writer.write_line(&start)?;
         Ok(writer)
     }
 
     pub(crate) fn step(&mut self, at: Time, input: &Input, hash: u64) -> Result<(), LiveError> {
         let (name, number, frame) = input.parts();
-        self.line(&(
+        self.write_line(&(
             at.as_micros(),
             name,
             number,
@@ -148,7 +148,7 @@ impl Writer {
     }
 
     /// There is no buffer, so that `kill -9` loses no step whose outputs were sent.
-    fn line(&mut self, value: &impl Serialize) -> Result<(), LiveError> {
+    fn write_line(&mut self, value: &impl Serialize) -> Result<(), LiveError> {
         let mut line = serde_json::to_vec(value).expect("all keys are strings");
         line.push(b'\n');
         self.0.write_all(&line).map_err(LiveError::Record)
@@ -167,7 +167,7 @@ pub enum RecordingError {
     Version(u64),
 }
 
-fn decoded(text: &str, line: u64) -> Result<Bytes, RecordingError> {
+fn decode_base64(text: &str, line: u64) -> Result<Bytes, RecordingError> {
     let problem = "content that is not base64";
     BASE64_STANDARD
         .decode(text)
@@ -192,15 +192,18 @@ impl<R: BufRead> Reader<R> {
             at: Time::ZERO,
         };
         let first = reader.read_line()?.unwrap_or_default();
-        let no_start = |_| reader.malformed("not the start of a node");
-        let fields: serde_json::Value = serde_json::from_slice(&first).map_err(no_start)?;
+        let invalid_start = |_| reader.malformed("not the start of a node");
+        let fields: serde_json::Value = serde_json::from_slice(&first).map_err(invalid_start)?;
         if let Some(version) = fields["kraftsim-live"]
             .as_u64()
             .filter(|version| *version > VERSION)
         {
             return Err(RecordingError::Version(version));
         }
-        Ok((serde_json::from_value(fields).map_err(no_start)?, reader))
+        Ok((
+            serde_json::from_value(fields).map_err(invalid_start)?,
+            reader,
+        ))
     }
 
     /// The number of the line that was read last.
@@ -215,7 +218,7 @@ impl<R: BufRead> Reader<R> {
         };
         let (micros, name, number, frame, hash): (u64, String, u64, String, u64) =
             serde_json::from_slice(&line).map_err(|_| self.malformed("not a step"))?;
-        let input = Input::of_parts(&name, number, decoded(&frame, self.line)?)
+        let input = Input::of_parts(&name, number, decode_base64(&frame, self.line)?)
             .ok_or_else(|| self.malformed("an unknown input"))?;
         let at = Time::from_micros(micros);
         if at < std::mem::replace(&mut self.at, at) {

@@ -104,12 +104,8 @@ async fn serve_one(
     limits: SocketLimits,
     events: &mpsc::Sender<Event>,
 ) -> io::Result<bool> {
-    let Some(request) = timeout(
-        limits.idle,
-        read_frame(stream, buffer, limits.request_bytes),
-    )
-    .await??
-    else {
+    let read = read_frame(stream, buffer, limits.request_bytes);
+    let Some(request) = timeout(limits.idle, read).await?? else {
         return Ok(false);
     };
     let (responder, response) = oneshot::channel();
@@ -135,7 +131,7 @@ pub(crate) struct Outgoing {
 
 impl Outgoing {
     pub(crate) async fn run(mut self, network: Network, to: Address) {
-        let place = to.to_string();
+        let address = to.to_string();
         match self.exchange(network, &to).await {
             Err(error)
                 if matches!(
@@ -143,14 +139,14 @@ impl Outgoing {
                     io::ErrorKind::PermissionDenied | io::ErrorKind::InvalidData
                 ) =>
             {
-                warn!("no connection to {}: {error}", place.escape_debug());
+                warn!("no connection to {}: {error}", address.escape_debug());
                 // Raft would try again, and so warn, every 20 ms.
                 sleep(Duration::from_secs(1)).await;
             }
-            Err(error) => debug!("no connection to {}: {error}", place.escape_debug()),
+            Err(error) => debug!("no connection to {}: {error}", address.escape_debug()),
             Ok(()) => {}
         }
-        // If the node has ended, nobody waits for this.
+        // Sending fails only if the node has already stopped.
         let _ = self
             .events
             .send(Event::Input(Input::Disconnected(self.number)))
@@ -200,9 +196,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn any_stream_in_any_pieces_gives_the_same_frames() {
+    async fn framing_does_not_depend_on_chunk_boundaries() {
         let mut rng = Rng::from_seed(1);
-        let mut ends = [0, 0];
+        let mut outcome_counts = [0, 0];
         for _ in 0..2_000 {
             let mut bytes = Vec::new();
             for _ in 0..rng.below(6) {
@@ -221,9 +217,12 @@ mod tests {
                     end => break end.is_err(),
                 }
             };
-            ends[usize::from(is_refused)] += 1;
+            outcome_counts[usize::from(is_refused)] += 1;
             assert_eq!((frames, is_refused), expected(&bytes), "{bytes:?}");
         }
-        assert!(ends.iter().all(|count| *count > 100), "{ends:?}");
+        assert!(
+            outcome_counts.iter().all(|count| *count > 100),
+            "{outcome_counts:?}"
+        );
     }
 }

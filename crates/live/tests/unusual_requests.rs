@@ -22,6 +22,7 @@ use records::wire::{Path, Reader};
 use serde_json::Value;
 use server::{Input, Output, Server};
 
+const UNSUPPORTED_VERSION: i16 = 35;
 const ENVELOPE: i16 = 58;
 const DESCRIBE_CLUSTER: i16 = 60;
 /// Texts, times, the served APIs, and values that depend on the offset at which a record was written.
@@ -35,7 +36,7 @@ const NOT_COMPARED: [&str; 6] = [
 ];
 
 /// Each remaining kind of difference, with the names of its requests. `docs/live.md` has the same list.
-const KINDS: &[(&str, &[&str])] = &[
+const KNOWN_DIFFERENCES: &[(&str, &[&str])] = &[
     (
         "A registration with a bad listener gets Kafka's error, but the controller does not resign",
         &[
@@ -199,7 +200,8 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
             let api = Api::of_code(api_key).unwrap();
             let is_api_versions = api == Api::Raft(ApiKey::ApiVersions);
             let has_tags = !is_api_versions && version >= api.first_flexible_version();
-            let version = if is_api_versions && response[4..6] == [0, 35] {
+            let version = if is_api_versions && response[4..6] == UNSUPPORTED_VERSION.to_be_bytes()
+            {
                 0
             } else {
                 version
@@ -220,28 +222,26 @@ fn fields(request: &Bytes, response: Option<&Bytes>) -> Vec<String> {
 }
 
 /// A sole voter.
-struct Bench {
+struct Harness {
     server: Server,
     node: Node,
     disk: MemDisk,
     now: Time,
 }
 
-impl Bench {
-    fn start(server: Server, head: &Value, port: i32) -> Self {
+impl Harness {
+    fn start(server: Server, header: &Value, port: i32) -> Self {
         let mut disk = MemDisk::new();
         let meta = format!(
             "version=1\ncluster.id={}\nnode.id=1\n",
-            head["cluster_id"].as_str().unwrap()
+            header["cluster_id"].as_str().unwrap()
         );
         disk.create_dir_all("/data").unwrap();
         disk.create("/data/meta.properties").unwrap();
         disk.append("/data/meta.properties", &meta.into()).unwrap();
-        let (voters, listeners) = (
-            format!("1@127.0.0.1:{port}"),
-            format!("CONTROLLER://127.0.0.1:{port}"),
-        );
-        let own = [
+        let voters = format!("1@127.0.0.1:{port}");
+        let listeners = format!("CONTROLLER://127.0.0.1:{port}");
+        let base = [
             ("process.roles", "controller"),
             ("node.id", "1"),
             ("controller.quorum.voters", &voters),
@@ -249,29 +249,25 @@ impl Bench {
             ("listeners", &listeners),
             ("log.dirs", "/data"),
         ];
-        let recorded = head["properties"]
+        let recorded = header["properties"]
             .as_object()
             .unwrap()
             .iter()
             .map(|(key, value)| (&**key, value.as_str().unwrap()));
-        let rules = head["release"]
-            .as_str()
-            .unwrap()
-            .parse::<releases::Release>()
-            .unwrap()
-            .rules();
-        let config = ServerConfig::parse(&rules, own.into_iter().chain(recorded)).unwrap();
+        let release: releases::Release = header["release"].as_str().unwrap().parse().unwrap();
+        let rules = release.rules();
+        let config = ServerConfig::parse(&rules, base.into_iter().chain(recorded)).unwrap();
         let node =
             Node::start(Start::default().node(config, rules), Time::ZERO, &mut disk).unwrap();
-        let mut bench = Bench {
+        let mut harness = Harness {
             server,
             node,
             disk,
             now: Time::ZERO,
         };
-        bench.run(Vec::new(), Time::from_secs(3));
-        assert!(bench.node.is_active());
-        bench
+        harness.run(Vec::new(), Time::from_secs(3));
+        assert!(harness.node.is_active());
+        harness
     }
 
     /// Runs until the request with the number 0 has its response. The node's own requests come back to it.
@@ -336,21 +332,19 @@ fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
     // After the port of the only node come its rack, whether it is fenced, the authorized operations, and two lists of tags.
     let described = bytes(&described["response"]).unwrap();
     let port = i32::from_be_bytes(*described[described.len() - 12..].first_chunk().unwrap());
-    let mut bench = Bench::start(server, &lines[0], port);
+    let mut harness = Harness::start(server, &lines[0], port);
     let mut found = BTreeMap::new();
     for line in &lines[1..=count] {
-        let (name, request) = (
-            line["name"].as_str().unwrap(),
-            bytes(&line["request"]).unwrap(),
-        );
-        let epoch = bench.node.replica().epoch();
-        let responses = bench.run(
+        let name = line["name"].as_str().unwrap();
+        let request = bytes(&line["request"]).unwrap();
+        let epoch = harness.node.replica().epoch();
+        let responses = harness.run(
             vec![Input::Request(0, request.clone())],
             Time::from_secs(90),
         );
         assert_eq!(responses.len(), 1, "{name}");
-        bench.run(Vec::new(), Time::from_millis(1));
-        let resigns = !bench.node.is_active() || bench.node.replica().epoch() != epoch;
+        harness.run(Vec::new(), Time::from_millis(1));
+        let resigns = !harness.node.is_active() || harness.node.replica().epoch() != epoch;
         let ours = (fields(&request, responses[0].as_ref()), resigns);
         let kafka = (
             fields(&request, bytes(&line["response"]).as_ref()),
@@ -370,7 +364,7 @@ fn differences(server: Server, count: usize) -> BTreeMap<String, String> {
 fn only_the_documented_responses_differ_from_kafka() {
     let mut found = differences(Server::default(), 1_370);
     let page = include_str!("../../../docs/live.md");
-    for (kind, names) in KINDS {
+    for (kind, names) in KNOWN_DIFFERENCES {
         for name in *names {
             assert!(found.remove(*name).is_some(), "{name} agrees now");
         }

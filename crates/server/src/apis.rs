@@ -29,14 +29,17 @@ message! {
 impl ApiVersionsRequest {
     /// Source: `isValid` in `4.4:clients/…/ApiVersionsRequest.java`.
     fn is_valid(&self, version: i16) -> bool {
-        let is_plain = |c: char| c.is_ascii_alphanumeric();
-        let is_word = |text: &str| {
-            text.starts_with(is_plain)
-                && text.ends_with(is_plain)
-                && text.chars().all(|c| is_plain(c) || c == '-' || c == '.')
+        let is_alphanumeric = |c: char| c.is_ascii_alphanumeric();
+        let is_valid_name = |text: &str| {
+            text.starts_with(is_alphanumeric)
+                && text.ends_with(is_alphanumeric)
+                && text
+                    .chars()
+                    .all(|c| is_alphanumeric(c) || c == '-' || c == '.')
         };
         self.cluster_id.is_none() == (self.node_id == -1)
-            && (version < 3 || is_word(&self.software_name) && is_word(&self.software_version))
+            && (version < 3
+                || is_valid_name(&self.software_name) && is_valid_name(&self.software_version))
     }
 }
 
@@ -60,8 +63,8 @@ pub fn served_apis(rules: &Rules) -> impl Iterator<Item = (i16, RangeInclusive<i
 }
 
 pub(crate) fn versions(rules: &Rules, api_key: i16) -> Option<RangeInclusive<i16>> {
-    let of_raft = rules.raft.api_versions.versions(api_key);
-    of_raft.or_else(|| controller_api_versions(rules.release.rule_set().line(), api_key))
+    let raft_versions = rules.raft.api_versions.versions(api_key);
+    raft_versions.or_else(|| controller_api_versions(rules.release.rule_set().line(), api_key))
 }
 
 pub(crate) fn check(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejection> {
@@ -75,10 +78,8 @@ pub(crate) fn check(rules: &Rules, prefix: RequestPrefix) -> Result<(), Rejectio
 }
 
 pub(crate) fn api_versions_layout(version: i16) -> Layout {
-    Layout::of(
-        version,
-        Api::Raft(ApiKey::ApiVersions).first_flexible_version(),
-    )
+    let api = Api::Raft(ApiKey::ApiVersions);
+    Layout::of(version, api.first_flexible_version())
 }
 
 pub(crate) fn api_versions(
@@ -92,16 +93,14 @@ pub(crate) fn api_versions(
     if check(rules, prefix).is_err() && (mode == Mode::Strict || lenient::has_header(frame, layout))
     {
         // A newer client learns in version 0 which version it can try next (KIP-511).
-        let own = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
-        let form = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, own);
-        return Ok(prefix.response(&form, api_versions_layout(0))?);
+        let supported_range = served_apis(rules).filter(|(key, _)| *key == prefix.api_key);
+        let response = ApiVersionsResponseForm::new(Errors::UNSUPPORTED_VERSION, supported_range);
+        return Ok(prefix.response(&response, api_versions_layout(0))?);
     }
-    let greeting: ApiVersionsRequest = RequestPrefix::request(frame, layout)?;
-    if mode == Mode::Kafka && !greeting.is_valid(prefix.version) {
-        return Ok(prefix.response(
-            &ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []),
-            layout,
-        )?);
+    let request: ApiVersionsRequest = RequestPrefix::request(frame, layout)?;
+    if mode == Mode::Kafka && !request.is_valid(prefix.version) {
+        let response = ApiVersionsResponseForm::new(Errors::INVALID_REQUEST, []);
+        return Ok(prefix.response(&response, layout)?);
     }
     let supported = rules
         .features
@@ -115,8 +114,8 @@ pub(crate) fn api_versions(
             .levels
             .insert(KRAFT_VERSION.to_owned(), node.replica().log_kraft_version());
     }
-    let form = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
+    let response = ApiVersionsResponseForm::new(Errors::NONE, served_apis(rules))
         .supporting(supported, prefix.version)
         .finalized(finalized.epoch, finalized.levels);
-    Ok(prefix.response(&form, layout)?)
+    Ok(prefix.response(&response, layout)?)
 }

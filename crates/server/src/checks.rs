@@ -11,7 +11,7 @@ use records::Uuid;
 use records::wire::{Layout, message};
 
 use crate::io::Rejection;
-use crate::lenient::Read;
+use crate::lenient::Normalized;
 
 const SECURITY_DISABLED: Errors = Errors(54);
 /// The last version of `Fetch` without topic ids. Raft compares the id, so it refuses such a request.
@@ -63,11 +63,12 @@ message! {
     }
 }
 
-/// The response to a request of raft that does not name exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`).
+/// The error response to a Raft request that does not name exactly the metadata partition (`4.4:raft/…/KafkaRaftClient.java`); `None`
+/// for any other request.
 pub(crate) fn other_partition(
     node: &Node,
     prefix: RequestPrefix,
-    Read { frame, cluster_id }: &Read,
+    Normalized { frame, cluster_id }: &Normalized,
     decoded: &Result<Frame<RequestHeader>, DecodeError>,
 ) -> Result<Option<Bytes>, Rejection> {
     let Some(Api::Raft(api)) = Api::of_code(prefix.api_key) else {
@@ -78,7 +79,7 @@ pub(crate) fn other_partition(
         Ok(Message::Request(Request::Fetch(_))) if prefix.version <= LAST_FETCH_BY_NAME => "",
         _ => return Ok(None),
     };
-    let is_count = field.ends_with(".topics") || field.ends_with(".partitions");
+    let has_wrong_count = field.ends_with(".topics") || field.ends_with(".partitions");
     let error = match api {
         ApiKey::DescribeQuorum => return unknown_quorums(prefix, frame).map(Some),
         _ if cluster_id
@@ -88,15 +89,12 @@ pub(crate) fn other_partition(
             Errors::INCONSISTENT_CLUSTER_ID
         }
         // Kafka cannot encode the error of the partition: see `wire::as_sent`.
-        ApiKey::FetchSnapshot if !is_count => Errors::UNKNOWN_SERVER_ERROR,
+        ApiKey::FetchSnapshot if !has_wrong_count => Errors::UNKNOWN_SERVER_ERROR,
         _ => Errors::INVALID_REQUEST,
     };
     let response = Message::Response(Response::failed(api, error));
-    Ok(Some(transit::response_frame(
-        prefix.version,
-        prefix.correlation_id,
-        response,
-    )?))
+    let frame = transit::response_frame(prefix.version, prefix.correlation_id, response)?;
+    Ok(Some(frame))
 }
 
 fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Rejection> {
@@ -120,7 +118,7 @@ fn unknown_quorums(prefix: RequestPrefix, frame: &Bytes) -> Result<Bytes, Reject
     Ok(prefix.response(&response, layout)?)
 }
 
-/// The error for a whole request of the controller, with its message.
+/// The top-level error and its message if Kafka rejects a controller request outright; otherwise `None`.
 pub(crate) fn refusal(
     node: &Node,
     request: &Message,
@@ -177,7 +175,7 @@ fn without_authorizer(
     )))
 }
 
-/// Such a listener must not reach the log: an unknown protocol is a fatal fault for each node that applies the record.
+/// An invalid listener must not reach the log: an unknown protocol is a fatal fault for each node that applies the record.
 fn bad_listener(node: &Node, listeners: &[RegisteredListener]) -> Option<(Errors, &'static str)> {
     let is_bad = |listener: &RegisteredListener| {
         listener.host.trim().is_empty()

@@ -22,8 +22,8 @@ const REGISTRATION_TIMEOUT: Time = Time::from_secs(5);
 
 #[derive(Debug, Default)]
 pub(crate) struct Client {
-    links: BTreeMap<u64, Link>,
-    opened: u64,
+    connections: BTreeMap<u64, Connection>,
+    last_number: u64,
 }
 
 /// The key of a connection. Registrations have their own connection, so that they never delay a fetch.
@@ -35,16 +35,16 @@ struct Target {
 }
 
 #[derive(Debug)]
-struct Link {
+struct Connection {
     target: Target,
     /// The API versions that the peer serves; `None` until the handshake is complete.
     versions: Option<Vec<ApiVersionForm>>,
     /// In the order of their responses.
-    requests: VecDeque<OpenRequest>,
+    requests: VecDeque<PendingRequest>,
 }
 
 #[derive(Debug)]
-struct OpenRequest {
+struct PendingRequest {
     id: RequestId,
     payload: Payload,
     deadline: Time,
@@ -54,9 +54,9 @@ struct OpenRequest {
 
 impl Client {
     pub(crate) fn next_timeout(&self) -> Time {
-        self.links
+        self.connections
             .values()
-            .map(Link::deadline)
+            .map(Connection::deadline)
             .min()
             .unwrap_or(Time::MAX)
     }
@@ -76,53 +76,48 @@ impl Client {
             return node.request_failed(now, id, Errors::BROKER_NOT_AVAILABLE);
         };
         let timeout = if target.is_raft {
-            Time::from_millis(
-                node.config()
-                    .server()
-                    .quorum
-                    .request_timeout_ms
-                    .unsigned_abs()
-                    .into(),
-            )
+            let timeout_ms = node.config().server().quorum.request_timeout_ms;
+            Time::from_millis(timeout_ms.unsigned_abs().into())
         } else {
             REGISTRATION_TIMEOUT
         };
         let known = self
-            .links
+            .connections
             .iter()
-            .find(|(_, link)| link.target == target)
+            .find(|(_, connection)| connection.target == target)
             .map(|(number, _)| *number);
         let number = known.unwrap_or_else(|| self.connect(target, step));
-        let link = self.links.get_mut(&number).expect("it was found or opened");
-        link.requests.push_back(OpenRequest {
+        let connection = self
+            .connections
+            .get_mut(&number)
+            .expect("it was found or opened");
+        connection.requests.push_back(PendingRequest {
             id,
             payload,
             deadline: now + timeout,
             sent: None,
         });
-        link.flush(node, now, number, step);
+        connection.flush(node, now, number, step);
     }
 
     fn connect(&mut self, target: Target, step: &mut Step) -> u64 {
-        self.opened += 1;
+        self.last_number += 1;
         let handshake = Message::Request(Request::ApiVersions);
         let handshake =
             transit::request_frame(ApiKey::ApiVersions.into(), HANDSHAKE_VERSION, 0, handshake);
         step.outputs
-            .push(Output::Connect(self.opened, target.address.clone()));
+            .push(Output::Connect(self.last_number, target.address.clone()));
         step.outputs.push(Output::Send(
-            self.opened,
+            self.last_number,
             handshake.expect("it has only constants"),
         ));
-        self.links.insert(
-            self.opened,
-            Link {
-                target,
-                versions: None,
-                requests: VecDeque::new(),
-            },
-        );
-        self.opened
+        let connection = Connection {
+            target,
+            versions: None,
+            requests: VecDeque::new(),
+        };
+        self.connections.insert(self.last_number, connection);
+        self.last_number
     }
 
     /// A frame that is not the expected response closes its connection.
@@ -134,32 +129,42 @@ impl Client {
         frame: &Bytes,
         step: &mut Step,
     ) {
-        let Some(link) = self.links.get_mut(&number) else {
+        let Some(connection) = self.connections.get_mut(&number) else {
             return;
         };
-        if link.versions.is_none() {
-            link.versions = handshake_response(frame);
-            if link.versions.is_some() {
-                return link.flush(node, now, number, step);
+        if connection.versions.is_none() {
+            connection.versions = handshake_response(frame);
+            if connection.versions.is_some() {
+                return connection.flush(node, now, number, step);
             }
-        } else if let Some((response, version)) = link.response(frame) {
-            return step.deliver(node, now, (link.target.node, number), version, response);
+        } else if let Some((response, version)) = connection.response(frame) {
+            return step.deliver(
+                node,
+                now,
+                (connection.target.node, number),
+                version,
+                response,
+            );
         }
         self.close(node, now, number, step);
     }
 
     pub(crate) fn expire(&mut self, node: &mut Node, now: Time, step: &mut Step) {
-        while let Some((&number, _)) = self.links.iter().find(|(_, link)| link.deadline() <= now) {
+        while let Some((&number, _)) = self
+            .connections
+            .iter()
+            .find(|(_, connection)| connection.deadline() <= now)
+        {
             self.close(node, now, number, step);
         }
     }
 
     pub(crate) fn close(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
-        let Some(link) = self.links.remove(&number) else {
+        let Some(connection) = self.connections.remove(&number) else {
             return;
         };
         step.outputs.push(Output::Disconnect(number));
-        for request in link.requests {
+        for request in connection.requests {
             node.request_failed(now, request.id, Errors::BROKER_NOT_AVAILABLE);
         }
     }
@@ -188,17 +193,15 @@ fn target(node: &Node, to: &Destination) -> Option<Target> {
 }
 
 fn handshake_response(frame: &Bytes) -> Option<Vec<ApiVersionForm>> {
-    let (root, layout) = (
-        Path::Root("response"),
-        apis::api_versions_layout(HANDSHAKE_VERSION),
-    );
+    let root = Path::Root("response");
+    let layout = apis::api_versions_layout(HANDSHAKE_VERSION);
     let mut input = Reader::shared(frame, 0);
     let correlation_id = i32::read(&root, layout, &mut input).ok()?;
     let form = ApiVersionsResponseForm::read_fields(&root, layout, &mut input).ok()?;
     (correlation_id == 0 && form.error_code == Errors::NONE).then_some(form.api_keys)
 }
 
-impl Link {
+impl Connection {
     fn deadline(&self) -> Time {
         self.requests
             .front()
@@ -207,10 +210,12 @@ impl Link {
 
     /// Sends the requests that wait, once the versions are known.
     fn flush(&mut self, node: &mut Node, now: Time, number: u64, step: &mut Step) {
-        let Some(theirs) = &self.versions else { return };
+        let Some(peer_versions) = &self.versions else {
+            return;
+        };
         self.requests.retain_mut(|request| {
             if request.sent.is_none() {
-                match request.encode(node, theirs) {
+                match request.encode(node, peer_versions) {
                     Some(frame) => {
                         step.sent(self.target.node, request.payload.kind());
                         step.outputs.push(Output::Send(number, frame));
@@ -232,16 +237,18 @@ impl Link {
     }
 }
 
-impl OpenRequest {
-    /// The frame in the newest version of both sides; `None` if there is none, or if it cannot express the request.
-    fn encode(&mut self, node: &Node, theirs: &[ApiVersionForm]) -> Option<Bytes> {
+impl PendingRequest {
+    /// The frame in the newest version that both sides support; `None` if there is none, or if it cannot express the request.
+    fn encode(&mut self, node: &Node, peer_versions: &[ApiVersionForm]) -> Option<Bytes> {
         let (correlation_id, message) = transit::untyped(&self.payload)?;
         let api = message.kind().api;
         let own = apis::versions(node.rules(), api.code())?;
-        let theirs = theirs.iter().find(|entry| entry.api_key == api.code())?;
-        let version = own
-            .rev()
-            .find(|version| (theirs.min_version..=theirs.max_version).contains(version))?;
+        let peer_versions = peer_versions
+            .iter()
+            .find(|entry| entry.api_key == api.code())?;
+        let version = own.rev().find(|version| {
+            (peer_versions.min_version..=peer_versions.max_version).contains(version)
+        })?;
         let frame = transit::request_frame(api, version, correlation_id, message).ok()?;
         self.sent = Some((api, version, correlation_id));
         Some(frame)

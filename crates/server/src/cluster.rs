@@ -94,22 +94,19 @@ pub(crate) fn describe(
 
 fn controllers(node: &Node) -> DescribeClusterResponse {
     let listener = node.config().controller_listener();
-    let nodes = node
-        .image()
-        .cluster()
-        .controllers()
-        .filter_map(|controller| {
-            let endpoint = controller
-                .end_points
-                .iter()
-                .find(|endpoint| endpoint.name == listener.as_str())?;
-            Some(DescribedNode {
-                id: controller.controller_id,
-                host: endpoint.host.clone(),
-                port: endpoint.port.into(),
-                ..DescribedNode::default()
-            })
-        });
+    let registered = node.image().cluster().controllers();
+    let nodes = registered.filter_map(|controller| {
+        let endpoint = controller
+            .end_points
+            .iter()
+            .find(|endpoint| endpoint.name == listener.as_str())?;
+        Some(DescribedNode {
+            id: controller.controller_id,
+            host: endpoint.host.clone(),
+            port: endpoint.port.into(),
+            ..DescribedNode::default()
+        })
+    });
     let nodes: Vec<DescribedNode> = nodes.collect();
     let leader = node
         .replica()

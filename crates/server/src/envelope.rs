@@ -43,23 +43,23 @@ message! {
     }
 }
 
-pub(crate) fn open(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
+pub(crate) fn decode(frame: &Bytes) -> Result<EnvelopeRequest, Rejection> {
     Ok(RequestPrefix::request(frame, Layout::of(0, 0))?)
 }
 
 impl EnvelopeRequest {
     /// Kafka's checks before it parses the body of the forwarded request, in their order.
     pub(crate) fn check(&self) -> Result<(), Errors> {
-        let of_version_0 = self
+        let principal_v0 = self
             .principal
             .as_ref()
             .and_then(|bytes| bytes.strip_prefix(&[0, 0]));
-        if !of_version_0
+        if !principal_v0
             .is_some_and(|bytes| lenient::has_fields(bytes, Principal::SCHEMA, Layout::flexible(0)))
         {
             return Err(PRINCIPAL_DESERIALIZATION_FAILURE);
         }
-        // An address of IPv4 or IPv6.
+        // The length of an IPv4 or IPv6 address.
         if !matches!(self.client_host.len(), 4 | 16) {
             return Err(Errors::INVALID_REQUEST);
         }
@@ -81,7 +81,7 @@ impl EnvelopeRequest {
 }
 
 /// The response with the frame of the inner response, or with an error for the broker itself.
-pub(crate) fn close(
+pub(crate) fn encode_response(
     prefix: RequestPrefix,
     inner: Result<Bytes, Errors>,
 ) -> Result<Bytes, Rejection> {

@@ -20,7 +20,7 @@ pub enum Input {
     Request(u64, Bytes),
     /// A frame on the connection of an [`Output::Connect`].
     Response(u64, Bytes),
-    /// Such a connection was refused or lost.
+    /// An outgoing connection was refused or lost.
     Disconnected(u64),
     /// Begins a clean shutdown.
     Stop,
@@ -39,7 +39,7 @@ impl Input {
         }
     }
 
-    /// `None` for a name that no input has.
+    /// The inverse of [`Self::parts`]; `None` for an unknown name.
     pub fn of_parts(name: &str, number: u64, frame: Bytes) -> Option<Self> {
         let others = [
             Input::Timeout,
@@ -53,7 +53,7 @@ impl Input {
     }
 }
 
-/// What the driver must do. Frames come with their size.
+/// What the driver must do. Frames include their size prefix.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Output {
@@ -138,7 +138,7 @@ pub struct Step {
     pub traffic: Vec<Traffic>,
     /// Covers the outputs, the new state of the node, and the last batch of its log.
     pub hash: u64,
-    /// The driver carries out the outputs, and then exits.
+    /// Set if the node has stopped or failed. The driver then applies the outputs, and exits.
     pub ended: Option<Ended>,
 }
 

@@ -1,7 +1,6 @@
 //! Rewrites a request into what Kafka reads from it, because the decoders of `protocol` are stricter than Kafka's generated classes.
 //!
-//! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8
-//!.
+//! Kafka ignores the bytes after the last field and the stated size of a known tagged field, and it replaces invalid UTF-8.
 
 use bytes::Bytes;
 use records::wire::{Encoding, Layout, Path, Reader};
@@ -9,22 +8,22 @@ use records::{FieldKind, FieldSchema, StructSchema};
 
 /// The API key, the version and the correlation id.
 const PREFIX_BYTES: u64 = 8;
-/// Errors are not shown: the strict decoder describes a malformed frame.
-const AT: Path<'static> = Path::Root("request");
+/// A placeholder, because errors are discarded here: the strict decoder reports a malformed frame.
+const ERROR_PATH: Path<'static> = Path::Root("request");
 
 /// A request as Kafka reads it.
-pub(crate) struct Read {
+pub(crate) struct Normalized {
     pub(crate) frame: Bytes,
     /// Kafka checks this field before the others, so it is needed even if those are refused.
     pub(crate) cluster_id: Option<String>,
 }
 
-/// A frame that Kafka cannot read either stays as it is.
-pub(crate) fn read(frame: &Bytes, schema: &StructSchema, layout: Layout) -> Read {
+/// Normalizes a frame. If Kafka could not read it either, it is returned unchanged.
+pub(crate) fn read(frame: &Bytes, schema: &StructSchema, layout: Layout) -> Normalized {
     let mut copy = Copier::of(frame, layout);
-    let is_read = copy.header().and_then(|()| copy.fields(schema)).is_some();
-    Read {
-        frame: if is_read {
+    let is_valid = copy.header().and_then(|()| copy.fields(schema)).is_some();
+    Normalized {
+        frame: if is_valid {
             copy.out.into()
         } else {
             frame.clone()
@@ -70,13 +69,13 @@ impl<'a> Copier<'a> {
         self.tagged(&[])
     }
 
-    fn has(&self, field: &FieldSchema) -> bool {
+    fn is_in_version(&self, field: &FieldSchema) -> bool {
         (field.since..=field.until).contains(&self.layout.version)
     }
 
     fn fields(&mut self, schema: &StructSchema) -> Option<()> {
         for field in schema.fields {
-            if field.tag.is_none() && self.has(field) {
+            if field.tag.is_none() && self.is_in_version(field) {
                 self.field(field)?;
             }
         }
@@ -97,11 +96,11 @@ impl<'a> Copier<'a> {
         }
         for _ in 0..self.varint()? {
             let tag = self.varint()?;
-            let size = self.input.uvarint(&AT).ok()?;
+            let size = self.input.uvarint(&ERROR_PATH).ok()?;
             let before = std::mem::take(&mut self.out);
             match fields
                 .iter()
-                .find(|field| field.tag == Some(tag) && self.has(field))
+                .find(|field| field.tag == Some(tag) && self.is_in_version(field))
             {
                 Some(field) => self.field(field)?,
                 None => self.raw(size.into())?,
@@ -139,11 +138,13 @@ impl<'a> Copier<'a> {
 
     fn text(&mut self, encoding: Encoding) -> Option<()> {
         let length = match encoding {
-            Encoding::Flexible => i64::from(self.input.uvarint(&AT).ok()?) - 1,
-            Encoding::Plain => i16::from_be_bytes(self.input.array(&AT).ok()?).into(),
+            Encoding::Flexible => i64::from(self.input.uvarint(&ERROR_PATH).ok()?) - 1,
+            Encoding::Plain => i16::from_be_bytes(self.input.array(&ERROR_PATH).ok()?).into(),
         };
         let text = match u64::try_from(length) {
-            Ok(length) => Some(String::from_utf8_lossy(self.input.take(&AT, length).ok()?)),
+            Ok(length) => Some(String::from_utf8_lossy(
+                self.input.take(&ERROR_PATH, length).ok()?,
+            )),
             Err(_) => None,
         };
         let length = match &text {
@@ -164,7 +165,7 @@ impl<'a> Copier<'a> {
         match self.layout.encoding {
             Encoding::Flexible => Some(self.varint()?.saturating_sub(1)),
             Encoding::Plain => {
-                let count = i32::from_be_bytes(self.input.array(&AT).ok()?).max(-1);
+                let count = i32::from_be_bytes(self.input.array(&ERROR_PATH).ok()?).max(-1);
                 self.out.extend(count.to_be_bytes());
                 Some(count.try_into().unwrap_or(0))
             }
@@ -172,12 +173,12 @@ impl<'a> Copier<'a> {
     }
 
     fn raw(&mut self, length: u64) -> Option<()> {
-        self.out.extend(self.input.take(&AT, length).ok()?);
+        self.out.extend(self.input.take(&ERROR_PATH, length).ok()?);
         Some(())
     }
 
     fn varint(&mut self) -> Option<u32> {
-        let value = self.input.uvarint(&AT).ok()?;
+        let value = self.input.uvarint(&ERROR_PATH).ok()?;
         self.write_varint(value);
         Some(value)
     }

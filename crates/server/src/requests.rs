@@ -24,10 +24,10 @@ pub(crate) struct Requests {
 }
 
 impl Mode {
-    fn read(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::Read {
+    fn read(self, prefix: RequestPrefix, frame: &Bytes) -> lenient::Normalized {
         match apis::request_schema(prefix) {
             Some((schema, layout)) if self == Mode::Kafka => lenient::read(frame, schema, layout),
-            _ => lenient::Read {
+            _ => lenient::Normalized {
                 frame: frame.clone(),
                 cluster_id: None,
             },
@@ -39,8 +39,8 @@ impl Mode {
 struct Pending {
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
-    /// An error response of the controller repeats the parts of its request.
-    form: Option<ControllerMessage>,
+    /// The controller request, whose topics and resources the response must repeat.
+    original: Option<ControllerMessage>,
     peer: Option<NodeId>,
 }
 
@@ -67,19 +67,14 @@ impl Requests {
         step: &mut Step,
     ) {
         let (pending, payload) = match route(node, self.mode, frame) {
-            Ok(Routed::ToNode(both)) => *both,
+            Ok(Routed::ToNode(routed)) => *routed,
             Ok(Routed::Answered(response)) => {
                 return step.outputs.push(Output::Respond(number, Ok(response)));
             }
             Err(rejection) => return step.outputs.push(Output::Respond(number, Err(rejection))),
         };
-        step.deliver(
-            node,
-            now,
-            (pending.peer, number),
-            pending.prefix.version,
-            payload,
-        );
+        let version = pending.prefix.version;
+        step.deliver(node, now, (pending.peer, number), version, payload);
         self.pending.insert(number, pending);
     }
 
@@ -105,13 +100,13 @@ fn route(node: &Node, mode: Mode, frame: &Bytes) -> Result<Routed, Rejection> {
             cluster::describe(node, mode, prefix, &request.frame).map(Routed::Answered)
         }
         // The broker shares its connection among all clients, so a bad request inside an envelope must not close it.
-        envelope::API_KEY => forwarded(node, mode, prefix, &envelope::open(&request.frame)?)
-            .or_else(|error| envelope::close(prefix, Err(error)).map(Routed::Answered)),
-        _ => decoded(node, mode, prefix, None, &request),
+        envelope::API_KEY => route_envelope(node, mode, prefix, &envelope::decode(&request.frame)?)
+            .or_else(|error| envelope::encode_response(prefix, Err(error)).map(Routed::Answered)),
+        _ => route_request(node, mode, prefix, None, &request),
     }
 }
 
-fn forwarded(
+fn route_envelope(
     node: &Node,
     mode: Mode,
     outer: RequestPrefix,
@@ -126,41 +121,35 @@ fn forwarded(
     if !envelope::is_forwardable(prefix.api_key) {
         return Err(Errors::INVALID_REQUEST);
     }
-    decoded(
-        node,
-        mode,
-        prefix,
-        Some(outer),
-        &mode.read(prefix, &envelope.request),
-    )
-    .map_err(|_| unparsable)
+    let request = mode.read(prefix, &envelope.request);
+    route_request(node, mode, prefix, Some(outer), &request).map_err(|_| unparsable)
 }
 
-fn decoded(
+fn route_request(
     node: &Node,
     mode: Mode,
     prefix: RequestPrefix,
     envelope: Option<RequestPrefix>,
-    request: &lenient::Read,
+    request: &lenient::Normalized,
 ) -> Result<Routed, Rejection> {
     let frame = Frame::<RequestHeader>::decode(&request.frame);
     if mode == Mode::Kafka
         && let Some(response) = checks::other_partition(node, prefix, request, &frame)?
     {
-        return enveloped(envelope, response).map(Routed::Answered);
+        return wrap_in_envelope(envelope, response).map(Routed::Answered);
     }
     let message = frame?.message;
-    let form = match &message {
-        Message::Controller(form) => Some(form.clone()),
+    let original = match &message {
+        Message::Controller(original) => Some(original.clone()),
         _ => None,
     };
     let pending = Pending {
         prefix,
         envelope,
-        form,
+        original,
         peer: sender(&message),
     };
-    if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.form
+    if let Some(ControllerMessage::BrokerRegistrationRequest(body)) = &pending.original
         && body.cluster_id != *node.replica().config().cluster_id
     {
         return pending
@@ -176,11 +165,9 @@ fn decoded(
         Ok(payload) => Ok(Routed::ToNode(Box::new((pending, payload)))),
         Err(unmodelled) => {
             tracing::warn!(api_key = prefix.api_key, "refuses a request: {unmodelled}");
+            let text = format!("kraftsim live: {unmodelled}");
             pending
-                .error(
-                    Errors::INVALID_REQUEST,
-                    &format!("kraftsim live: {unmodelled}"),
-                )
+                .error(Errors::INVALID_REQUEST, &text)
                 .map(Routed::Answered)
         }
     }
@@ -205,16 +192,16 @@ fn sender(request: &Message) -> Option<NodeId> {
 impl Pending {
     fn response(&self, reply: &Payload) -> Result<Bytes, Rejection> {
         if let Some(outer) = self.envelope.filter(|_| envelope::is_not_controller(reply)) {
-            return envelope::close(outer, Err(Errors::NOT_CONTROLLER));
+            return envelope::encode_response(outer, Err(Errors::NOT_CONTROLLER));
         }
         match reply {
             Payload::ControllerReply {
                 outcome: Ok(result),
                 ..
             } => self.frame(
-                self.form
+                self.original
                     .as_ref()
-                    .and_then(|form| form.response(result))
+                    .and_then(|original| original.response(result))
                     .map(Message::Controller),
             ),
             Payload::ControllerReply {
@@ -235,9 +222,9 @@ impl Pending {
             return self.frame(Some(Message::ControllerRegistrationResponse(response)));
         }
         self.frame(
-            self.form
+            self.original
                 .as_ref()
-                .and_then(|form| form.error_response(code, Some(message)))
+                .and_then(|original| original.error_response(code, Some(message)))
                 .map(Message::Controller),
         )
     }
@@ -246,13 +233,13 @@ impl Pending {
         let message = message.expect("the node replies in the API of the request");
         let frame =
             transit::response_frame(self.prefix.version, self.prefix.correlation_id, message)?;
-        enveloped(self.envelope, frame)
+        wrap_in_envelope(self.envelope, frame)
     }
 }
 
-fn enveloped(envelope: Option<RequestPrefix>, frame: Bytes) -> Result<Bytes, Rejection> {
+fn wrap_in_envelope(envelope: Option<RequestPrefix>, frame: Bytes) -> Result<Bytes, Rejection> {
     match envelope {
-        Some(outer) => envelope::close(outer, Ok(frame)),
+        Some(outer) => envelope::encode_response(outer, Ok(frame)),
         None => Ok(frame),
     }
 }

@@ -14,7 +14,7 @@ pub struct Server {
     requests: Requests,
     client: Client,
     /// The index of the thread after the one that ran last.
-    turn: usize,
+    next_thread: usize,
 }
 
 impl Server {
@@ -32,7 +32,7 @@ impl Server {
         let threads = Thread::ALL
             .into_iter()
             .cycle()
-            .skip(self.turn)
+            .skip(self.next_thread)
             .take(Thread::ALL.len());
         let timeout = (self.client.next_timeout(), Input::Timeout);
         let runs = threads.map(|thread| (node.next_at(thread), Input::Run(thread)));
@@ -52,7 +52,7 @@ impl Server {
         let mut step = Step::default();
         match input {
             Input::Run(thread) => {
-                self.turn = *thread as usize + 1;
+                self.next_thread = *thread as usize + 1;
                 step.ended = node
                     .run(*thread, RaftEvent::BetweenWaits, now, disk, &mut ())
                     .err();
@@ -81,7 +81,7 @@ impl Server {
         }
         let mut digest = Digest::new();
         node.digest(&mut digest);
-        // A sole voter sends no frame that shows what it has written.
+        // Hash the log too, because a sole voter sends no frames that would reveal its writes.
         let last_batch = node.replica().log().batches().next_back();
         digest.write_u64(last_batch.map_or(0, |batch| batch.stored_checksum().into()));
         for output in &step.outputs {

@@ -38,7 +38,7 @@ pub fn answer(request: &str) -> String {
         Ok(request) => request,
         Err(error) => return failure(error.to_string(), None),
     };
-    recorded(&request).unwrap_or_else(|problem| {
+    run_request(&request).unwrap_or_else(|problem| {
         let line = (problem.span.end > 0).then(|| problem.place(&request.text).line);
         let hint = problem.suggestion.map(|hint| format!(" ({hint})"));
         let text = problem.message + &hint.unwrap_or_default();
@@ -55,7 +55,7 @@ fn failure(problem: String, line: Option<usize>) -> String {
     serde_json::to_string(&Failure { problem, line }).expect("a failure is valid JSON")
 }
 
-fn recorded(request: &Request) -> Result<String, Problem> {
+fn run_request(request: &Request) -> Result<String, Problem> {
     let release = match request.release.as_deref().map(str::parse::<Release>) {
         None => None,
         Some(Ok(release)) => Some(release),
@@ -93,7 +93,7 @@ fn recorded(request: &Request) -> Result<String, Problem> {
         options: &options,
         loaded: &loaded,
     };
-    // The files came from the page, so they are as redacted as its author wanted.
+    // The files came from the page, so any redaction has already happened.
     let report = Report {
         embedding: Embedding::Verbatim,
         ..Report::default()
@@ -107,10 +107,8 @@ fn load(request: &Request, path: &str) -> Result<Files, String> {
     let files = files.ok_or_else(|| format!("the page does not contain the files of {path}"))?;
     let decoded = files.iter().map(|(name, content)| {
         let content = BASE64_STANDARD.decode(content);
-        Ok((
-            name.clone(),
-            Bytes::from(content.map_err(|error| error.to_string())?),
-        ))
+        let content = content.map_err(|error| error.to_string())?;
+        Ok((name.clone(), Bytes::from(content)))
     });
     decoded.collect()
 }

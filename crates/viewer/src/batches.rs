@@ -1,4 +1,4 @@
-//! The batches of a run as data: each of them once, with its records, its bytes and their names.
+//! Serializes the distinct batches of a run, with their records, bytes and field names.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -20,13 +20,13 @@ use crate::{Each, redact};
 #[derive(Default)]
 pub(crate) struct Batches {
     indexes: BTreeMap<Bytes, usize>,
-    list: Vec<Listed>,
+    list: Vec<InternedBatch>,
     /// Set if the run loads files. Otherwise the simulator made all data, which is small and holds no real secret.
     budget: Option<Budget>,
     omissions: BTreeSet<Omission>,
 }
 
-struct Listed {
+struct InternedBatch {
     batch: Batch,
     /// Whether the page gets the records. Otherwise it gets only the header.
     has_records: bool,
@@ -44,7 +44,7 @@ enum Facts {
     },
 }
 
-impl Listed {
+impl InternedBatch {
     fn facts(&self) -> Option<Facts> {
         let control = self.batch.is_control();
         if control {
@@ -66,7 +66,7 @@ impl Listed {
 }
 
 impl Batches {
-    pub(crate) fn within(budget: Option<Budget>) -> Self {
+    pub(crate) fn with_budget(budget: Option<Budget>) -> Self {
         Batches {
             budget,
             ..Batches::default()
@@ -78,7 +78,7 @@ impl Batches {
         let next = self.list.len();
         let index = *self.indexes.entry(batch.bytes().clone()).or_insert(next);
         if index == next {
-            self.list.push(Listed {
+            self.list.push(InternedBatch {
                 batch: batch.clone(),
                 has_records: self.budget.is_none(),
             });
@@ -86,9 +86,8 @@ impl Batches {
         index
     }
 
-    /// The parts of a file. A text is one part. Otherwise the parts are the indexes of the batches, and at the end the negative number
-    /// of bytes that do not form a whole batch. These may contain secrets, so the page does not get them. `{"omitted": N}` stands for
-    /// bytes that are left out.
+    /// Splits a file into parts. A text file is one string. Otherwise each part is a batch index, and a final negative number counts
+    /// the trailing bytes, which are withheld because they may contain secrets. `{"omitted": N}` replaces N omitted bytes.
     pub(crate) fn parts(&mut self, path: &str, bytes: &Bytes) -> Vec<Value> {
         if !redact::has_batches(path)
             && let Ok(text) = str::from_utf8(bytes)
@@ -133,15 +132,15 @@ impl Batches {
     /// elections and activations write.
     pub(crate) fn finish(&mut self) -> BTreeSet<Omission> {
         if let Some(budget) = self.budget {
-            let mut by_size: Vec<&mut Listed> = self.list.iter_mut().collect();
-            by_size.sort_by_key(|listed| listed.batch.size());
+            let mut by_size: Vec<&mut InternedBatch> = self.list.iter_mut().collect();
+            by_size.sort_by_key(|interned| interned.batch.size());
             let mut total = 0;
-            for listed in by_size {
-                total += listed.batch.size();
+            for interned in by_size {
+                total += interned.batch.size();
                 if total > budget.decoded_bytes {
                     self.omissions.insert(Omission::Records);
-                } else if let Some(batch) = redact::batch(&listed.batch) {
-                    *listed = Listed {
+                } else if let Some(batch) = redact::batch(&interned.batch) {
+                    *interned = InternedBatch {
                         batch,
                         has_records: true,
                     };
@@ -158,7 +157,7 @@ impl Batches {
         let fields = self
             .list
             .first()
-            .map_or_else(Vec::new, |listed| listed.batch.header_fields());
+            .map_or_else(Vec::new, |interned| interned.batch.header_fields());
         fields
             .into_iter()
             .map(|field| (field.bytes.start, field.bytes.len(), field.name))
@@ -167,69 +166,75 @@ impl Batches {
 
     /// `[first offset, last offset, epoch, record, …]` for each batch.
     pub(crate) fn records(&self) -> impl Serialize {
-        Each(&self.list, |Listed { batch, has_records }: &Listed| {
-            let first = [
-                batch.base_offset(),
-                batch.last_offset(),
-                batch.leader_epoch().into(),
-            ];
-            let records: Vec<Value> = if *has_records {
-                batch_lines(batch)
-                    .into_iter()
-                    .map(|line| line.text.into())
-                    .collect()
-            } else {
-                let count = counted(batch.count().unsigned_abs().into(), "record");
-                vec![format!("{count}, not in this report").into()]
-            };
-            let parts = first.map(Value::from).into_iter().chain(records);
-            parts.collect::<Vec<_>>()
-        })
+        Each(
+            &self.list,
+            |InternedBatch { batch, has_records }: &InternedBatch| {
+                let first = [
+                    batch.base_offset(),
+                    batch.last_offset(),
+                    batch.leader_epoch().into(),
+                ];
+                let records: Vec<Value> = if *has_records {
+                    batch_lines(batch)
+                        .into_iter()
+                        .map(|line| line.text.into())
+                        .collect()
+                } else {
+                    let count = counted(batch.count().unsigned_abs().into(), "record");
+                    vec![format!("{count}, not in this report").into()]
+                };
+                let parts = first.map(Value::from).into_iter().chain(records);
+                parts.collect::<Vec<_>>()
+            },
+        )
     }
 
     /// The typed content of the batches that have any, by their index.
     pub(crate) fn facts(&self) -> BTreeMap<usize, impl Serialize> {
         let indexed = self.list.iter().enumerate();
         indexed
-            .filter_map(|(index, listed)| Some((index, listed.facts()?)))
+            .filter_map(|(index, interned)| Some((index, interned.facts()?)))
             .collect()
     }
 
     /// `[bytes, values of the header, fields of each record]` for each batch. The fields are `position, size, name, value`,
     /// one after the other. Secret bytes are zeros.
     pub(crate) fn bytes(&self) -> impl Serialize {
-        Each(&self.list, |Listed { batch, has_records }: &Listed| {
-            let (records, mut bytes) = if *has_records {
-                (record_fields(batch), batch.bytes().to_vec())
-            } else {
-                let mut header = batch.bytes()[..BATCH_OVERHEAD].to_vec();
-                header[redact::CRC].fill(0);
-                (Vec::new(), header)
-            };
-            let secrets = records.iter().flatten().filter(|field| field.is_hidden());
-            for field in secrets {
-                bytes[field.bytes.clone()].fill(0);
-            }
-            let header = batch.header_fields().into_iter();
-            let header: Vec<Value> = header
-                .map(|field| {
-                    if *has_records || field.bytes != redact::CRC {
-                        field.value.into()
-                    } else {
-                        "(redacted)".into()
-                    }
-                })
-                .collect();
-            let flatten = |field: RecordField| -> [Value; 4] {
-                let (start, size) = (field.bytes.start.into(), field.bytes.len().into());
-                [start, size, field.name.into(), field.value.into()]
-            };
-            let records: Vec<Vec<Value>> = records
-                .into_iter()
-                .map(|fields| fields.into_iter().flat_map(flatten).collect())
-                .collect();
-            (BASE64_STANDARD.encode(bytes), header, records)
-        })
+        Each(
+            &self.list,
+            |InternedBatch { batch, has_records }: &InternedBatch| {
+                let (records, mut bytes) = if *has_records {
+                    (record_fields(batch), batch.bytes().to_vec())
+                } else {
+                    let mut header = batch.bytes()[..BATCH_OVERHEAD].to_vec();
+                    header[redact::CRC].fill(0);
+                    (Vec::new(), header)
+                };
+                let secrets = records.iter().flatten().filter(|field| field.is_hidden());
+                for field in secrets {
+                    bytes[field.bytes.clone()].fill(0);
+                }
+                let header = batch.header_fields().into_iter();
+                let header: Vec<Value> = header
+                    .map(|field| {
+                        if *has_records || field.bytes != redact::CRC {
+                            field.value.into()
+                        } else {
+                            "(redacted)".into()
+                        }
+                    })
+                    .collect();
+                let flatten = |field: RecordField| -> [Value; 4] {
+                    let (start, size) = (field.bytes.start.into(), field.bytes.len().into());
+                    [start, size, field.name.into(), field.value.into()]
+                };
+                let records: Vec<Vec<Value>> = records
+                    .into_iter()
+                    .map(|fields| fields.into_iter().flat_map(flatten).collect())
+                    .collect();
+                (BASE64_STANDARD.encode(bytes), header, records)
+            },
+        )
     }
 }
 
@@ -263,7 +268,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_consists_of_batches_and_of_a_rest() {
+    fn a_file_is_split_into_batches_and_trailing_bytes() {
         let mut builder = BatchBuilder::data(0, 1, 0);
         builder.append_value(b"?");
         let batch = builder.finish();

@@ -2,7 +2,7 @@
 
 use engine::observer::{JournalEntry, JournalEvent};
 
-/// The batches that are listed of one file, or of a log that a node opens: the newest ones.
+/// The number of batches listed per file, or per log that a node opens. The newest are kept.
 pub(crate) const MAX_LISTED_BATCHES: usize = 200;
 
 /// What one run may add to a report.
@@ -29,7 +29,7 @@ impl Budget {
         }
     }
 
-    /// The indexes of the events that fit. Decisions, and the events in `required`, always stay.
+    /// The indexes of the events that fit. Events of `MAX_IMPORTANCE`, such as role changes, and those in `required` always stay.
     pub(crate) fn select(self, journal: &[JournalEntry], required: &[usize]) -> Vec<usize> {
         let is_append = |entry: &JournalEntry| matches!(entry.what, JournalEvent::Appended(_));
         let bursts = journal.chunk_by(|a, b| a.node == b.node && is_append(a) && is_append(b));
@@ -38,9 +38,9 @@ impl Budget {
             end += burst.len();
             selected.extend(end - burst.len().min(MAX_LISTED_BATCHES)..end);
         }
-        for dropped in 0..DECISION {
+        for dropped in 0..MAX_IMPORTANCE {
             if selected.len() > self.events {
-                selected.retain(|at| importance(&journal[*at].what) > dropped);
+                selected.retain(|index| importance(&journal[*index].what) > dropped);
             }
         }
         selected.extend(required);
@@ -50,14 +50,14 @@ impl Budget {
     }
 }
 
-const DECISION: u8 = 3;
+const MAX_IMPORTANCE: u8 = 3;
 
-fn importance(what: &JournalEvent) -> u8 {
-    match what {
+fn importance(event: &JournalEvent) -> u8 {
+    match event {
         JournalEvent::Saw(_) => 0,
         JournalEvent::Callback(..) => 1,
         JournalEvent::Appended(_) | JournalEvent::HighWatermark(_) => 2,
-        _ => DECISION,
+        _ => MAX_IMPORTANCE,
     }
 }
 
@@ -69,7 +69,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn messages_go_first_and_decisions_stay() {
+    fn messages_are_dropped_first_and_state_changes_stay() {
         let scenario = parse("controllers 1 2 3\nformat all\nstart all\nrun 5s\n").expect("valid");
         let outcome = run(&scenario, &crate::options(), &mut |_| Ok(Vec::new()));
         let journal = outcome.expect("it runs").journal;
@@ -87,11 +87,11 @@ mod tests {
                 .expect("it happens")
         };
         let events = [
-            find(|what| matches!(what, JournalEvent::Saw(_))),
-            find(|what| matches!(what, JournalEvent::Appended(_))),
-            find(|what| matches!(what, JournalEvent::Active(..))),
+            find(|event| matches!(event, JournalEvent::Saw(_))),
+            find(|event| matches!(event, JournalEvent::Appended(_))),
+            find(|event| matches!(event, JournalEvent::Active(..))),
         ];
-        let kept = |selected: Vec<usize>| events.map(|at| selected.contains(&at));
+        let kept = |selected: Vec<usize>| events.map(|index| selected.contains(&index));
         assert_eq!(select(journal.len(), &[]).len(), journal.len());
         assert_eq!(kept(select(journal.len() - 1, &[])), [false, true, true]);
         assert_eq!(kept(select(0, &[])), [false, false, true]);

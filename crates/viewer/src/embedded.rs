@@ -47,7 +47,7 @@ impl Omission {
 pub(crate) type Encoded<'a> = BTreeMap<&'a str, Vec<(&'a str, String)>>;
 
 impl Embedding {
-    /// All files or none: a run on a part of them would mislead.
+    /// Encodes all files or none, because a run on a subset would mislead.
     pub(crate) fn encode(
         self,
         loaded: &BTreeMap<String, Files>,

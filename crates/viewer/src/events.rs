@@ -17,27 +17,29 @@ use crate::batches::{Batches, signed};
 /// of a message, a disk operation or a callback. The script `runs.js` reverses this.
 #[derive(Debug, Default)]
 pub(crate) struct Events {
-    before: u64,
+    previous_micros: u64,
     indexes: BTreeMap<String, usize>,
     names: Vec<String>,
 }
 
 impl Events {
-    pub(crate) fn next(&mut self, entry: &JournalEntry, batches: &mut Batches) -> Value {
+    pub(crate) fn encode(&mut self, entry: &JournalEntry, batches: &mut Batches) -> Value {
         let at = entry.at.as_micros();
-        let since = at.cast_signed() - std::mem::replace(&mut self.before, at).cast_signed();
-        let mut event = vec![json!(since), json!(entry.node.map_or(0, |node| node.0))];
+        let delta =
+            at.cast_signed() - std::mem::replace(&mut self.previous_micros, at).cast_signed();
+        let mut event = vec![json!(delta), json!(entry.node.map_or(0, |node| node.0))];
         if let Value::Array(details) = details(&entry.what, batches) {
             event.extend(details);
         }
         if let Some(facts) = facts(entry) {
-            event.resize(FACTS, Value::Null);
+            event.resize(FACTS_INDEX, Value::Null);
             event.push(json!(facts));
         }
         let has_name = matches!(
             entry.what,
             JournalEvent::Saw(_) | JournalEvent::Callback(..)
         );
+        // The kind is at index 2, and the text of a message, disk operation or callback at index 4.
         for index in [2, 4].into_iter().take(if has_name { 2 } else { 1 }) {
             if let Value::String(name) = event[index].take() {
                 event[index] = self.intern(name).into();
@@ -62,7 +64,7 @@ impl Events {
 }
 
 /// The index of the typed content in an event. The page reads this, and never the texts before it.
-const FACTS: usize = 5;
+const FACTS_INDEX: usize = 5;
 
 #[derive(Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
@@ -147,18 +149,18 @@ fn action(command: &str) -> Option<ActionFacts> {
     };
     Some(match action {
         Action::Process(ProcessAction::Start(nodes, release)) => ActionFacts::Start {
-            nodes: numbers(&nodes),
+            nodes: node_ids(&nodes),
             release: release.map(releases::Release::name),
         },
         Action::Process(ProcessAction::Stop(nodes, limit)) => ActionFacts::Stop {
-            nodes: numbers(&nodes),
+            nodes: node_ids(&nodes),
             limit: limit.unwrap_or(STOP_LIMIT).as_micros(),
         },
         Action::Process(
             ProcessAction::Crash(nodes)
             | ProcessAction::LoseUnsynced(nodes, PowerLoss { at: None, .. }),
         ) => ActionFacts::Kill {
-            nodes: numbers(&nodes),
+            nodes: node_ids(&nodes),
         },
         Action::Client(
             ClientAction::UpdateFeature { .. }
@@ -170,12 +172,12 @@ fn action(command: &str) -> Option<ActionFacts> {
 }
 
 /// `None` if a node is selected by its role.
-fn numbers(nodes: &Nodes) -> Option<Vec<i32>> {
-    let numbers = nodes.0.iter().map(|selector| match selector.value {
+fn node_ids(nodes: &Nodes) -> Option<Vec<i32>> {
+    let node_ids = nodes.0.iter().map(|selector| match selector.value {
         NodeSelector::Number(id) => Some(id.0),
         _ => None,
     });
-    numbers.collect()
+    node_ids.collect()
 }
 
 /// The kind of an event and its details.

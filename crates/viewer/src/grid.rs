@@ -22,7 +22,7 @@ pub struct GridRow {
 pub struct GridCell {
     /// One or two words. Cells with the same text have the same colour.
     pub text: &'static str,
-    /// A version or another short name; empty if there is none.
+    /// A caption below `text`, such as a version; empty if there is none.
     pub below: &'static str,
     /// More about the result, on one line.
     pub detail: String,

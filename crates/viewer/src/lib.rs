@@ -115,8 +115,8 @@ pub struct Exercise {
     pub text: String,
 }
 
-/// Writes a page that shows these runs. The tables are above them. `made_by` is the command that made the runs; without it, their
-/// scenarios are files.
+/// Writes a page that shows `grids` above `runs`. `made_by` is the command that generated the runs; `None` if they come from scenario
+/// files.
 pub fn write(
     out: &mut impl Write,
     runs: &[Recording<'_>],
@@ -211,13 +211,13 @@ fn write_compressed(out: &mut impl Write, run: &impl Serialize) -> io::Result<()
 
 /// Writes JSON without `<`, so that no text of a run can end its script element. JSON contains `<` only in strings.
 fn write_json(out: &mut impl Write, value: &impl Serialize) -> io::Result<()> {
-    serde_json::to_writer(NoTags(out), value)?;
+    serde_json::to_writer(TagEscaper(out), value)?;
     Ok(())
 }
 
-struct NoTags<W>(W);
+struct TagEscaper<W>(W);
 
-impl<W: Write> Write for NoTags<W> {
+impl<W: Write> Write for TagEscaper<W> {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         let mut parts = bytes.split(|byte| *byte == b'<');
         self.0.write_all(parts.next().unwrap_or_default())?;
@@ -238,7 +238,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn no_text_of_a_run_ends_its_element() {
+    fn json_cannot_close_its_script_element() {
         let mut out = Vec::new();
         write_json(&mut out, &["</script><b>"]).expect("memory can be written");
         assert_eq!(out, br#"["\u003c/script>\u003cb>"]"#);
@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn the_page_names_every_part_once() {
+    fn each_placeholder_occurs_once() {
         for placeholder in PLACEHOLDERS {
             assert_eq!(PAGE.matches(placeholder).count(), 1, "{placeholder}");
         }

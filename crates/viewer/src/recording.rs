@@ -140,14 +140,14 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("held", &self.held)?;
         map.serialize_entry("hash", &format!("{:016x}", outcome.hash))?;
         map.serialize_entry("simulated", &outcome.simulated.as_micros())?;
-        nodes(&mut map, outcome)?;
+        write_nodes(&mut map, outcome)?;
         let commands = scenario
             .statements()
             .zip(&outcome.began)
             .zip(&outcome.printed);
-        let commands = commands.map(|((statement, began), printed)| {
+        let commands = commands.map(|((statement, first_event), printed)| {
             let Place { line, .. } = Place::of(text, statement.command.span.start);
-            (selection.before(*began), line, printed)
+            (selection.before(*first_event), line, printed)
         });
         let max_bytes = self.budget.map_or(0, |budget| budget.file_bytes);
         let files = self.embedding.encode(loaded, max_bytes);
@@ -168,12 +168,9 @@ impl Serialize for PageRun<'_> {
         map.serialize_entry("cause", &cause)?;
         let mut omissions = self.history(&mut map, &selection)?;
         let is_masked = self.embedding == Embedding::Redacted && !loaded.is_empty();
-        omissions.extend(
-            files
-                .err()
-                .or(is_masked.then_some(Omission::Secrets))
-                .filter(|_| has_scenario),
-        );
+        if has_scenario {
+            omissions.extend(files.err().or(is_masked.then_some(Omission::Secrets)));
+        }
         let omissions: Vec<String> = omissions.into_iter().map(Omission::text).collect();
         map.serialize_entry("omissions", &omissions)?;
         map.end()
@@ -199,28 +196,28 @@ impl PageRun<'_> {
         selection: &Selection,
     ) -> Result<BTreeSet<Omission>, M::Error> {
         let outcome = self.recording.outcome;
-        let batches = RefCell::new(Batches::within(self.budget));
+        let batches = RefCell::new(Batches::with_budget(self.budget));
         let events = RefCell::new(Events::default());
         map.serialize_entry(
             "events",
             &Each(&selection.0, |at: &usize| {
                 events
                     .borrow_mut()
-                    .next(&outcome.journal[*at], &mut batches.borrow_mut())
+                    .encode(&outcome.journal[*at], &mut batches.borrow_mut())
             }),
         )?;
-        // Differences need less space than the numbers of the steps.
-        let before = Cell::new(0);
+        // Step numbers are delta-encoded to save space.
+        let previous = Cell::new(0);
         let with_step = &selection.0[..selection.before(outcome.steps.len())];
         let steps = Each(with_step, |at: &usize| {
-            outcome.steps[*at] - before.replace(outcome.steps[*at])
+            outcome.steps[*at] - previous.replace(outcome.steps[*at])
         });
         map.serialize_entry("steps", &steps)?;
         map.serialize_entry("names", &events.into_inner().names())?;
         map.serialize_entry(
             "changes",
             &Each(&outcome.changes, |change| {
-                changed(change, selection, &mut batches.borrow_mut())
+                encode_change(change, selection, &mut batches.borrow_mut())
             }),
         )?;
         let mut batches = batches.into_inner();
@@ -238,25 +235,26 @@ impl PageRun<'_> {
     }
 }
 
-/// All nodes, those with only the broker role, and those of which a live node has seen only messages.
-fn nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
+/// Writes the ids of all nodes, of broker-only nodes, and of a live node's peers, whose state is unknown.
+fn write_nodes<M: SerializeMap>(map: &mut M, outcome: &ScenarioOutcome) -> Result<(), M::Error> {
     let ids = |is_wanted: fn(&FinalNodeState) -> bool| -> Vec<i32> {
         outcome
             .left
             .iter()
-            .filter(|left| is_wanted(left))
-            .map(|left| left.node.0)
+            .filter(|state| is_wanted(state))
+            .map(|state| state.node.0)
             .collect()
     };
     map.serialize_entry("nodes", &ids(|_| true))?;
-    let only_brokers = ids(|left| {
-        left.properties
+    let only_brokers = ids(|state| {
+        state
+            .properties
             .get("process.roles")
             .is_some_and(|roles| roles.trim() == "broker")
     });
     for (key, ids) in [
         ("onlyBrokers", only_brokers),
-        ("unobserved", ids(|left| left.properties.is_empty())),
+        ("unobserved", ids(|state| state.properties.is_empty())),
     ] {
         if !ids.is_empty() {
             map.serialize_entry(key, &ids)?;
@@ -312,7 +310,7 @@ fn output_mismatches(
         [] => "nothing".to_owned(),
         lines => lines.join(" / "),
     };
-    let others = outcome.mismatches.iter().map(|mismatch| {
+    let mismatches = outcome.mismatches.iter().map(|mismatch| {
         let (expected, printed) = (joined(&mismatch.expected), joined(&mismatch.printed));
         let line = Place::of(text, mismatch.span.start).line;
         (
@@ -320,7 +318,7 @@ fn output_mismatches(
             format!("the output differs. Expected: {expected}. Printed: {printed}"),
         )
     });
-    others.collect()
+    mismatches.collect()
 }
 
 /// Whether the run passed. If the scenario has no expected output, only its expectations count.
@@ -329,8 +327,8 @@ fn has_passed(scenario: &Scenario, outcome: &ScenarioOutcome) -> bool {
         || (!scenario.has_transcript() && outcome.expectations_hold())
 }
 
-/// The event is the last one before the end of the change; −1 before the first event.
-fn changed(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
+/// Encodes a change with the index of the last event before its end, or -1 if it precedes all events.
+fn encode_change(change: &StateChange, selection: &Selection, batches: &mut Batches) -> Value {
     let event = signed(selection.before(change.entries)) - 1;
     let node = change.node.0;
     match &change.what {

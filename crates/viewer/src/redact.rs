@@ -47,8 +47,8 @@ pub(crate) fn batch(batch: &Batch) -> Option<Batch> {
         // The id of a delegation token is its login name, and the input of its HMAC.
         if field.is_hidden() || field.name == "tokenId" {
             let value = &mut bytes[field.bytes.clone()];
-            let last_of_length = value.iter().position(|byte| byte & 0x80 == 0)?;
-            value[last_of_length + 1..].fill(MASK);
+            let varint_end = value.iter().position(|byte| byte & 0x80 == 0)?;
+            value[varint_end + 1..].fill(MASK);
         }
     }
     // The original CRC would let a reader verify guesses of a password.
@@ -110,7 +110,7 @@ fn records(mut content: &[u8]) -> Option<Bytes> {
     Some(redacted.into())
 }
 
-/// People edit this file, so comments are masked, and any key that Kafka does not write rejects it.
+/// People edit this file, so comments are masked. Returns `None` if it has a key that Kafka does not write.
 fn meta_properties(content: &Bytes) -> Option<Bytes> {
     let mut redacted = content.to_vec();
     for line in redacted.split_mut(|byte| matches!(byte, b'\n' | b'\r')) {

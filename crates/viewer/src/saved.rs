@@ -67,7 +67,7 @@ impl Saved {
             Embedding::Redacted => without_secrets(&unmasked),
             Embedding::Verbatim => unmasked.clone(),
         };
-        match repeated(&text, outcome) {
+        match reproduce(&text, outcome) {
             Some((scenario, outcome)) => file(&scenario, &text, &outcome),
             None if text == unmasked => Saved::Obstacle(Obstacle::Options),
             None => Saved::Obstacle(Obstacle::Secrets),
@@ -75,7 +75,8 @@ impl Saved {
     }
 }
 
-/// `None` if the text has that version already, or would give another result in it. Real nodes are too slow for the additional runs.
+/// Converts the text to the current scenario language. `None` if it is current already, if the result would change, or if it has real
+/// nodes, which are too slow for the extra runs.
 fn in_current_version(
     scenario: &Scenario,
     text: &str,
@@ -86,11 +87,11 @@ fn in_current_version(
     }
     let mut no_files = |_: &str| Err(String::new());
     let text = converted(text, &Options::default(), Refusals::Allowed, &mut no_files).ok()?;
-    repeated(&text, recorded).map(|_| text)
+    reproduce(&text, recorded).map(|_| text)
 }
 
 /// Runs a text without options and files. `None` if the result differs from the recorded one.
-fn repeated(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, ScenarioOutcome)> {
+fn reproduce(text: &str, recorded: &ScenarioOutcome) -> Option<(Scenario, ScenarioOutcome)> {
     let scenario = parse(text).ok()?;
     let outcome = run(&scenario, &Options::default(), &mut |_| Err(String::new())).ok()?;
     let result = |outcome: &ScenarioOutcome| (outcome.hash, outcome.expectations_hold());
@@ -124,21 +125,17 @@ pub fn with_options(scenario: &Scenario, options: &Options) -> Scenario {
     if scenario.has_default(VersionDefault::IgnoredSettingsFail)
         && (options.release.is_some() || !options.quirks.is_empty())
     {
-        permit_needless_bugs(&mut lines);
+        allow_redundant_bug_lines(&mut lines);
     }
     if let Some(release) = options.release.filter(|_| scenario.demands_effects()) {
-        lines.insert(
-            0,
-            ScenarioLine::Statement(Statement::made(Command::Declaration(Declaration::Release(
-                release,
-            )))),
-        );
+        let command = Command::Declaration(Declaration::Release(release));
+        lines.insert(0, ScenarioLine::Statement(Statement::made(command)));
     }
     Scenario { lines }
 }
 
-/// An option can add a bug that the release has, or make such a line needless, and neither fails the run.
-fn permit_needless_bugs(lines: &mut [ScenarioLine]) {
+/// Options can make a `with` or `without` line redundant, which must not fail the run.
+fn allow_redundant_bug_lines(lines: &mut [ScenarioLine]) {
     for line in lines {
         if let ScenarioLine::Statement(statement) = line
             && let Command::Declaration(Declaration::With(_) | Declaration::Without(_)) =
@@ -180,9 +177,9 @@ fn start_on(command: &mut Command, release: Release) {
         ) => *named = Some(release),
         Command::Timing(Timing::Upgrade(_, to)) => *to = release,
         Command::Timing(
-            Timing::At(_, later) | Timing::After(_, later) | Timing::When(_, later),
+            Timing::At(_, inner) | Timing::After(_, inner) | Timing::When(_, inner),
         ) => {
-            start_on(later, release);
+            start_on(inner, release);
         }
         _ => {}
     }

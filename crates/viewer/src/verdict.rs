@@ -11,7 +11,7 @@ pub enum Status {
     Failed,
 }
 
-/// What the command printed on its first screen. The lines are plain text, and must hold no secrets.
+/// The summary that the command printed. The lines are plain text, and must hold no secrets.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
     pub(crate) status: Status,
@@ -81,7 +81,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn text_stays_text_and_only_a_pass_has_a_tick() {
+    fn text_is_escaped_and_only_a_pass_has_a_check_mark() {
         for status in [Status::Passed, Status::Warning, Status::Failed] {
             let name = || "<b>&".to_owned();
             let verdict = Verdict::new(status, name());

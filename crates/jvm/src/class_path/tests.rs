@@ -5,7 +5,7 @@ use tempfile::TempDir;
 
 use super::*;
 
-/// A class whose method loads the string `text`. `debug` stands for debug information, which also renumbers the constants.
+/// A class whose method loads the string `text`. `debug` is the number of debug constants, which shift the later constants.
 fn class(name: &str, text: &str, debug: u8) -> Vec<u8> {
     let mut file = b"\xca\xfe\xba\xbe\0\0\0\x3d\0".to_vec();
     file.push(7 + debug);
@@ -17,10 +17,12 @@ fn class(name: &str, text: &str, debug: u8) -> Vec<u8> {
         file.put_u16(utf8.len().try_into().unwrap());
         file.extend(utf8.bytes());
     }
-    let (own, string) = (5 + debug, 6 + debug);
+    let (this_class, string) = (5 + debug, 6 + debug);
     file.extend([7, 0, 1, 8, 0, 2]);
     // The header, without interfaces or fields, and one method with one attribute.
-    file.extend([0, 0, 0, own, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 1, 0, 1]);
+    file.extend([
+        0, 0, 0, this_class, 0, 0, 0, 0, 0, 0, 0, 1, 0, 0, 0, 1, 0, 1, 0, 1,
+    ]);
     file.extend([
         0, 3, 0, 0, 0, 22, 0, 1, 0, 1, 0, 0, 0, 3, 18, string, 176, 0, 0,
     ]);
@@ -93,13 +95,8 @@ fn a_module_may_repeat_only_in_another_entry() {
     let build = Build::new();
     build.jar("new/kafka-clients-4.4.0.jar");
     assert!(build.read("new").is_err());
-    assert_eq!(
-        build
-            .read("new/kafka-clients-4.4.0.jar kafka")
-            .unwrap()
-            .base,
-        Release::V4_4_0
-    );
+    let patched = build.read("new/kafka-clients-4.4.0.jar kafka").unwrap();
+    assert_eq!(patched.base, Release::V4_4_0);
     assert_eq!(build.read("kafka new").unwrap().base, Release::V4_3_1);
     build.jar("kafka/libs/kafka-raft-4.4.0.jar");
     assert!(build.read("kafka").is_err());
@@ -126,7 +123,7 @@ fn an_entry_that_java_would_ignore_is_refused() {
 }
 
 #[test]
-fn a_class_is_changed_if_the_first_of_its_name_has_other_code() {
+fn changed_classes_ignore_debug_info_and_shadowed_classes() {
     let build = Build::new();
     build.class("old", "a/A", "old", 0);
     build.class("old", "a/A$Moved", "old", 0);
@@ -135,13 +132,8 @@ fn a_class_is_changed_if_the_first_of_its_name_has_other_code() {
     build.class("new", "b/Added", "new", 0);
     let baseline = build.read("old kafka").unwrap();
     let changed = |entries| {
-        Vec::from_iter(
-            build
-                .read(entries)
-                .unwrap()
-                .changed_classes(&baseline)
-                .unwrap(),
-        )
+        let class_path = build.read(entries).unwrap();
+        Vec::from_iter(class_path.changed_classes(&baseline).unwrap())
     };
     assert_eq!(changed("new old kafka"), ["a.A", "b.Added"]);
     assert_eq!(changed("old new kafka"), ["b.Added"]);

@@ -1,4 +1,4 @@
-//! [`Listing`]: the output of `Versions.java`, and its difference from a modelled line.
+//! [`Listing`]: the output of `Versions.java`, and its difference from a modelled release line.
 
 use std::str::{FromStr, SplitWhitespace};
 
@@ -21,25 +21,25 @@ pub(crate) struct Listing {
     records: Vec<NewRecord>,
 }
 
-fn value<T: FromStr>(words: &mut Words) -> Option<T> {
+fn parse_next<T: FromStr>(words: &mut Words) -> Option<T> {
     words.next()?.parse().ok()
 }
 
-fn shape(words: &mut Words) -> Option<Shape> {
+fn parse_shape(words: &mut Words) -> Option<Shape> {
     Some(match words.next()? {
         "BOOLEAN" | "INT8" => Shape::Fixed(1),
         "INT16" | "UINT16" => Shape::Fixed(2),
         "INT32" | "UINT32" => Shape::Fixed(4),
         "INT64" | "FLOAT64" => Shape::Fixed(8),
         "UUID" => Shape::Fixed(16),
-        "array" => Shape::Array(Box::new(shape(words)?)),
-        "nullable" => Shape::Nullable(Box::new(shape(words)?)),
+        "array" => Shape::Array(Box::new(parse_shape(words)?)),
+        "nullable" => Shape::Nullable(Box::new(parse_shape(words)?)),
         "{" => {
             let mut fields = Vec::new();
             loop {
                 match words.next()? {
                     "}" => break Shape::Struct(fields),
-                    name => fields.push((name.to_owned(), shape(words)?)),
+                    name => fields.push((name.to_owned(), parse_shape(words)?)),
                 }
             }
         }
@@ -47,38 +47,38 @@ fn shape(words: &mut Words) -> Option<Shape> {
     })
 }
 
-fn version(words: &mut Words) -> Option<MetadataVersionInfo> {
+fn parse_version(words: &mut Words) -> Option<MetadataVersionInfo> {
     Some(MetadataVersionInfo {
-        version: MetadataVersion(value(words)?),
+        version: MetadataVersion(parse_next(words)?),
         name: words.next()?,
-        changes_metadata: if value(words)? {
+        changes_metadata: if parse_next(words)? {
             MetadataChange::Changed
         } else {
             MetadataChange::None
         },
-        replica_fetch_version: value(words)?,
-        list_offsets_version: value(words)?,
+        replica_fetch_version: parse_next(words)?,
+        list_offsets_version: parse_next(words)?,
     })
 }
 
-fn level(words: &mut Words) -> Option<FeatureLevel> {
+fn parse_level(words: &mut Words) -> Option<FeatureLevel> {
     Some(FeatureLevel {
-        level: value(words)?,
+        level: parse_next(words)?,
         name: words.next()?,
-        bootstrap_metadata_version: MetadataVersion(value(words)?),
-        dependencies: std::iter::from_fn(|| Some((words.next()?, value(words)?)))
+        bootstrap_metadata_version: MetadataVersion(parse_next(words)?),
+        dependencies: std::iter::from_fn(|| Some((words.next()?, parse_next(words)?)))
             .collect::<Vec<_>>()
             .leak(),
     })
 }
 
-fn record(words: &mut Words) -> Option<NewRecord> {
+fn parse_record(words: &mut Words) -> Option<NewRecord> {
     Some(NewRecord {
-        api_key: value(words)?,
-        version: value(words)?,
-        type_name: value(words)?,
-        since: value(words).map(MetadataVersion),
-        shape: shape(words),
+        api_key: parse_next(words)?,
+        version: parse_next(words)?,
+        type_name: parse_next(words)?,
+        since: parse_next(words).map(MetadataVersion),
+        shape: parse_shape(words),
     })
 }
 
@@ -96,12 +96,12 @@ impl Listing {
         for line in lines.lines() {
             let words = &mut line.split_whitespace();
             match words.next()? {
-                "version" => listing.versions.push(version(words)?),
+                "version" => listing.versions.push(parse_version(words)?),
                 "feature" => listing
                     .features
-                    .push((words.next()?, value(words)?, Vec::new())),
-                "level" => listing.features.last_mut()?.2.push(level(words)?),
-                "record" => listing.records.push(record(words)?),
+                    .push((words.next()?, parse_next(words)?, Vec::new())),
+                "level" => listing.features.last_mut()?.2.push(parse_level(words)?),
+                "record" => listing.records.push(parse_record(words)?),
                 _ => return None,
             }
         }
@@ -149,10 +149,8 @@ impl Listing {
                     levels: levels.collect::<Vec<_>>().leak(),
                 }
             });
-        let (lowest, highest) = (
-            self.versions[0].version,
-            self.versions[self.versions.len() - 1].version,
-        );
+        let lowest = self.versions[0].version;
+        let highest = self.versions[self.versions.len() - 1].version;
         FeatureTable {
             line: published.line,
             metadata_versions: versions.collect::<Vec<_>>().leak(),

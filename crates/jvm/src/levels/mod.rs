@@ -20,7 +20,7 @@ use listing::Listing;
 
 const FILE_NAME: &str = "listing";
 
-/// What the jars declare, as a build of each line to which they are bound.
+/// The levels and records that the jars declare, and their differences from each release line, computed on demand.
 pub(crate) struct Levels {
     listing: Listing,
     builds: [OnceLock<Result<Option<&'static Build>, DriverError>>; Line::ALL.len()],

@@ -5,29 +5,29 @@ use records::feature::{FeatureTable, UnstableFeatureVersions};
 
 /// One sentence for each difference.
 pub(crate) fn notes(build: &Build) -> Vec<String> {
-    let (own, published) = (&build.features, FeatureTable::of(build.features.line));
-    let [stable, known_stable] =
-        [own, published].map(|table| table.supported_features(UnstableFeatureVersions::Disabled));
-    let [all, known] =
-        [own, published].map(|table| table.supported_features(UnstableFeatureVersions::Enabled));
-    let (line, mut notes) = (own.line, Vec::new());
+    let (actual, published) = (&build.features, FeatureTable::of(build.features.line));
+    let [stable, published_stable] = [actual, published]
+        .map(|table| table.supported_features(UnstableFeatureVersions::Disabled));
+    let [all, published_all] =
+        [actual, published].map(|table| table.supported_features(UnstableFeatureVersions::Enabled));
+    let (line, mut notes) = (actual.line, Vec::new());
     for (name, range) in stable
         .iter()
-        .filter(|feature| !known_stable.contains(feature))
+        .filter(|feature| !published_stable.contains(feature))
     {
         notes.push(format!(
             "{name} has the production levels {} to {}, unlike in {line}",
             range.min, range.max
         ));
     }
-    for (name, _) in known_stable
+    for (name, _) in published_stable
         .iter()
         .filter(|(name, _)| stable.iter().all(|(other, _)| other != name))
     {
         notes.push(format!("{name} has no production level, unlike in {line}"));
     }
     // A new record may be gated on an unstable level that the published release has too.
-    let is_of_interest = |feature| !known.contains(feature) || !build.records.is_empty();
+    let is_of_interest = |feature| !published_all.contains(feature) || !build.records.is_empty();
     for (name, range) in all
         .iter()
         .filter(|feature| !stable.contains(feature) && is_of_interest(feature))

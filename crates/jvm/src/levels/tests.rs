@@ -56,16 +56,12 @@ fn decode(bytes: &[u8]) -> Option<VersionedRecord> {
 
 fn feature(name: &str, feature_level: i16) -> Vec<u8> {
     let (name, mut bytes) = (name.to_owned(), Vec::new());
-    VersionedRecord::new(
-        0,
-        FeatureLevelRecord {
-            name,
-            feature_level,
-            ..Default::default()
-        },
-    )
-    .encode(&mut bytes)
-    .unwrap();
+    let record = FeatureLevelRecord {
+        name,
+        feature_level,
+        ..Default::default()
+    };
+    VersionedRecord::new(0, record).encode(&mut bytes).unwrap();
     bytes
 }
 
@@ -77,14 +73,9 @@ fn batch(values: &[&[u8]]) -> Batch {
     builder.finish()
 }
 
-fn see(invariants: &mut Invariants, node: i32, what: Observed<'_>) {
-    invariants.observe(
-        Time::ZERO,
-        &Observation {
-            node: NodeId(node),
-            what,
-        },
-    );
+fn observe(invariants: &mut Invariants, node: i32, what: Observed<'_>) {
+    let node = NodeId(node);
+    invariants.observe(Time::ZERO, &Observation { node, what });
 }
 
 fn violates(invariants: &Invariants, id: &str) -> bool {
@@ -116,7 +107,7 @@ fn activated_with(values: &[&[u8]]) -> Invariants {
         Observed::Appended(&batch),
         Observed::HighWatermark(end_offset),
     ] {
-        see(&mut invariants, 1, what);
+        observe(&mut invariants, 1, what);
     }
     invariants
 }
@@ -138,14 +129,9 @@ fn only_unpublished_levels_come_from_the_jars() {
             .default_levels(MetadataVersion(35))
             .any(|level| level == ("new.version", 1))
     );
-    assert_eq!(
-        scenario::feature_level(
-            METADATA_VERSION,
-            &scenario::Spanned::made("4.5-IV1".to_owned())
-        )
-        .ok(),
-        Some(35)
-    );
+    let name = scenario::Spanned::made("4.5-IV1".to_owned());
+    let level = scenario::feature_level(METADATA_VERSION, &name);
+    assert_eq!(level.ok(), Some(35));
     assert_eq!(
         Release::V4_4_0.rules().features.latest_production,
         MetadataVersion(33)
@@ -156,14 +142,8 @@ fn only_unpublished_levels_come_from_the_jars() {
 fn an_incomplete_listing_and_a_changed_field_are_refused() {
     assert!((0..PUBLISHED.len()).all(|end| Listing::parse(&PUBLISHED[..end]).is_none()));
     for field in ["controller_id INT64", ""] {
-        assert!(
-            edited(
-                "production 33",
-                &ADDED.replace("controller_id INT32", field)
-            )
-            .declare(Line::V4_4)
-            .is_err()
-        );
+        let added = ADDED.replace("controller_id INT32", field);
+        assert!(edited("production 33", &added).declare(Line::V4_4).is_err());
     }
 }
 
@@ -216,14 +196,8 @@ fn only_the_build_starts_on_a_log_with_its_records() {
             static_voters: [(NodeId(1), Address::new("localhost", 9093))].into(),
             ..RaftConfig::defaults(NodeId(2), Uuid::from_bytes([7; 16]), directory)
         };
-        Replica::open(
-            config,
-            &release.rules(),
-            Time::ZERO,
-            Draws::from_rng(Rng::from_seed(1)),
-            &mut disk,
-        )
-        .is_ok()
+        let draws = Draws::from_rng(Rng::from_seed(1));
+        Replica::open(config, &release.rules(), Time::ZERO, draws, &mut disk).is_ok()
     };
     for (value, is_published) in [(NO_OP, true), (NEW_TYPE, false), (NEW_VERSION, false)] {
         assert!(starts(prototype(), value));
@@ -235,7 +209,7 @@ fn only_the_build_starts_on_a_log_with_its_records() {
 }
 
 #[test]
-fn what_needs_the_meaning_is_reported_as_skipped() {
+fn checks_of_unknown_records_are_reported_as_skipped() {
     for (value, skipped) in [
         (NO_OP, [false, false]),
         (NEW_TYPE, [true, false]),
@@ -293,7 +267,7 @@ fn a_snapshot_at_published_levels_has_no_new_type() {
 }
 
 #[test]
-fn images_are_judged_once_a_controller_shows_that_the_record_has_no_known_effect() {
+fn image_checks_resume_once_an_active_controller_shows_an_unknown_record_is_inert() {
     let (rules, version) = (prototype().rules(), feature(METADATA_VERSION, 35));
     let (mut right, wrong) = (MetadataImage::empty(), MetadataImage::empty());
     right
@@ -304,10 +278,10 @@ fn images_are_judged_once_a_controller_shows_that_the_record_has_no_known_effect
         )
         .unwrap();
     // Node 2 has never been active, and offset 0 precedes the record.
-    for (witness, offset, is_judged) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
+    for (witness, offset, is_checked) in [(1, 1, true), (2, 1, false), (1, 0, false)] {
         let mut invariants = activated_with(&[&version, NEW_TYPE, NO_OP]);
         for (node, offset, image) in [(witness, offset, &right), (3, 2, &wrong)] {
-            see(
+            observe(
                 &mut invariants,
                 node,
                 Observed::Image(KnownUpTo {
@@ -318,10 +292,10 @@ fn images_are_judged_once_a_controller_shows_that_the_record_has_no_known_effect
                 }),
             );
         }
-        assert_eq!(violates(&invariants, "SNAP-3"), is_judged);
+        assert_eq!(violates(&invariants, "SNAP-3"), is_checked);
         assert_eq!(
             invariants.remarks().skipped.contains(&Skip::Replay),
-            !is_judged
+            !is_checked
         );
     }
 }
