@@ -7,7 +7,7 @@ pub const MOST_ITEMS: usize = crate::MAX_ITEMS;
 #[deprecated = "use `MAX_PROVIDED_BYTES`"]
 pub const MOST_PROVIDED_BYTES: usize = crate::providers::MAX_PROVIDED_BYTES;
 
-/// The subjects whose verb is "holds" in transcripts.
+/// Message prefixes after which stored transcripts say "holds" where current messages say "contains".
 const LISTS: [&str; 5] = [
     "advertised.listeners",
     "controller.listener.names",

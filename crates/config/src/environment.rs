@@ -4,11 +4,11 @@ use crate::properties::Properties;
 
 const PREFIX: &str = "KAFKA_";
 /// Some images write `CFG_` before the name of a property, after [`PREFIX`].
-const SECOND_PREFIX: &str = "cfg.";
+const CFG_PREFIX: &str = "cfg.";
 
 /// Variables that are not properties, although their names begin in the same way
 /// (`4.4:core/…/kafka/docker/KafkaDockerWrapper.scala`).
-const NO_PROPERTIES: [&str; 11] = [
+const NON_PROPERTY_VARIABLES: [&str; 11] = [
     "KAFKA_GC_LOG_OPTS",
     "KAFKA_HEAP_OPTS",
     "KAFKA_JMX_HOSTNAME",
@@ -23,7 +23,7 @@ const NO_PROPERTIES: [&str; 11] = [
 ];
 
 /// Returns the properties of a server. If the file contains environment variables, it converts their names like the
-/// images of Kafka: `KAFKA_NODE_ID` is `node.id`. `_` means a dot, `__` an underscore and `___` a dash. Quotation
+/// Kafka Docker images: `KAFKA_NODE_ID` is `node.id`. `_` means a dot, `__` an underscore and `___` a dash. Quotation
 /// marks around a value are removed.
 pub fn of_server(file: Properties) -> Properties {
     if !is_environment(&file) {
@@ -31,7 +31,7 @@ pub fn of_server(file: Properties) -> Properties {
     }
     file.rewritten(|name, value| {
         let key = property_name_in_any_image(name)?;
-        let quoted = |mark| value.strip_prefix(mark)?.strip_suffix(mark);
+        let quoted = |quote| value.strip_prefix(quote)?.strip_suffix(quote);
         let value = quoted('"').or_else(|| quoted('\'')).unwrap_or(value);
         Some((key, value.to_owned()))
     })
@@ -51,7 +51,7 @@ fn is_environment(file: &Properties) -> bool {
 pub fn property_name(variable: &str) -> Option<String> {
     let name = variable
         .strip_prefix(PREFIX)
-        .filter(|_| !NO_PROPERTIES.contains(&variable))?;
+        .filter(|_| !NON_PROPERTY_VARIABLES.contains(&variable))?;
     let dotted = name.to_lowercase().replace('_', ".");
     Some(dotted.replace("...", "-").replace("..", "_"))
 }
@@ -59,7 +59,7 @@ pub fn property_name(variable: &str) -> Option<String> {
 /// Like [`property_name`], but `KAFKA_CFG_` is accepted as a prefix too.
 pub fn property_name_in_any_image(variable: &str) -> Option<String> {
     let key = property_name(variable)?;
-    Some(key.strip_prefix(SECOND_PREFIX).unwrap_or(&key).to_owned())
+    Some(key.strip_prefix(CFG_PREFIX).unwrap_or(&key).to_owned())
 }
 
 /// The inverse of [`property_name`].
@@ -98,7 +98,7 @@ mod tests {
     }
 
     #[test]
-    fn a_file_of_a_server_stays_as_it_is() {
+    fn an_ordinary_properties_file_is_unchanged() {
         assert_eq!(read("node.id=1\nKAFKA_NODE_ID='2'\n").len(), 2);
         assert_eq!(read("node.id=1\nKAFKA_NODE_ID='2'\n")[1].1, "'2'");
     }

@@ -8,19 +8,19 @@ const ZEROS: [u16; 36] = [
     0x1b50, 0x1bb0, 0x1c40, 0x1c50, 0xa620, 0xa8d0, 0xa900, 0xa9d0, 0xa9f0, 0xaa50, 0xabf0, 0xff10,
 ];
 
-/// Reads a whole number like `Integer.parseInt`, `Long.parseLong` and `Short.parseShort`: with an optional sign, and
+/// Parses an integer like `Integer.parseInt`, `Long.parseLong` and `Short.parseShort`: with an optional sign, and
 /// with the digits of any script. `None` if the text is not a number or the number is out of range.
 pub fn whole_number<T: FromStr>(text: &str) -> Option<T> {
     if text.is_ascii() {
         return text.parse().ok();
     }
-    let ascii: String = text.chars().map(digit).collect();
+    let ascii: String = text.chars().map(to_ascii_digit).collect();
     ascii.parse().ok()
 }
 
-fn digit(character: char) -> char {
-    let place = |zero: &u16| u32::from(character).checked_sub(u32::from(*zero));
-    let mut values = ZEROS.iter().filter_map(place);
+fn to_ascii_digit(character: char) -> char {
+    let offset_from = |zero: &u16| u32::from(character).checked_sub(u32::from(*zero));
+    let mut values = ZEROS.iter().filter_map(offset_from);
     let value = values.find(|value| *value < 10);
     value
         .and_then(|value| char::from_digit(value, 10))

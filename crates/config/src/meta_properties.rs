@@ -62,7 +62,7 @@ impl MetaProperties {
 
     /// Like `parse`, for properties that were already read.
     pub fn from_properties(file: &str, properties: &Properties) -> Result<MetaProperties, Corrupt> {
-        let wrong = |key: &str, expected: &str| {
+        let invalid_value = |key: &str, expected: &str| {
             let at = properties.position(key).unwrap_or(0);
             let found = properties
                 .get(key)
@@ -72,31 +72,34 @@ impl MetaProperties {
         let version = match whole_number::<i16>(properties.get("version").unwrap_or("0")) {
             Some(0) => MetaPropertiesVersion::V0,
             Some(1) => MetaPropertiesVersion::V1,
-            _ => return Err(wrong("version", "version 0 or 1")),
+            _ => return Err(invalid_value("version", "version 0 or 1")),
         };
         let id_key = id_key(version);
         let node_id = match properties.get(id_key) {
             None => None,
             Some(text) => {
                 let id = whole_number(text)
-                    .ok_or_else(|| wrong(id_key, &format!("{id_key} as a number")))?;
+                    .ok_or_else(|| invalid_value(id_key, &format!("{id_key} as a number")))?;
                 Some(NodeId(id))
             }
         };
         let cluster_id = properties.get("cluster.id").map(str::to_owned);
-        let directory_id = match properties.get("directory.id") {
-            None => None,
-            Some(text) => {
-                let parsed = text.parse();
-                Some(parsed.map_err(|_| wrong("directory.id", "directory.id as a base64 uuid"))?)
-            }
-        };
+        let directory_id =
+            match properties.get("directory.id") {
+                None => None,
+                Some(text) => {
+                    let parsed = text.parse();
+                    Some(parsed.map_err(|_| {
+                        invalid_value("directory.id", "directory.id as a base64 uuid")
+                    })?)
+                }
+            };
         if version == MetaPropertiesVersion::V1 {
             if node_id.is_none() {
-                return Err(wrong("node.id", "a property node.id"));
+                return Err(invalid_value("node.id", "a property node.id"));
             }
             if cluster_id.is_none() {
-                return Err(wrong("cluster.id", "a property cluster.id"));
+                return Err(invalid_value("cluster.id", "a property cluster.id"));
             }
         }
         Ok(MetaProperties {

@@ -84,7 +84,7 @@ impl Properties {
             .filter(|text| !text.trim().is_empty())
     }
 
-    /// Replaces keys and values in their places. If a property has no new key, its line counts as a comment.
+    /// Maps each key and value through `rewrite`. A line for which it returns `None` is treated as a comment.
     #[must_use]
     pub fn rewritten(mut self, rewrite: impl Fn(&str, &str) -> Option<(String, String)>) -> Self {
         for line in &mut self.lines {
@@ -96,7 +96,7 @@ impl Properties {
 
     /// Sets a value. An existing line is changed, and a new key gets a new line at the end.
     pub fn set(&mut self, key: &str, value: &str) {
-        let raw = Bytes::from(latin_escapes(&line(key, value)));
+        let raw = Bytes::from(escape_non_ascii(&line(key, value)));
         let property = Some((key.to_owned(), value.to_owned()));
         let is_key =
             |line: &&mut LogicalLine| line.property.as_ref().is_some_and(|(k, _)| k == key);
@@ -181,7 +181,7 @@ fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
             }
             break;
         }
-        let place = at;
+        let byte_position = at;
         at += 1;
         if leading && is_space(byte) {
             continue;
@@ -194,7 +194,7 @@ fn logical_line(bytes: &[u8], start: usize) -> (usize, Option<Vec<Character>>) {
             continue;
         }
         backslashes = if byte == b'\\' { backslashes + 1 } else { 0 };
-        characters.push((place, byte));
+        characters.push((byte_position, byte));
     }
     // A single backslash at the end of the file has no effect.
     if at == bytes.len() && backslashes % 2 == 1 {
@@ -293,9 +293,9 @@ fn line(key: &str, value: &str) -> String {
     )
 }
 
-/// Writes letters outside ASCII as `\\uXXXX`, because Kafka reads a configuration byte by byte, like
+/// Writes characters outside ASCII as `\\uXXXX`, because Kafka reads a configuration byte by byte, like
 /// [`Properties::parse`].
-fn latin_escapes(line: &str) -> String {
+fn escape_non_ascii(line: &str) -> String {
     let mut escaped = String::with_capacity(line.len());
     for character in line.chars() {
         if character.is_ascii() {

@@ -37,12 +37,12 @@ impl Sources for NoSources {
 pub const MAX_PROVIDED_BYTES: usize = 16 << 20;
 
 /// Returns an error if the sources return too many bytes.
-struct Limited<'a> {
+struct LimitedSources<'a> {
     sources: &'a mut dyn Sources,
     bytes: usize,
 }
 
-impl Limited<'_> {
+impl LimitedSources<'_> {
     fn file(&mut self, path: &str) -> Result<Option<Vec<u8>>, ConfigError> {
         let content = self.sources.file(path);
         self.count(content.as_ref().map_or(0, Vec::len))?;
@@ -73,7 +73,7 @@ enum Kind {
     Directory,
     Environment,
     /// A plug-in, such as Strimzi's provider of Kubernetes secrets.
-    Foreign,
+    Plugin,
 }
 
 /// What to do if a provider's class or file is not available on this machine.
@@ -132,7 +132,7 @@ fn resolve_with<'a>(
     let mut lines: BTreeMap<String, String> = lines.collect();
     let providers = providers(&lines, unavailable)?;
     let mut unresolved = Vec::new();
-    let mut sources = Limited { sources, bytes: 0 };
+    let mut sources = LimitedSources { sources, bytes: 0 };
     for (key, value) in &mut lines {
         let is_known;
         (*value, is_known) = resolved(value, &providers, &mut sources)?;
@@ -154,12 +154,12 @@ fn providers(
         let Some(class) = lines.get(&key) else {
             continue;
         };
-        let own = class.strip_prefix("org.apache.kafka.common.config.provider.");
-        let kind = match own {
+        let builtin = class.strip_prefix("org.apache.kafka.common.config.provider.");
+        let kind = match builtin {
             Some("FileConfigProvider") => Kind::File,
             Some("DirectoryConfigProvider") => Kind::Directory,
             Some("EnvVarConfigProvider") => Kind::Environment,
-            None if unavailable == Unavailable::Unresolved => Kind::Foreign,
+            None if unavailable == Unavailable::Unresolved => Kind::Plugin,
             _ => {
                 let problem =
                     format!("{key}={class} is not one of Kafka's built-in config providers");
@@ -204,11 +204,11 @@ fn allowlist(provider: &str, pattern: &str) -> Result<Regex, ConfigError> {
     })
 }
 
-/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. Also returns whether Kafka gets the same text.
+/// Replaces each `${PROVIDER:PATH:KEY}` or `${PROVIDER:KEY}` in a value. The flag is false if a value is unavailable on this machine.
 fn resolved(
     value: &str,
     providers: &BTreeMap<String, Provider>,
-    sources: &mut Limited,
+    sources: &mut LimitedSources,
 ) -> Result<(String, bool), ConfigError> {
     let (mut result, mut is_known) = (String::new(), true);
     let mut rest = value;
@@ -221,11 +221,11 @@ fn resolved(
         };
         let whole = &from[..reference.len() + 3];
         rest = after;
-        let Some((name, place)) = reference.split_once(':') else {
+        let Some((name, path_and_key)) = reference.split_once(':') else {
             result.push_str(whole);
             continue;
         };
-        let (path, key) = place.split_once(':').unwrap_or(("", place));
+        let (path, key) = path_and_key.split_once(':').unwrap_or(("", path_and_key));
         let found = match providers.get(name) {
             Some(provider) => provider.get(path, key, sources)?,
             None => Provided::Nothing,
@@ -241,7 +241,12 @@ fn resolved(
 }
 
 impl Provider {
-    fn get(&self, path: &str, key: &str, sources: &mut Limited) -> Result<Provided, ConfigError> {
+    fn get(
+        &self,
+        path: &str,
+        key: &str,
+        sources: &mut LimitedSources,
+    ) -> Result<Provided, ConfigError> {
         if self.kind == Kind::Environment {
             if path.is_empty() {
                 let allowed = self.allowed_variables.as_ref();
@@ -255,7 +260,7 @@ impl Provider {
             let problem = format!("a config provider of variables has no path: {path}");
             return Err(ConfigError::Provider { problem });
         }
-        if self.kind == Kind::Foreign {
+        if self.kind == Kind::Plugin {
             return Ok(Provided::Unknown);
         }
         if path.is_empty() || !self.allows(path) {
@@ -274,7 +279,7 @@ impl Provider {
             return Ok(Provided::Unknown);
         }
         let content = content.and_then(|content| String::from_utf8(content).ok());
-        // In properties, each letter is one byte. Other letters are written as escapes.
+        // The properties parser reads ISO 8859-1, so non-ASCII characters must be escaped first.
         let mut escaped = String::new();
         for character in content.ok_or_else(unreadable)?.encode_utf16() {
             match u8::try_from(character) {

@@ -24,7 +24,7 @@ pub use role::ProcessRole;
 pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
 pub use values::MAX_ITEMS;
 
-use listeners::{Ports, list_of_names};
+use listeners::{Ports, controller_names};
 use values::{Entries, Values};
 
 impl ServerConfig {
@@ -38,7 +38,7 @@ impl ServerConfig {
             .into_iter()
             .map(|(key, value)| (key.into(), value.into()))
             .collect();
-        let entries = with_synonyms(&lines);
+        let entries = with_id_synonym(&lines);
         let values = Values {
             definitions: Definitions::of(rules.release),
             rules: &rules.config,
@@ -51,7 +51,7 @@ impl ServerConfig {
         Ok(config)
     }
 
-    /// The same lines as another release reads them.
+    /// Parses the same properties again with the rules of another release.
     pub fn read_by(&self, rules: &Rules) -> Result<ServerConfig, ConfigError> {
         let lines = self.lines.iter();
         ServerConfig::parse(
@@ -68,7 +68,7 @@ impl ServerConfig {
         let protocols = listeners::protocols(values, &process_roles)?;
         let listeners = listeners::parse(values, "listeners", &protocols, Ports::Distinct)?;
         let listeners = listeners.unwrap_or_default();
-        let controller_listener_names = list_of_names(values);
+        let controller_listener_names = controller_names(values);
         validate::early_start_listeners(values, &listeners)?;
         validate::rebalance_protocols(values, &process_roles)?;
         let node_id = node_id(rules, values, &process_roles)?;
@@ -85,7 +85,7 @@ impl ServerConfig {
         limits::log_cleaner(values)?;
         values.check_relations(&["replica."])?;
         let advertised = listeners::parse(values, "advertised.listeners", &protocols, Ports::Any)?;
-        let read = "values that are checked are read";
+        let invariant = "values that are checked are read";
         Ok(ServerConfig {
             release: rules.release,
             node_id,
@@ -94,11 +94,11 @@ impl ServerConfig {
             listeners,
             advertised_listeners: advertised,
             controller_listener_names,
-            quorum_voters: values.voters().expect(read),
+            quorum_voters: values.voters().expect(invariant),
             quorum_bootstrap_servers: match rules.config.quorum_addresses {
                 // 3.8 defines the key, but its servers do not use it.
                 QuorumAddresses::StaticVoters => Vec::new(),
-                QuorumAddresses::Advertised => values.bootstrap_servers().expect(read),
+                QuorumAddresses::Advertised => values.bootstrap_servers().expect(invariant),
             },
             quorum: QuorumSettings::read(values),
             metadata_log: MetadataLogSettings::read(values),
@@ -122,7 +122,7 @@ impl ServerConfig {
 
 /// Copies `node.id` to `broker.id` or the other way round, if one of them is missing. `None` if nothing must be
 /// added.
-fn with_synonyms(lines: &Entries) -> Option<Entries> {
+fn with_id_synonym(lines: &Entries) -> Option<Entries> {
     let (from, to) = match (lines.get("node.id"), lines.get("broker.id")) {
         (Some(id), None) => (id, "broker.id"),
         (None, Some(id)) => (id, "node.id"),
@@ -139,7 +139,7 @@ fn unstable_versions(values: &Values) -> UnstableFeatureVersions {
         "unstable.feature.versions.enable",
         "unstable.metadata.versions.enable",
     ];
-    if keys.into_iter().any(|key| values.is_on(key)) {
+    if keys.into_iter().any(|key| values.is_enabled(key)) {
         UnstableFeatureVersions::Enabled
     } else {
         UnstableFeatureVersions::Disabled
@@ -165,14 +165,14 @@ fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     Ok(roles)
 }
 
-fn node_id(rules: &Rules, values: &Values, kinds: &[ProcessRole]) -> Result<NodeId, ConfigError> {
+fn node_id(rules: &Rules, values: &Values, roles: &[ProcessRole]) -> Result<NodeId, ConfigError> {
     let (node, broker) = (values.int("node.id", -1), values.int("broker.id", -1));
     if node != broker {
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
         ZooKeeperServer::Known => {
-            validate::check_zookeeper_settings(values, rules.features, kinds, node)?;
+            validate::check_zookeeper_settings(values, rules.features, roles, node)?;
         }
         ZooKeeperServer::Gone => {}
     }

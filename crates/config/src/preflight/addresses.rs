@@ -1,4 +1,4 @@
-//! Addresses of voters that collide, and lists of voters that disagree.
+//! Detects voters that share an address, and voter lists that disagree.
 
 use std::collections::BTreeMap;
 
@@ -44,7 +44,8 @@ fn collision(voters: &[(NodeId, HostAndPort)], address: &HostAndPort) -> Option<
     })
 }
 
-/// The collisions among the static voters of `config`, or, in a dynamic quorum, that of its advertised address.
+/// Address collisions among the static voters. In a dynamic quorum, checks this node's advertised address against the other
+/// nodes.
 pub(super) fn collisions(config: &ServerConfig, all: &[ServerConfig]) -> Vec<Cause> {
     let voters = &config.quorum_voters;
     if !voters.is_empty() {
@@ -97,7 +98,7 @@ pub(super) fn corrected_voters(config: &ServerConfig, all: &[ServerConfig]) -> O
     (is_distinct && !entries.is_empty()).then(|| entries.join(","))
 }
 
-/// The static voters of all nodes, with the addresses of `config` where it has them.
+/// The union of all nodes' static voters. If addresses differ, the one in `config` wins.
 pub(super) fn all_voters<'a>(
     config: &'a ServerConfig,
     all: &'a [ServerConfig],

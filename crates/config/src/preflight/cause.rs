@@ -20,7 +20,7 @@ pub enum Effect {
 #[non_exhaustive]
 pub enum Cause {
     /// A property names a class of Kafka that this release does not contain.
-    #[error("{key} names the class {class}, which {}", absence(class, *release))]
+    #[error("{key} names the class {class}, which {}", describe_missing_class(class, *release))]
     MissingClass {
         key: String,
         class: String,
@@ -121,7 +121,7 @@ pub enum Cause {
         not_super_user(Some(principal))
     )]
     ClusterActionDenied { principal: String },
-    /// The same for the followers of a broker's partitions.
+    /// The loaded ACLs do not let other brokers fetch from this broker.
     #[error(
         "the other brokers connect as {principal}, who is not in super.users, and the ACLs do not allow it ClusterAction, so they cannot replicate"
     )]
@@ -131,15 +131,15 @@ pub enum Cause {
 impl Cause {
     /// A stable, machine-readable name.
     pub fn name(&self) -> &'static str {
-        self.kind().0
+        self.name_and_effect().0
     }
 
     /// The symptom that an operator sees.
     pub fn effect(&self) -> Effect {
-        self.kind().1
+        self.name_and_effect().1
     }
 
-    fn kind(&self) -> (&'static str, Effect) {
+    fn name_and_effect(&self) -> (&'static str, Effect) {
         use Effect::{Exits, RequestsFail};
         match self {
             Cause::MissingClass { .. } => ("missing-class", Exits),
@@ -181,7 +181,7 @@ pub(super) fn ids(nodes: &[NodeId]) -> String {
     ids.join(", ")
 }
 
-fn absence(class: &str, release: Release) -> String {
+fn describe_missing_class(class: &str, release: Release) -> String {
     match classes::removed_in(class, release) {
         Some(removed) => format!("was removed in Kafka {removed}"),
         None => format!("Kafka {release} does not contain"),

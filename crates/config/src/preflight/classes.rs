@@ -3,14 +3,14 @@
 use releases::definitions::ValueKind;
 use releases::{Definitions, of_listener};
 
-use super::lines::{is_unresolved, items, line};
+use super::lines::{is_unresolved, items, property};
 use super::security::{AUTHORIZER, Channel};
 use crate::{ProcessRole, ServerConfig};
 
 pub(super) const REMOTE_STORAGE_MANAGER: &str = "remote.log.storage.manager.class.name";
 
 pub(super) fn has_remote_storage(config: &ServerConfig) -> bool {
-    let enabled = line(config, "remote.log.storage.system.enable");
+    let enabled = property(config, "remote.log.storage.system.enable");
     config.has_role(ProcessRole::Broker)
         && enabled.is_some_and(|value| value.eq_ignore_ascii_case("true"))
 }
@@ -34,7 +34,7 @@ fn names_classes(config: &ServerConfig, key: &str) -> bool {
         .strip_prefix("config.providers.")
         .and_then(|rest| rest.strip_suffix(".class"));
     if let Some(provider) = provider {
-        return items(line(config, "config.providers").unwrap_or(""), ',')
+        return items(property(config, "config.providers").unwrap_or(""), ',')
             .any(|name| name == provider);
     }
     let (prefix, bare) = of_listener(key);

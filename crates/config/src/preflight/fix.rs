@@ -5,7 +5,7 @@ use std::fmt;
 use records::NodeId;
 use releases::classes::{STANDARD_AUTHORIZER, replacement};
 
-use super::lines::{items, line};
+use super::lines::{items, property};
 use super::security::{
     ANONYMOUS, AUTHORIZER, CONTROLLER_MECHANISM, Channel, EARLY_START, SUPER_USERS, super_users,
 };
@@ -62,19 +62,23 @@ fn change<'a>(
     all: &[ServerConfig],
 ) -> Option<(&'a str, String)> {
     Some(match cause {
-        Cause::MissingClass { key, class, .. } => {
-            (key, line(config, key)?.replace(class, replacement(class)?))
-        }
+        Cause::MissingClass { key, class, .. } => (
+            key,
+            property(config, key)?.replace(class, replacement(class)?),
+        ),
         Cause::AuthorizerNeedsZooKeeper => (AUTHORIZER, STANDARD_AUTHORIZER.to_owned()),
         Cause::MalformedSuperUser => {
-            let typed = |user: &str| {
+            let with_principal_type = |user: &str| {
                 if user.contains(':') {
                     user.to_owned()
                 } else {
                     format!("User:{user}")
                 }
             };
-            let users: Vec<_> = super_users(config)?.into_iter().map(typed).collect();
+            let users: Vec<_> = super_users(config)?
+                .into_iter()
+                .map(with_principal_type)
+                .collect();
             (SUPER_USERS, users.join(";"))
         }
         Cause::UnroutableVoter | Cause::VotersShareAnAddress { .. } => (
@@ -96,7 +100,7 @@ fn change<'a>(
             )
         }
         Cause::ListenerStartsLate { listener } => {
-            let early = items(line(config, EARLY_START)?, ',').chain([listener.as_str()]);
+            let early = items(property(config, EARLY_START)?, ',').chain([listener.as_str()]);
             (EARLY_START, early.collect::<Vec<_>>().join(","))
         }
         Cause::AuthorizerBlocksVotes { .. } | Cause::ClusterActionDenied { .. } => {
@@ -109,10 +113,10 @@ fn change<'a>(
             // With a password in the JAAS entry, PLAIN is the only mechanism that is known to work.
             let channel = Channel::named(config, listener)?;
             channel.password_entry("PLAIN")?.option("password")?;
-            let is_enough = items(channel.enabled_mechanisms(), ',')
+            let can_switch_to_plain = items(channel.enabled_mechanisms(), ',')
                 .any(|enabled| enabled == "PLAIN")
                 && channel.client_mechanism() == mechanism;
-            is_enough.then(|| (CONTROLLER_MECHANISM, "PLAIN".to_owned()))?
+            can_switch_to_plain.then(|| (CONTROLLER_MECHANISM, "PLAIN".to_owned()))?
         }
         _ => return None,
     })

@@ -2,8 +2,8 @@
 
 use crate::ServerConfig;
 
-/// The value of a line without surrounding blanks.
-pub(super) fn line<'a>(config: &'a ServerConfig, key: &str) -> Option<&'a str> {
+/// The trimmed value of a property; `None` if the file does not set it.
+pub(super) fn property<'a>(config: &'a ServerConfig, key: &str) -> Option<&'a str> {
     config.lines.get(key).map(|value| value.trim())
 }
 

@@ -78,9 +78,10 @@ pub fn not_checked(config: &ServerConfig) -> Vec<NotChecked> {
         class: class.to_owned(),
     }));
     let principal = Channel::outbound(config).and_then(|channel| channel.principal_of(channel));
-    let of_broker = Channel::between_brokers(config).map(|channel| channel.principal_of(channel));
+    let broker_principal =
+        Channel::between_brokers(config).map(|channel| channel.principal_of(channel));
     if has_standard_authorizer(config)
-        && (principal.and(super_users(config)).is_none() || of_broker == Some(None))
+        && (principal.and(super_users(config)).is_none() || broker_principal == Some(None))
     {
         found.insert(NotChecked::ControllerPrincipal);
     }

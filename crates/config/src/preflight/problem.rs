@@ -15,9 +15,7 @@ use crate::{ProcessRole, ServerConfig};
 pub struct Problem {
     /// The nodes that exit, reject requests or have the wrong addresses, in ascending order.
     pub nodes: Vec<NodeId>,
-    /// The common cause.
     pub cause: Cause,
-    /// How to correct the configurations.
     pub fix: Fix,
 }
 
@@ -50,7 +48,7 @@ pub fn problems(nodes: &[(&ServerConfig, &Rules)]) -> Vec<Problem> {
     problems_with(nodes, None)
 }
 
-/// The same, and also the requests that still fail after the controllers have loaded `metadata`.
+/// Like [`problems`], but also reports requests that still fail after the controllers have loaded `metadata`.
 pub fn problems_with(
     nodes: &[(&ServerConfig, &Rules)],
     metadata: Option<&dyn LoadedMetadata>,
@@ -74,7 +72,7 @@ pub fn problems_with(
         let rejections = configs.iter().filter_map(|sender| {
             let port = sender.quorum_voter(config.node_id).map(|voter| voter.port);
             // A node needs no request for its own vote, but the leader registers through its own listener. If it is
-            // the only given node of several voters, it stands for the others.
+            // the only given node of several voters, the others are assumed to have the same configuration.
             let is_peer = sender.node_id != config.node_id
                 || configs.len() == 1 && config.quorum_voters.len() > 1;
             let at_start = requests::security_rejection(sender, config, port, None);

@@ -1,6 +1,6 @@
 //! Whether a controller accepts the requests of another node.
 
-use super::lines::{is_unresolved, items, line};
+use super::lines::{is_unresolved, items, property};
 use super::security::{Channel, EARLY_START, SERVER_HANDLER, has_standard_authorizer, super_users};
 use super::{Cause, addresses};
 use crate::ServerConfig;
@@ -115,7 +115,10 @@ fn authentication(
         });
     }
     // A plug-in has its own source of credentials.
-    if server.of_mechanism(&mechanism, SERVER_HANDLER).is_some() {
+    if server
+        .mechanism_property(&mechanism, SERVER_HANDLER)
+        .is_some()
+    {
         return None;
     }
     let scram_id = match mechanism.as_str() {
@@ -141,7 +144,7 @@ fn authentication(
 /// `4.4:metadata/…/authorizer/StandardAuthorizer.java`, `start`.
 fn late_start(server: Channel<'_>) -> Option<Cause> {
     let listener = &server.listener.name;
-    let is_early = items(line(server.config, EARLY_START)?, ',').any(|name| name == listener);
+    let is_early = items(property(server.config, EARLY_START)?, ',').any(|name| name == listener);
     (has_standard_authorizer(server.config) && !is_early).then(|| Cause::ListenerStartsLate {
         listener: listener.clone(),
     })
@@ -168,7 +171,7 @@ fn authorization(
     let is_allowed = match metadata.cluster_action(&principal) {
         AclMatch::Allowed => true,
         AclMatch::Denied => false,
-        AclMatch::NoAcls => line(server.config, "allow.everyone.if.no.acl.found")
+        AclMatch::NoAcls => property(server.config, "allow.everyone.if.no.acl.found")
             .is_some_and(|value| value.eq_ignore_ascii_case("true") || is_unresolved(value)),
     };
     (!is_allowed).then_some(Cause::ClusterActionDenied { principal })

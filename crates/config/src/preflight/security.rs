@@ -3,7 +3,7 @@
 use releases::classes::{DEFAULT_PRINCIPAL_BUILDER, STANDARD_AUTHORIZER};
 
 use super::jaas::JaasEntry;
-use super::lines::{is_unresolved, items, line};
+use super::lines::{is_unresolved, items, property};
 use crate::{Listener, ServerConfig};
 
 pub(super) const AUTHORIZER: &str = "authorizer.class.name";
@@ -72,12 +72,12 @@ impl<'a> Channel<'a> {
 
     /// The listener's own value, or else that of the server.
     pub(super) fn get(self, key: &str) -> Option<&'a str> {
-        line(self.config, &self.key(key)).or_else(|| line(self.config, key))
+        property(self.config, &self.key(key)).or_else(|| property(self.config, key))
     }
 
     /// A value that Kafka reads only with the prefix of a mechanism.
-    pub(super) fn of_mechanism(self, mechanism: &str, key: &str) -> Option<&'a str> {
-        line(self.config, &self.mechanism_key(mechanism, key))
+    pub(super) fn mechanism_property(self, mechanism: &str, key: &str) -> Option<&'a str> {
+        property(self.config, &self.mechanism_key(mechanism, key))
     }
 
     /// The mechanisms that the listener offers, separated by commas.
@@ -88,20 +88,20 @@ impl<'a> Channel<'a> {
 
     /// The mechanism with which this node connects to controllers, or from a broker's listener to brokers.
     pub(super) fn client_mechanism(self) -> &'a str {
-        let is_of_controller = self
+        let is_controller_listener = self
             .config
             .controller_listener_names
             .contains(&self.listener.name);
-        let key = if is_of_controller {
+        let key = if is_controller_listener {
             CONTROLLER_MECHANISM
         } else {
             "sasl.mechanism.inter.broker.protocol"
         };
-        line(self.config, key).unwrap_or(DEFAULT_MECHANISM)
+        property(self.config, key).unwrap_or(DEFAULT_MECHANISM)
     }
 
     pub(super) fn jaas(self, mechanism: &str) -> Option<JaasEntry<'a>> {
-        JaasEntry::parse(self.of_mechanism(mechanism, JAAS_CONFIG)?)
+        JaasEntry::parse(self.mechanism_property(mechanism, JAAS_CONFIG)?)
     }
 
     /// The JAAS entry, if its module is one of Kafka's that take names and passwords from their options.
@@ -115,7 +115,7 @@ impl<'a> Channel<'a> {
         let mechanism = self.client_mechanism();
         let is_set = |key: &&str| {
             self.get(key)
-                .or(self.of_mechanism(mechanism, key))
+                .or(self.mechanism_property(mechanism, key))
                 .is_some()
         };
         let entry = self.password_entry(mechanism)?;
@@ -146,11 +146,11 @@ impl<'a> Channel<'a> {
 }
 
 pub(super) fn has_standard_authorizer(config: &ServerConfig) -> bool {
-    line(config, AUTHORIZER) == Some(STANDARD_AUTHORIZER)
+    property(config, AUTHORIZER) == Some(STANDARD_AUTHORIZER)
 }
 
 /// The super users of `StandardAuthorizer`; `None` without this authorizer, or if they are unknown.
 pub(super) fn super_users(config: &ServerConfig) -> Option<Vec<&str>> {
-    let users = line(config, SUPER_USERS).unwrap_or("");
+    let users = property(config, SUPER_USERS).unwrap_or("");
     (has_standard_authorizer(config) && !is_unresolved(users)).then(|| items(users, ';').collect())
 }

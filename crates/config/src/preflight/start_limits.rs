@@ -4,12 +4,11 @@
 //! controller.
 
 use super::Cause;
-use super::lines::{is_unresolved, line};
+use super::lines::{is_unresolved, property};
 use crate::{ProcessRole, ServerConfig, whole_number};
 
-/// What a value must be.
 #[derive(Clone, Copy)]
-enum Accepted {
+enum Constraint {
     NotNegative,
     Positive,
     /// −1 leaves the size to the operating system.
@@ -18,8 +17,8 @@ enum Accepted {
 }
 
 /// Each key with the role that reads it at its start; `None` for both roles.
-const READ_AT_START: [(&str, Accepted, Option<ProcessRole>); 10] = {
-    use Accepted::{BufferSize, NotNegative, Positive, RecordingLevel};
+const READ_AT_START: [(&str, Constraint, Option<ProcessRole>); 10] = {
+    use Constraint::{BufferSize, NotNegative, Positive, RecordingLevel};
     const BROKER: Option<ProcessRole> = Some(ProcessRole::Broker);
     [
         ("metrics.recording.level", RecordingLevel, None),
@@ -48,15 +47,15 @@ const SAFE_MINIMUMS: [(&str, f64); 8] = [
     ("log.cleaner.io.buffer.load.factor", 0.01),
 ];
 
-impl Accepted {
+impl Constraint {
     /// What is expected instead, if the value is not accepted.
     fn refusal(self, value: &str) -> Option<&'static str> {
         let satisfies = |predicate: fn(i64) -> bool| whole_number(value).is_none_or(predicate);
         let (is_accepted, expected) = match self {
-            Accepted::NotNegative => (satisfies(|number| number >= 0), "at least 0"),
-            Accepted::Positive => (satisfies(|number| number > 0), "at least 1"),
-            Accepted::BufferSize => (satisfies(|size| size > 0 || size == -1), "positive, or -1"),
-            Accepted::RecordingLevel => (
+            Constraint::NotNegative => (satisfies(|number| number >= 0), "at least 0"),
+            Constraint::Positive => (satisfies(|number| number > 0), "at least 1"),
+            Constraint::BufferSize => (satisfies(|size| size > 0 || size == -1), "positive, or -1"),
+            Constraint::RecordingLevel => (
                 ["INFO", "DEBUG", "TRACE"].contains(&&*value.to_uppercase()),
                 "INFO, DEBUG or TRACE",
             ),
@@ -69,18 +68,18 @@ pub(super) fn refused(config: &ServerConfig) -> impl Iterator<Item = Cause> {
     READ_AT_START
         .into_iter()
         .filter(|(.., role)| role.is_none_or(|role| config.has_role(role)))
-        .filter_map(|(key, accepted, _)| {
-            let value = line(config, key).filter(|value| !is_unresolved(value))?;
-            let expected = accepted.refusal(value)?;
+        .filter_map(|(key, constraint, _)| {
+            let value = property(config, key).filter(|value| !is_unresolved(value))?;
+            let expected = constraint.refusal(value)?;
             Some(Cause::InvalidAtStart { key, expected })
         })
 }
 
 /// The keys of limits that may be too low for a real start.
 pub fn low_limits(config: &ServerConfig) -> impl Iterator<Item = &'static str> {
-    let is_low = |(key, roomy): &(&str, f64)| {
-        let value = line(config, key).and_then(|value| value.parse::<f64>().ok());
-        value.is_some_and(|value| value < *roomy)
+    let is_low = |(key, minimum): &(&str, f64)| {
+        let value = property(config, key).and_then(|value| value.parse::<f64>().ok());
+        value.is_some_and(|value| value < *minimum)
     };
     SAFE_MINIMUMS.into_iter().filter(is_low).map(|(key, _)| key)
 }

@@ -3,12 +3,12 @@
 use releases::Definitions;
 use releases::classes::{OAUTH_VALIDATOR, ZOOKEEPER_AUTHORIZER, releases_with};
 
-use super::lines::{items, line};
+use super::lines::{items, property};
 use super::security::{AUTHORIZER, Channel, JAAS_CONFIG, SERVER_HANDLER, super_users};
 use super::{Cause, classes, start_limits};
 use crate::ServerConfig;
 
-/// Why the release that has read `config` exits with it.
+/// The reasons why a server of `config.release` exits at startup with this configuration.
 pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     let (mut causes, release) = (Vec::new(), config.release);
     for (key, class) in classes::loaded(config) {
@@ -23,8 +23,8 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
                 release,
             });
         } else if (key, class) == (AUTHORIZER, ZOOKEEPER_AUTHORIZER)
-            && line(config, "zookeeper.connect")
-                .or(line(config, "authorizer.zookeeper.url"))
+            && property(config, "zookeeper.connect")
+                .or(property(config, "authorizer.zookeeper.url"))
                 .is_none()
         {
             causes.push(Cause::AuthorizerNeedsZooKeeper);
@@ -32,7 +32,7 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     }
     // `createRemoteStorageManager` in `4.3:storage/…/remote/storage/RemoteLogManager.java` loads the class without a check.
     if classes::has_remote_storage(config)
-        && line(config, classes::REMOTE_STORAGE_MANAGER).is_none()
+        && property(config, classes::REMOTE_STORAGE_MANAGER).is_none()
     {
         causes.push(Cause::RemoteStorageWithoutPlugin);
     }
@@ -68,11 +68,11 @@ pub fn exit_causes(config: &ServerConfig) -> Vec<Cause> {
     causes
 }
 
-/// The requirement came with the property that turns it off (`4.4:clients/…/oauthbearer/BrokerJwtValidator.java`).
+/// Only releases that define the opt-out property require the claim (`4.4:clients/…/oauthbearer/BrokerJwtValidator.java`).
 fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> bool {
     let get = |key: &str| {
         channel
-            .of_mechanism(mechanism, key)
+            .mechanism_property(mechanism, key)
             .or(channel.get(key))
             .filter(|value| !value.is_empty())
     };
@@ -84,7 +84,7 @@ fn lacks_expected_claim(channel: Channel<'_>, mechanism: &str, claim: &str) -> b
     Definitions::of(channel.config.release)
         .get(&opt_out)
         .is_some()
-        && channel.of_mechanism(mechanism, SERVER_HANDLER) == Some(OAUTH_VALIDATOR)
+        && channel.mechanism_property(mechanism, SERVER_HANDLER) == Some(OAUTH_VALIDATOR)
         && get("sasl.oauthbearer.jwt.validator.class").is_none_or(is_kafkas_validator)
         && get("sasl.oauthbearer.jwks.endpoint.url").is_some()
         && get(&format!("sasl.oauthbearer.expected.{claim}")).is_none()

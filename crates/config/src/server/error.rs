@@ -11,7 +11,6 @@ pub enum ConfigError {
     Value {
         key: String,
         found: String,
-        /// The accepted values.
         expected: String,
     },
     /// A role appears twice.
@@ -33,7 +32,6 @@ pub enum ConfigError {
     Listener {
         key: &'static str,
         found: String,
-        /// The accepted form.
         expected: String,
     },
     /// Neither static voters nor bootstrap servers are configured.
@@ -54,12 +52,7 @@ pub enum ConfigError {
     },
     /// Several lines contradict each other.
     #[error("{problem}: {remedy}")]
-    Inconsistent {
-        /// Description of the contradiction.
-        problem: String,
-        /// A possible solution.
-        remedy: String,
-    },
+    Inconsistent { problem: String, remedy: String },
 }
 
 /// Maximum number of characters of a value in an error message.
@@ -74,7 +67,7 @@ pub(super) fn abbreviate(value: &str) -> String {
 }
 
 impl ConfigError {
-    /// Changes the key in the error to the id key that the lines contain, if Kafka names the other one.
+    /// `node.id` and `broker.id` are synonyms. Makes the error name the one that the file actually sets.
     pub(super) fn with_configured_id_key(
         mut self,
         lines: &std::collections::BTreeMap<String, String>,

@@ -1,12 +1,11 @@
-//! Relations between several numbers, and the requirements of SASL between brokers (for the places in Kafka's source,
-//! see `validate`).
+//! Cross-checks of numeric limits and inter-broker SASL settings. `validate` cites the Kafka source.
 
 use super::error::inconsistent;
 use super::listeners::inter_broker_listener;
 use super::values::{Values, items, trim};
 use super::{ConfigError, quorum};
 
-const MAX_CONNECTIONS: &str = "max.connections.per.ip.overrides";
+const CONNECTION_OVERRIDES: &str = "max.connections.per.ip.overrides";
 
 /// Retention times: milliseconds have priority over minutes and hours.
 pub(super) fn log_times(values: &Values) -> Result<(), ConfigError> {
@@ -88,11 +87,11 @@ pub(super) fn connections(values: &Values) -> Result<(), ConfigError> {
             "it must be at least socket.request.max.bytes, or not positive",
         );
     }
-    let overrides = values.map(MAX_CONNECTIONS)?;
+    let overrides = values.map(CONNECTION_OVERRIDES)?;
     for (host, limit) in &overrides {
         if limit.parse::<i32>().is_err() || !host.chars().all(quorum::is_host_char) {
             return Err(ConfigError::Value {
-                key: MAX_CONNECTIONS.to_owned(),
+                key: CONNECTION_OVERRIDES.to_owned(),
                 found: format!("{host}:{limit}"),
                 expected: "HOST:NUMBER, and more after commas".to_owned(),
             });

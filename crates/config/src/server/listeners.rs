@@ -8,7 +8,7 @@ use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
 use releases::config::ControllerListenerNames;
 
 use super::error::{abbreviate, inconsistency};
-use super::quorum::is_host_char;
+use super::quorum::unbracketed_host;
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole};
 
@@ -84,12 +84,13 @@ pub(super) fn protocols(values: &Values, roles: &[ProcessRole]) -> Result<Protoc
             ));
         }
     }
-    let of_zookeeper = values.rules.zookeeper_server == ZooKeeperServer::Known && roles.is_empty();
-    if values.is_given(PROTOCOL_MAP) || of_zookeeper {
+    let is_zookeeper_mode =
+        values.rules.zookeeper_server == ZooKeeperServer::Known && roles.is_empty();
+    if values.is_set(PROTOCOL_MAP) || is_zookeeper_mode {
         return Ok(protocols);
     }
     let is_secured = |name: &str| name != "PLAINTEXT" && SECURITY_PROTOCOLS.contains(&name);
-    let names = list_of_names(values);
+    let names = controller_names(values);
     if names.iter().any(|name| is_secured(name)) {
         return Ok(protocols);
     }
@@ -147,10 +148,10 @@ pub(super) fn parse(
         });
     }
     let mut names = BTreeSet::new();
-    let mut on_ports: BTreeMap<i32, Vec<&Listener>> = BTreeMap::new();
+    let mut by_port: BTreeMap<i32, Vec<&Listener>> = BTreeMap::new();
     for listener in &listeners {
         let shown = format!("{}://…:{}", abbreviate(&listener.name), listener.port);
-        let earlier = on_ports.entry(listener.port).or_default();
+        let earlier = by_port.entry(listener.port).or_default();
         if !names.insert(&listener.name) {
             return Err(listener_error(
                 key,
@@ -158,7 +159,7 @@ pub(super) fn parse(
                 "each listener must have a name of its own",
             ));
         }
-        if ports == Ports::Distinct && !earlier.iter().all(|other| may_share(other, listener)) {
+        if ports == Ports::Distinct && !earlier.iter().all(|other| can_coexist(other, listener)) {
             let expected =
                 "each listener must have a port of its own, but for one IPv4 and one IPv6 address";
             return Err(listener_error(key, &shown, expected));
@@ -170,7 +171,7 @@ pub(super) fn parse(
 
 /// Whether two listeners can exist together: they have different ports, or port 0, or one has an IPv4 and the other
 /// an IPv6 address.
-fn may_share(left: &Listener, right: &Listener) -> bool {
+fn can_coexist(left: &Listener, right: &Listener) -> bool {
     left.port != right.port || left.port == 0 || {
         let versions = (ip_version(left), ip_version(right));
         matches!(versions, (Some(4), Some(6)) | (Some(6), Some(4)))
@@ -190,14 +191,10 @@ fn ip_version(listener: &Listener) -> Option<u8> {
 fn split(item: &str) -> Option<(&str, &str, i32)> {
     let (name, address) = item.rsplit_once("://")?;
     let (host, port) = address.rsplit_once(':')?;
-    let host = host.strip_prefix('[').unwrap_or(host);
-    let host = host.strip_suffix(']').unwrap_or(host);
+    let host = unbracketed_host(host)?;
     let digits = port.strip_prefix('-').unwrap_or(port);
-    let is_number = !digits.is_empty() && digits.bytes().all(|digit| digit.is_ascii_digit());
-    let fits = is_number && host.chars().all(is_host_char);
-    fits.then(|| port.parse().ok())
-        .flatten()
-        .map(|port| (name, host, port))
+    let is_number = digits.bytes().all(|digit| digit.is_ascii_digit());
+    Some((name, host, port.parse().ok().filter(|_| is_number)?))
 }
 
 fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError {
@@ -209,15 +206,15 @@ fn listener_error(key: &'static str, found: &str, expected: &str) -> ConfigError
 }
 
 /// `controller.listener.names`, in the order of the file.
-pub(super) fn list_of_names(values: &Values) -> Vec<String> {
+pub(super) fn controller_names(values: &Values) -> Vec<String> {
     const KEY: &str = "controller.listener.names";
     match values.rules.controller_listener_names {
         ControllerListenerNames::List => values.list(KEY).unwrap_or_default(),
         ControllerListenerNames::CutAtCommas => {
             // Java's `split` removes empty parts at the end.
             let text = values.text(KEY).unwrap_or("").trim_end_matches(',');
-            let cut = text.split(',').filter(|_| !text.is_empty());
-            cut.map(str::to_owned).collect()
+            let names = text.split(',').filter(|_| !text.is_empty());
+            names.map(str::to_owned).collect()
         }
     }
 }
@@ -233,14 +230,14 @@ pub(super) fn inter_broker_listener(
         let protocol = security_protocol(PROTOCOL, values.text(PROTOCOL).unwrap_or(""))?;
         return Ok((protocol.to_owned(), protocol));
     };
-    if values.is_given(PROTOCOL) {
+    if values.is_set(PROTOCOL) {
         return Err(inconsistency(
             format!("{KEY} and {PROTOCOL} are both set"),
             "keep one of them",
         ));
     }
     let name = normalised(KEY, name)?;
-    // The roles matter only for a server of a `ZooKeeper` cluster, and its own map is the same.
+    // `protocols` uses the roles only to detect `ZooKeeper` mode, which makes no difference for this lookup.
     let protocols = protocols(values, &[ProcessRole::Broker])?;
     match protocols.get(&name) {
         Some(protocol) => Ok((name, protocol)),

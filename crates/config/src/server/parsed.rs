@@ -1,4 +1,4 @@
-//! [`ServerConfig`], and what follows from its values.
+//! [`ServerConfig`], and the values derived from it.
 
 use std::collections::BTreeMap;
 
@@ -185,12 +185,12 @@ impl ServerConfig {
             .as_ref()
             .unwrap_or(&self.listeners)
             .iter();
-        let is_of_broker = self.has_role(ProcessRole::Broker)
+        let is_broker_listener = self.has_role(ProcessRole::Broker)
             && self
                 .controller_listener_names
                 .iter()
                 .all(|other| other != name);
-        all.find(|listener| is_of_broker && listener.name == name)
+        all.find(|listener| is_broker_listener && listener.name == name)
     }
 
     /// The settings with which a node connects to controllers. A broker has no listener of this name

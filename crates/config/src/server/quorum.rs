@@ -39,7 +39,7 @@ impl HostAndPort {
                 let bare = before
                     .split_once("://")
                     .filter(|(name, _)| is_protocol(name));
-                host(bare.map_or(before, |(_, address)| address))?
+                unbracketed_host(bare.map_or(before, |(_, address)| address))?
             }
         };
         Some(HostAndPort {
@@ -49,8 +49,8 @@ impl HostAndPort {
     }
 }
 
-/// Removes the brackets around a host.
-fn host(text: &str) -> Option<&str> {
+/// Removes the brackets around a host; `None` if it has an invalid character.
+pub(super) fn unbracketed_host(text: &str) -> Option<&str> {
     let host = text.strip_prefix('[').unwrap_or(text);
     let host = host.strip_suffix(']').unwrap_or(host);
     host.chars().all(is_host_char).then_some(host)
@@ -78,10 +78,10 @@ pub(super) fn voters(
     prefix: HostPrefix,
 ) -> Result<Vec<(NodeId, HostAndPort)>, String> {
     let mut voters: Vec<(NodeId, HostAndPort)> = Vec::new();
-    let mut places = BTreeMap::new();
-    for found in entries {
+    let mut index_by_id = BTreeMap::new();
+    for item in entries {
         // Java's `split` removes empty parts at the end.
-        let mut parts = found.trim_end_matches('@').split('@');
+        let mut parts = item.trim_end_matches('@').split('@');
         let voter = match (parts.next(), parts.next(), parts.next()) {
             (Some(id), Some(address), None) => {
                 whole_number(id).zip(HostAndPort::parse(address, prefix))
@@ -91,12 +91,12 @@ pub(super) fn voters(
         let Some((id, address)) = voter else {
             return Err(format!(
                 "ID@HOST:PORT and more after commas, not `{}`",
-                abbreviate(&found)
+                abbreviate(&item)
             ));
         };
         let id = NodeId(id);
-        let place = *places.entry(id).or_insert(voters.len());
-        match voters.get_mut(place) {
+        let index = *index_by_id.entry(id).or_insert(voters.len());
+        match voters.get_mut(index) {
             Some((_, earlier)) => *earlier = address,
             None => voters.push((id, address)),
         }
@@ -110,12 +110,12 @@ pub(super) fn bootstrap_servers(
     list: &[String],
     prefix: HostPrefix,
 ) -> Result<Vec<HostAndPort>, String> {
-    let servers = list.iter().map(|found| {
-        let server = HostAndPort::parse(found, prefix);
+    let servers = list.iter().map(|item| {
+        let server = HostAndPort::parse(item, prefix);
         server.ok_or_else(|| {
             format!(
                 "HOST:PORT and more after commas, not `{}`",
-                abbreviate(found)
+                abbreviate(item)
             )
         })
     });

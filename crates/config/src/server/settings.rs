@@ -105,8 +105,8 @@ pub struct MetadataLogSettings {
 
 impl MetadataLogSettings {
     pub(super) fn read(values: &Values) -> Self {
-        // Releases with the second key do not have the first. A segment must have space for at least one batch
-        // header.
+        // The internal override wins, in releases that define it. A segment must hold at least the 12-byte offset and size prefix
+        // of a batch.
         let configured = values.int("metadata.log.segment.bytes", 0);
         let segment_bytes = values
             .int("internal.metadata.log.segment.bytes", configured)

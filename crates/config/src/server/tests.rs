@@ -20,7 +20,7 @@ fn read(release: Release, text: &str) -> Result<ServerConfig, ConfigError> {
 }
 
 /// [`STATIC`] with additional lines. A later line replaces an earlier one with the same key.
-fn with(lines: &str) -> Result<ServerConfig, ConfigError> {
+fn parse_with(lines: &str) -> Result<ServerConfig, ConfigError> {
     parse(&format!("{STATIC}\n{lines}"))
 }
 
@@ -39,17 +39,17 @@ fn a_static_controller() {
 
 #[test]
 fn directories_are_listed_once_and_sorted() {
-    let config = with("log.dirs=/z, /a ,/m\nmetadata.log.dir=/b").unwrap();
+    let config = parse_with("log.dirs=/z, /a ,/m\nmetadata.log.dir=/b").unwrap();
     assert_eq!(config.log_dirs, ["/z", "/a", "/m"]);
     assert_eq!(config.metadata_log_dir, "/b");
     assert_eq!(config.all_directories(), ["/a", "/b", "/m", "/z"]);
-    assert_eq!(with("log.dirs=/z,/a").unwrap().metadata_log_dir, "/z");
+    assert_eq!(parse_with("log.dirs=/z,/a").unwrap().metadata_log_dir, "/z");
 }
 
 #[test]
-fn a_listener_on_every_address_is_reached_where_the_voters_say() {
+fn a_wildcard_listener_is_advertised_at_its_voter_address() {
     let address = |lines: &str| {
-        let listener = with(lines)
+        let listener = parse_with(lines)
             .unwrap()
             .effective_advertised_controller_listeners(UnadvertisedController::AtItsVoterAddress)
             .remove(0);
@@ -80,7 +80,7 @@ fn broker_id_stands_in_for_node_id() {
     let lines = STATIC.replace("node.id", "broker.id");
     assert_eq!(parse(&lines).unwrap().node_id, NodeId(1));
     assert_eq!(
-        with("broker.id=2").unwrap_err(),
+        parse_with("broker.id=2").unwrap_err(),
         ConfigError::TwoNodeIds { node: 1, broker: 2 }
     );
 }
@@ -102,7 +102,7 @@ fn a_configuration_for_zookeeper_has_no_roles() {
 
 #[test]
 fn refusals_say_what_is_wrong() {
-    for (lines, words) in [
+    for (lines, expected) in [
         ("process.roles=server", "a list of broker, controller"),
         ("node.id=-1", "node.id=-1: expected at least 0"),
         ("node.id=x", "node.id=x: expected a whole number"),
@@ -182,15 +182,15 @@ fn refusals_say_what_is_wrong() {
             "log.roll.hours=0",
         ),
     ] {
-        let found = with(lines).expect_err(lines).to_string();
-        assert!(found.contains(words), "{lines}: {found}");
+        let found = parse_with(lines).expect_err(lines).to_string();
+        assert!(found.contains(expected), "{lines}: {found}");
     }
 }
 
 #[test]
 fn validation_differs_between_releases() {
-    let lines = |more: &str| format!("{STATIC}\n{more}");
-    for (more, first, last) in [
+    let lines = |extra_lines: &str| format!("{STATIC}\n{extra_lines}");
+    for (extra_lines, first, last) in [
         (
             "process.roles=controller,controller",
             Release::V3_7_2,
@@ -219,12 +219,12 @@ fn validation_differs_between_releases() {
         ),
     ] {
         for release in Release::ALL {
-            let refused = read(release, &lines(more)).is_err();
+            let refused = read(release, &lines(extra_lines)).is_err();
             let published = release.published();
             assert_eq!(
                 refused,
                 first <= published && published <= last,
-                "{release}: {more}"
+                "{release}: {extra_lines}"
             );
         }
     }
@@ -232,22 +232,23 @@ fn validation_differs_between_releases() {
 
 #[test]
 fn startup_checks_more_than_formatting() {
-    let old = |more: &str| read(Release::V4_0_2, &format!("{STATIC}\n{more}")).unwrap();
+    let old =
+        |extra_lines: &str| read(Release::V4_0_2, &format!("{STATIC}\n{extra_lines}")).unwrap();
     assert_eq!(old("").start_problem(), None);
-    for more in [
+    for extra_lines in [
         "metadata.log.segment.bytes=100",
         "controller.quorum.fetch.timeout.ms=-1",
         "listeners=CONTROLLER://:70000",
     ] {
-        assert!(old(more).start_problem().is_some(), "{more}");
+        assert!(old(extra_lines).start_problem().is_some(), "{extra_lines}");
     }
     let small = "metadata.log.segment.bytes=100\nmetadata.log.segment.min.bytes=100";
     assert_eq!(old(small).start_problem(), None);
 }
 
 #[test]
-fn some_releases_do_not_look_among_the_voters() {
-    let config = with("listeners=CONTROLLER://:9").unwrap();
+fn some_releases_do_not_fall_back_to_the_voter_address() {
+    let config = parse_with("listeners=CONTROLLER://:9").unwrap();
     let listeners =
         config.effective_advertised_controller_listeners(UnadvertisedController::AtMachineName);
     assert_eq!((listeners[0].host.as_deref(), listeners[0].port), (None, 9));

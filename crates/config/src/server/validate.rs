@@ -10,7 +10,7 @@ use releases::config::{
 };
 
 use super::error::{bad_entry, inconsistent};
-use super::listeners::{self, Listener, inter_broker_listener, list_of_names, normalised};
+use super::listeners::{self, Listener, controller_names, inter_broker_listener, normalised};
 use super::values::{Values, trim};
 use super::{ConfigError, ProcessRole, ServerConfig, limits, quorum};
 
@@ -71,7 +71,7 @@ pub(super) fn check_zookeeper_settings(
     roles: &[ProcessRole],
     id: i32,
 ) -> Result<(), ConfigError> {
-    let migrates = values.is_on("zookeeper.metadata.migration.enable");
+    let migrates = values.is_enabled("zookeeper.metadata.migration.enable");
     let has_zookeeper = values.text("zookeeper.connect").is_some();
     if !roles.is_empty() {
         if id < 0 {
@@ -98,11 +98,11 @@ pub(super) fn check_zookeeper_settings(
             key: "zookeeper.connect",
         });
     }
-    let generates = values.is_on("broker.id.generation.enable");
-    let greatest = values.int("reserved.broker.max.id", i32::MAX);
+    let generates = values.is_enabled("broker.id.generation.enable");
+    let max_id = values.int("reserved.broker.max.id", i32::MAX);
     let range = match (generates, migrates) {
-        (true, false) => -1..=greatest,
-        (true, true) => 0..=greatest,
+        (true, false) => -1..=max_id,
+        (true, true) => 0..=max_id,
         (false, _) => 0..=i32::MAX,
     };
     if !range.contains(&id) {
@@ -124,7 +124,7 @@ pub(super) fn validate(
     let unadvertised = rules.config.unadvertised_controller;
     tiered_storage(config, values)?;
     if (controller || broker) && rules.config.quorum_addresses == QuorumAddresses::StaticVoters {
-        only_static_voters(config)?;
+        check_static_voters(config)?;
     }
     if (controller || broker)
         && config.quorum_voters.is_empty()
@@ -146,13 +146,13 @@ pub(super) fn validate(
         routable_voters(config, unadvertised)?;
     }
     match (controller, broker) {
-        (false, false) => no_controller_names(config, values)?,
-        (false, true) => broker_only(config, values)?,
+        (false, false) => check_zookeeper_listeners(config, values)?,
+        (false, true) => check_broker_only(config, values)?,
         (true, false) => {
-            controller_only(config, rules, values, unadvertised)?;
-            any_controller(config, unadvertised)?;
+            check_controller_only(config, rules, values, unadvertised)?;
+            check_controller(config, unadvertised)?;
         }
-        (true, true) => any_controller(config, unadvertised)?,
+        (true, true) => check_controller(config, unadvertised)?,
     }
     let advertised = config
         .advertised_listeners
@@ -165,7 +165,7 @@ pub(super) fn validate(
     let is_zookeeper =
         config.process_roles.is_empty() && rules.config.zookeeper_server == ZooKeeperServer::Known;
     if broker || is_zookeeper {
-        advertised_by_broker(config, values, &advertised)?;
+        check_broker_listeners(config, values, &advertised)?;
     }
     routable_listeners(config, rules, &advertised)?;
     limits::sasl(values)?;
@@ -175,7 +175,7 @@ pub(super) fn validate(
 fn tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     const KEY: &str = "remote.log.storage.system.enable";
     if values.rules.tiered_log_dirs == TieredLogDirs::One
-        && values.is_on(KEY)
+        && values.is_enabled(KEY)
         && config.log_dirs.len() > 1
     {
         return inconsistent(
@@ -187,7 +187,7 @@ fn tiered_storage(config: &ServerConfig, values: &Values) -> Result<(), ConfigEr
 }
 
 /// The checks of the releases without KIP-853 (3.8:core/…/KafkaConfig.scala).
-fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
+fn check_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     let release = config.release;
     if config.quorum_voters.is_empty() {
         return inconsistent(
@@ -223,16 +223,16 @@ fn only_static_voters(config: &ServerConfig) -> Result<(), ConfigError> {
     }
 }
 
-/// No listener may be advertised at 0.0.0.0. `of_broker` are the advertised listeners of the broker.
+/// No listener may be advertised at 0.0.0.0.
 fn routable_listeners(
     config: &ServerConfig,
     rules: &Rules,
-    of_broker: &[&Listener],
+    broker_listeners: &[&Listener],
 ) -> Result<(), ConfigError> {
     let is_wildcard = |listener: &Listener| listener.host.as_deref() == Some("0.0.0.0");
-    let of_controller = |rule| config.effective_advertised_controller_listeners(rule);
-    let advertised = of_controller(UnadvertisedController::AtMachineName);
-    if of_broker
+    let controller_listeners = |rule| config.effective_advertised_controller_listeners(rule);
+    let advertised = controller_listeners(UnadvertisedController::AtMachineName);
+    if broker_listeners
         .iter()
         .copied()
         .chain(&advertised)
@@ -245,7 +245,7 @@ fn routable_listeners(
     }
     if rules.config.wildcard_controller_listener == WildcardControllerListener::Refused
         && rules.config.quorum_addresses == QuorumAddresses::Advertised
-        && let Some(Listener { name, .. }) = of_controller(UnadvertisedController::AsBound)
+        && let Some(Listener { name, .. }) = controller_listeners(UnadvertisedController::AsBound)
             .into_iter()
             .find(is_wildcard)
     {
@@ -260,8 +260,8 @@ fn routable_listeners(
 }
 
 /// A server of a `ZooKeeper` cluster has no controller listeners, unless it migrates.
-fn no_controller_names(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
-    if values.is_on("zookeeper.metadata.migration.enable") {
+fn check_zookeeper_listeners(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+    if values.is_enabled("zookeeper.metadata.migration.enable") {
         return match (
             config.quorum_voters.is_empty(),
             config.quorum_bootstrap_servers.is_empty(),
@@ -273,7 +273,7 @@ fn no_controller_names(config: &ServerConfig, values: &Values) -> Result<(), Con
             _ => Ok(()),
         };
     }
-    if !config.controller_listener_names.is_empty() && values.is_given("zookeeper.connect") {
+    if !config.controller_listener_names.is_empty() && values.is_set("zookeeper.connect") {
         return inconsistent(
             "controller.listener.names is set without process.roles".to_owned(),
             "leave it out, or set process.roles",
@@ -282,7 +282,7 @@ fn no_controller_names(config: &ServerConfig, values: &Values) -> Result<(), Con
     Ok(())
 }
 
-fn any_controller(
+fn check_controller(
     config: &ServerConfig,
     unadvertised: UnadvertisedController,
 ) -> Result<(), ConfigError> {
@@ -350,7 +350,7 @@ fn routable_voters(
     Ok(())
 }
 
-fn controller_only(
+fn check_controller_only(
     config: &ServerConfig,
     rules: &Rules,
     values: &Values,
@@ -382,7 +382,7 @@ fn controller_only(
     }
 }
 
-fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
+fn check_broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError> {
     let id = config.node_id;
     if config.quorum_voter(id).is_some() {
         return inconsistent(
@@ -407,7 +407,7 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
         );
     }
     let protocols = listeners::protocols(values, &config.process_roles)?;
-    for name in list_of_names(values) {
+    for name in controller_names(values) {
         let name = normalised("controller.listener.names", &name)?;
         if !protocols.contains_key(&name) {
             return inconsistent(
@@ -416,7 +416,7 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
             );
         }
     }
-    if values.is_on("controller.quorum.auto.join.enable") {
+    if values.is_enabled("controller.quorum.auto.join.enable") {
         return inconsistent(
             "controller.quorum.auto.join.enable is set for process.roles=broker".to_owned(),
             "a broker does not join the voters",
@@ -425,7 +425,7 @@ fn broker_only(config: &ServerConfig, values: &Values) -> Result<(), ConfigError
     Ok(())
 }
 
-fn advertised_by_broker(
+fn check_broker_listeners(
     config: &ServerConfig,
     values: &Values,
     advertised: &[&Listener],
@@ -457,12 +457,8 @@ fn advertised_by_broker(
     }
     let cordoned = values.list("cordoned.log.dirs").unwrap_or_default();
     let is_known = |dir: &String| config.log_dirs.contains(dir);
-    let all = cordoned.iter().any(|dir| dir == "*");
-    if if all {
-        cordoned.len() > 1
-    } else {
-        !cordoned.iter().all(is_known)
-    } {
+    let has_wildcard = cordoned.iter().any(|dir| dir == "*");
+    if cordoned != ["*"] && (has_wildcard || !cordoned.iter().all(is_known)) {
         return inconsistent(
             format!("cordoned.log.dirs={}", cordoned.join(",")),
             "it must be `*` alone, or directories of log.dirs",

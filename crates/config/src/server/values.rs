@@ -79,7 +79,7 @@ impl Values<'_> {
             }
         }
         let given = self.entries.iter().filter_map(|(key, value)| {
-            let (place, definition) = self.definitions.get(key)?;
+            let (position, definition) = self.definitions.get(key)?;
             let expected = problem(definition, value, self)?;
             let (key, found) = (key.clone(), shown(definition, value));
             let error = ConfigError::Value {
@@ -87,23 +87,23 @@ impl Values<'_> {
                 found,
                 expected,
             };
-            Some((place, error))
+            Some((position, error))
         });
         let missing = self
             .definitions
             .required()
-            .filter_map(|(place, definition)| {
+            .filter_map(|(position, definition)| {
                 let key = definition.key;
                 let is_missing = !self.entries.contains_key(key);
-                is_missing.then_some((place, ConfigError::Missing { key }))
+                is_missing.then_some((position, ConfigError::Missing { key }))
             });
-        match given.chain(missing).min_by_key(|(place, _)| *place) {
+        match given.chain(missing).min_by_key(|(position, _)| *position) {
             Some((_, error)) => Err(error),
             None => Ok(()),
         }
     }
 
-    /// Checks all relations of the keys in the file.
+    /// Checks the constraints between properties, for keys that start with one of `prefixes`.
     pub(super) fn check_relations(&self, prefixes: &[&str]) -> Result<(), ConfigError> {
         let given = self.entries.keys().map(String::as_str);
         for relation in self.definitions.relations(given) {
@@ -147,7 +147,7 @@ impl Values<'_> {
     }
 
     /// Whether the file has a line with this key.
-    pub(super) fn is_given(&self, key: &str) -> bool {
+    pub(super) fn is_set(&self, key: &str) -> bool {
         self.entries.contains_key(key)
     }
 
@@ -162,33 +162,32 @@ impl Values<'_> {
         }
     }
 
-    /// A whole number; `None` if there is no value.
+    /// An integer; `None` if there is no value.
     pub(super) fn number(&self, key: &str) -> Option<i64> {
         whole_number(self.text(key)?)
     }
 
-    /// A whole number that is known to fit in 32 bits; `unknown` in a release that does not have the key.
-    pub(super) fn int(&self, key: &str, unknown: i32) -> i32 {
+    /// An integer that is known to fit in 32 bits; `fallback` in a release that does not have the key.
+    pub(super) fn int(&self, key: &str, fallback: i32) -> i32 {
         let number = self.number(key).map(i32::try_from);
-        number.map_or(unknown, |number| {
+        number.map_or(fallback, |number| {
             number.expect("a checked value fits its type")
         })
     }
 
-    /// A whole number of 64 bits, for a key with a default in every release.
+    /// An integer of 64 bits, for a key with a default in every release.
     pub(super) fn long(&self, key: &str) -> i64 {
         self.number(key).expect("every release has a default")
     }
 
     /// A boolean; false in a release that does not have the key.
-    pub(super) fn is_on(&self, key: &str) -> bool {
+    pub(super) fn is_enabled(&self, key: &str) -> bool {
         self.text(key)
             .is_some_and(|text| text.eq_ignore_ascii_case("true"))
     }
 
-    /// One of two values, depending on a boolean.
     pub(super) fn either<T>(&self, key: &str, off: T, on: T) -> T {
-        if self.is_on(key) { on } else { off }
+        if self.is_enabled(key) { on } else { off }
     }
 
     /// A list, for keys that the release defines as a list or as comma-separated text; `None` if there is no value.
@@ -246,33 +245,33 @@ fn shown(definition: &Definition, value: &str) -> String {
     }
 }
 
-/// The accepted values, if this value is not accepted.
+/// Describes what the key expects; `None` if `value` is valid.
 fn problem(definition: &Definition, value: &str, values: &Values) -> Option<String> {
     let text = trim(value);
-    let typed = match definition.kind {
+    let type_error = match definition.kind {
         ValueKind::Boolean => {
             let is_flag = ["true", "false"]
                 .iter()
                 .any(|flag| text.eq_ignore_ascii_case(flag));
             (!is_flag).then(|| "true or false".to_owned())
         }
-        ValueKind::Short => is_none::<i16>(text).then(|| whole(16)),
-        ValueKind::Int => is_none::<i32>(text).then(|| whole(32)),
-        ValueKind::Long => is_none::<i64>(text).then(|| whole(64)),
+        ValueKind::Short => is_unparsable::<i16>(text).then(|| describe_integer(16)),
+        ValueKind::Int => is_unparsable::<i32>(text).then(|| describe_integer(32)),
+        ValueKind::Long => is_unparsable::<i64>(text).then(|| describe_integer(64)),
         ValueKind::Double => decimal(text)
             .is_none()
             .then(|| "a decimal number".to_owned()),
         ValueKind::Class => text.is_empty().then(|| "the name of a class".to_owned()),
         ValueKind::String | ValueKind::Password | ValueKind::List => None,
     };
-    typed.or_else(|| invalid(definition, text, values))
+    type_error.or_else(|| validator_error(definition, text, values))
 }
 
-fn is_none<T: FromStr>(text: &str) -> bool {
+fn is_unparsable<T: FromStr>(text: &str) -> bool {
     whole_number::<T>(text).is_none()
 }
 
-fn whole(bits: u8) -> String {
+fn describe_integer(bits: u8) -> String {
     format!("a whole number of {bits} bits")
 }
 
@@ -311,12 +310,12 @@ fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
     if bare.is_empty() || !bare.bytes().all(|digit| digit.is_ascii_digit()) {
         return None;
     }
-    let far = if exponent.starts_with('-') {
+    let saturated = if exponent.starts_with('-') {
         i32::MIN
     } else {
         i32::MAX
     };
-    let exponent: i32 = exponent.parse().unwrap_or(far);
+    let exponent: i32 = exponent.parse().unwrap_or(saturated);
     let shift = exponent.saturating_sub(4 * i32::try_from(fraction.len()).ok()?);
     let has_digits = !whole.is_empty() || !fraction.is_empty();
     let scaled = if value == 0.0 {
@@ -327,20 +326,20 @@ fn hexadecimal_number(text: &str, is_negative: bool) -> Option<f64> {
     has_digits.then(|| if is_negative { -scaled } else { scaled })
 }
 
-fn invalid(definition: &Definition, text: &str, values: &Values) -> Option<String> {
+fn validator_error(definition: &Definition, text: &str, values: &Values) -> Option<String> {
     let one_of = |words: &[&str]| format!("one of {}", words.join(", "));
     match &definition.valid {
         Valid::Any => None,
         Valid::Whole { min, max, also } => {
             let number: i64 = whole_number(text)?;
-            let fits = (*min..=*max).contains(&number) || *also == Some(number);
+            let is_valid = (*min..=*max).contains(&number) || *also == Some(number);
             let also = also.map_or_else(String::new, |also| format!(", or {also}"));
             let to = if *max == i64::MAX {
                 String::new()
             } else {
                 format!(", at most {max}")
             };
-            (!fits).then(|| format!("at least {min}{to}{also}"))
+            (!is_valid).then(|| format!("at least {min}{to}{also}"))
         }
         Valid::Decimal { min, max } => {
             let number = decimal(text)?;
@@ -358,13 +357,13 @@ fn invalid(definition: &Definition, text: &str, values: &Values) -> Option<Strin
         }
         Valid::ListOf(words) => {
             let is_known = |item: &str| words.contains(&item);
-            let fits = text.is_empty() || items(text).all(is_known);
-            (!fits).then(|| format!("a list of {}", words.join(", ")))
+            let is_valid = text.is_empty() || items(text).all(is_known);
+            (!is_valid).then(|| format!("a list of {}", words.join(", ")))
         }
         Valid::Distinct { words, needs_item } => {
             let is_known =
                 |item: &str| !item.is_empty() && (words.is_empty() || words.contains(&item));
-            let fits = if text.is_empty() {
+            let is_valid = if text.is_empty() {
                 !needs_item
             } else {
                 items(text).all(is_known)
@@ -374,7 +373,7 @@ fn invalid(definition: &Definition, text: &str, values: &Values) -> Option<Strin
             } else {
                 format!(" of {}", words.join(", "))
             };
-            (!fits).then(|| format!("a list{choices} without empty items"))
+            (!is_valid).then(|| format!("a list{choices} without empty items"))
         }
         Valid::Voters => values.voters().err(),
         Valid::Servers => values.bootstrap_servers().err(),
