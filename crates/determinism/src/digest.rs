@@ -44,7 +44,6 @@ impl Digest {
         self.write_u64(bytes.len() as u64);
     }
 
-    /// The current hash.
     pub const fn value(self) -> u64 {
         self.0
     }
@@ -90,7 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn order_boundaries_and_every_byte_count() {
+    fn digest_depends_on_order_boundaries_and_every_byte() {
         assert_ne!(digest_of(&[b"ab", b"c"]), digest_of(&[b"a", b"bc"]));
         assert_ne!(digest_of(&[b"a", b"b"]), digest_of(&[b"b", b"a"]));
         assert_ne!(digest_of(&[b"a"]), digest_of(&[b"a\0"]));

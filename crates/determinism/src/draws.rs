@@ -115,7 +115,7 @@ mod tests {
     }
 
     #[test]
-    fn prescribed_draws_come_first_and_are_noted() {
+    fn prescribed_draws_come_first_and_are_logged() {
         let mut draws = Draws::like_java(1);
         draws.keep_log();
         draws.prescribe([1003, -1]);

@@ -4,11 +4,11 @@ use crate::Digest;
 
 const SLOTS: usize = 8192;
 /// Longer inputs are rarely repeated, and their results would stay in memory.
-const MAX_INPUT: usize = 4096;
+const MAX_INPUT_BYTES: usize = 4096;
 
 type Slot<V> = Option<(Box<[u8]>, V)>;
 
-/// The recent results of one pure function of bytes.
+/// A fixed-size memoization cache for a pure function of bytes.
 ///
 /// All nodes and seeds decode the same records and parse the same files. A result is found only for equal bytes, so a caller cannot
 /// tell whether it was computed, and a table can be shared by all runs of a thread.
@@ -23,21 +23,21 @@ impl<V: Clone> RecentResults<V> {
 
     /// The result for `input`. Errors are not kept, so they may depend on more than the input.
     pub fn get_or<E>(&self, input: &[u8], compute: impl FnOnce() -> Result<V, E>) -> Result<V, E> {
-        if input.len() > MAX_INPUT {
+        if input.len() > MAX_INPUT_BYTES {
             return compute();
         }
         let mut digest = Digest::new();
         digest.write_bytes(input);
-        let place = digest.value() as usize % SLOTS;
-        if let Some(Some((known, result))) = self.0.borrow().get(place)
-            && **known == *input
+        let slot = digest.value() as usize % SLOTS;
+        if let Some(Some((cached_input, result))) = self.0.borrow().get(slot)
+            && **cached_input == *input
         {
             return Ok(result.clone());
         }
         let result = compute()?;
         let mut slots = self.0.borrow_mut();
         slots.resize_with(SLOTS, || None);
-        slots[place] = Some((input.into(), result.clone()));
+        slots[slot] = Some((input.into(), result.clone()));
         Ok(result)
     }
 }

@@ -7,19 +7,19 @@ use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
 
 thread_local! {
-    static STOPS: Cell<fn() -> bool> = const { Cell::new(|| false) };
+    static SHOULD_STOP: Cell<fn() -> bool> = const { Cell::new(|| false) };
 }
 
 /// The payload with which a stopped run unwinds.
 struct Stopped;
 
-/// Calls `runs` on this thread. Soon after `stops` returns true, the run in it ends, and the result is `None`.
+/// Calls `body` on this thread. Soon after `should_stop` returns true, the simulation in it unwinds and the result is `None`.
 ///
-/// Whatever `runs` has changed is then left as it was in the middle of that run. Stopping needs `panic = "unwind"`, the default.
-pub fn unless_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> Option<R> {
-    let before = STOPS.replace(stops);
-    let result = catch_unwind(AssertUnwindSafe(runs));
-    STOPS.set(before);
+/// Whatever `body` has changed is then left as it was in the middle of that run. Stopping needs `panic = "unwind"`, the default.
+pub fn unless_stopped<R>(should_stop: fn() -> bool, body: impl FnOnce() -> R) -> Option<R> {
+    let previous = SHOULD_STOP.replace(should_stop);
+    let result = catch_unwind(AssertUnwindSafe(body));
+    SHOULD_STOP.set(previous);
     match result {
         Ok(result) => Some(result),
         Err(payload) if payload.is::<Stopped>() => None,
@@ -29,7 +29,7 @@ pub fn unless_stopped<R>(stops: fn() -> bool, runs: impl FnOnce() -> R) -> Optio
 
 /// Unwinds to the innermost [`unless_stopped`] of this thread, if its function says to stop.
 pub fn unwind_if_stopped() {
-    if STOPS.get()() {
+    if SHOULD_STOP.get()() {
         // Unlike `panic!`, this prints nothing.
         resume_unwind(Box::new(Stopped));
     }

@@ -2,7 +2,7 @@ use super::hash::bucket;
 
 const DEFAULT_BUCKETS: usize = 16;
 /// A small table grows if a bucket would contain more entries than this.
-const MAX_BUCKET: usize = 8;
+const MAX_BUCKET_LEN: usize = 8;
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
 /// The iteration order of a `ConcurrentHashMap` that only one thread fills. It goes from bucket to bucket. The table
@@ -34,11 +34,11 @@ impl<T> ConcurrentTable<T> {
 
     /// Adds an entry that is not in the table yet.
     pub fn insert(&mut self, hash: i32, item: T) {
-        let place = bucket(hash, self.buckets.len());
-        self.buckets[place].push((hash, item));
+        let slot = bucket(hash, self.buckets.len());
+        self.buckets[slot].push((hash, item));
         self.entries += 1;
         let buckets = self.buckets.len();
-        if self.buckets[place].len() > MAX_BUCKET && buckets < MIN_BUCKETS_WITH_TREES {
+        if self.buckets[slot].len() > MAX_BUCKET_LEN && buckets < MIN_BUCKETS_WITH_TREES {
             // `tryPresize(2n)` reserves space for 3n + 1 entries.
             let wanted = (buckets * 3 + 1).next_power_of_two();
             while self.buckets.len() * 3 / 4 < wanted {

@@ -3,7 +3,7 @@ use super::hash::bucket;
 /// Number of buckets of a table that was created without a capacity.
 const DEFAULT_BUCKETS: usize = 16;
 /// A small table doubles its size if a bucket would contain more entries than this.
-const MAX_BUCKET: usize = 8;
+const MAX_BUCKET_LEN: usize = 8;
 /// In a table with at least this many buckets, a long bucket becomes a tree instead.
 const MIN_BUCKETS_WITH_TREES: usize = 64;
 
@@ -53,7 +53,7 @@ impl HashTable {
         HashTable::with_capacity((items * 4 / 3 + 1).max(DEFAULT_BUCKETS))
     }
 
-    /// The table after it contained this number of entries at the same time.
+    /// The table after it has grown to hold `entries` entries.
     #[must_use]
     pub fn holding(mut self, entries: usize) -> Self {
         while entries > self.buckets * 3 / 4 {
@@ -67,7 +67,7 @@ impl HashTable {
         let table = self.filled(items, &hash);
         let key = |item: &T| bucket(hash(item), table.buckets);
         // Most calls have a few items, for which the cache of keys would be the only allocation.
-        if items.len() <= MAX_BUCKET {
+        if items.len() <= MAX_BUCKET_LEN {
             items.sort_by_key(key);
         } else {
             items.sort_by_cached_key(key);
@@ -77,7 +77,7 @@ impl HashTable {
     /// The table after the items were inserted. It grows when it is three quarters full, and when a bucket becomes
     /// too long.
     fn filled<T>(self, items: &[T], hash: impl Fn(&T) -> i32) -> Self {
-        if items.len() <= MAX_BUCKET {
+        if items.len() <= MAX_BUCKET_LEN {
             return self.holding(items.len());
         }
         let mut table = self;
@@ -86,7 +86,7 @@ impl HashTable {
             let count = &mut counts[bucket(hash(item), table.buckets)];
             *count += 1;
             let mut grown = table;
-            if *count > MAX_BUCKET && table.buckets < MIN_BUCKETS_WITH_TREES {
+            if *count > MAX_BUCKET_LEN && table.buckets < MIN_BUCKETS_WITH_TREES {
                 grown.buckets *= 2;
             }
             grown = grown.holding(index + 1);
