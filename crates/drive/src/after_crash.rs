@@ -9,19 +9,19 @@ use std::cell::Cell;
 
 use super::Call;
 
-/// The faults of a held controller after its process has crashed.
+/// The faults of a paused controller after its process has crashed.
 ///
-/// Kafka's driver lets the controller's thread continue. It handles the waiting events, but every call to the replica
+/// The Java driver lets the controller's thread continue. It handles the waiting events, but every call to the replica
 /// causes an exception, which is recorded as a fault.
 pub(super) fn faults_of(controller: &mut Controller, now: Time) -> Vec<Call> {
     let mut faults = Vec::new();
     let mut could_not_claim = false;
     while controller.next_event_at().is_some_and(|at| at <= now) {
         let replica = &mut CrashedReplica::default();
-        let counted_before = controller.faults().len();
-        let outlived_before = controller.survived_faults().len();
+        let faults_before = controller.faults().len();
+        let survived_before = controller.survived_faults().len();
         let kind = controller.poll_event(now, replica);
-        if controller.survived_faults().len() > outlived_before {
+        if controller.survived_faults().len() > survived_before {
             faults.push(Call::Fault {
                 fatal: true,
                 message: "the controller".to_owned(),
@@ -36,8 +36,8 @@ pub(super) fn faults_of(controller: &mut Controller, now: Time) -> Vec<Call> {
             Ok(kind) => {
                 could_not_claim |=
                     kind == Some(EventKind::HandleLeaderChange) && replica.was_called.get();
-                let counted = controller.faults().len() - counted_before;
-                let count = counted.max(usize::from(replica.was_called.get()));
+                let new_faults = controller.faults().len() - faults_before;
+                let count = new_faults.max(usize::from(replica.was_called.get()));
                 faults.extend((0..count).map(|_| fault()));
             }
             // A controller that survives its faults never returns an error.

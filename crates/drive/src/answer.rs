@@ -15,7 +15,6 @@ pub struct CommandResponse {
     pub changed: Option<Vec<NodeState>>,
     /// The current time of the clock in ms.
     pub now_ms: i64,
-    /// The messages that were sent.
     pub sent: Vec<Sent>,
 }
 
@@ -37,14 +36,13 @@ pub enum CommandResult {
     /// The receiver, or the process that expects the response, is down.
     Lost,
     Ran {
-        /// The steps as text.
+        /// The steps that were executed, such as `poll 1`.
         did: Vec<String>,
-        /// Whether the expected state was reached.
+        /// Whether the `until` condition was met; `None` if the plan has none.
         reached: Option<bool>,
     },
     State {
         nodes: Vec<NodeState>,
-        /// The undelivered messages.
         in_flight: Vec<MessageSummary>,
     },
     Log {
@@ -55,10 +53,7 @@ pub enum CommandResult {
     /// The number of an operation. A later state contains its result.
     Operation(u64),
     /// The records were prepared for an append.
-    Appended {
-        /// The offset of the last record.
-        last_offset: i64,
-    },
+    Appended { last_offset: i64 },
     /// The request to create a snapshot was handled.
     Snapshot {
         /// Whether a new snapshot was created.

@@ -50,7 +50,6 @@ pub enum Call {
     Fault {
         /// Whether the fault terminates the process.
         fatal: bool,
-        /// Description of the fault.
         message: String,
         cause: String,
     },
@@ -121,7 +120,7 @@ impl Call {
     }
 
     /// Records that the listener has read all batches.
-    pub(super) fn read(&mut self, read: Vec<ReadBatch>) {
+    pub(super) fn set_batches(&mut self, read: Vec<ReadBatch>) {
         if let Call::LoadSnapshot { batches, .. }
         | Call::LoadBootstrap { batches, .. }
         | Call::Commit { batches, .. } = self

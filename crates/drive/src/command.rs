@@ -12,7 +12,6 @@ use super::CommandRefusal;
 pub enum DriveCommand {
     /// Advances the clock in one step, and then runs all due work.
     Advance {
-        /// Number of milliseconds.
         ms: i64,
     },
     /// Runs one iteration of a replica.
@@ -63,7 +62,6 @@ pub enum DriveCommand {
         /// End offset; `None` for the high watermark.
         offset: Option<i64>,
         epoch: i32,
-        /// The records in the snapshot.
         records: Vec<VersionedRecord>,
     },
     /// The replica resigns as leader.
@@ -74,12 +72,11 @@ pub enum DriveCommand {
     /// The replica begins to shut down. This continues in the next polls.
     Shutdown {
         node: NodeId,
-        /// Maximum duration of the shutdown.
         timeout_ms: i64,
     },
-    /// Stops the controller's thread.
+    /// Pauses the controller's thread.
     Hold(NodeId),
-    /// Continues the controller's thread.
+    /// Resumes the controller's thread.
     Release(NodeId),
     /// Sets the next random numbers of a node.
     Draws {
@@ -129,9 +126,7 @@ pub enum ClientRequest {
     Raft(Request),
     /// A request for a partition other than the metadata partition.
     Misaddressed {
-        /// The API of the request.
         api: ApiKey,
-        /// The cluster id in the request.
         cluster_id: Option<Arc<str>>,
     },
     /// A request that is not available here, with its description.
@@ -181,12 +176,11 @@ pub enum MessageSide {
     Response,
 }
 
-/// The expected state of any node. All given conditions must hold.
+/// A stop condition: some node matches every field that is set.
 #[derive(Clone, Debug, Default)]
 pub struct Until {
     pub node: Option<NodeId>,
     pub role: Option<String>,
-    /// The epoch must be at least this one.
     pub min_epoch: Option<i32>,
     /// Minimum high watermark.
     pub high_watermark: Option<i64>,

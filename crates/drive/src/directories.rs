@@ -66,13 +66,13 @@ pub(super) fn configuration(setup: &Setup, node: NodeId) -> Result<NodeConfig, C
         entry("log.dirs", DIRECTORY.to_owned()),
         quorum,
     ];
-    let own = setup.node_properties.get(&node).into_iter().flatten();
-    let given = setup.properties.iter().chain(own);
+    let node_overrides = setup.node_properties.get(&node).into_iter().flatten();
+    let given = setup.properties.iter().chain(node_overrides);
     entries.extend(given.map(|(key, value)| (key.clone(), value.clone())));
     let exception =
         "java.lang.reflect.InvocationTargetException; java.lang.IllegalArgumentException";
     let mut server = ServerConfig::parse(&setup.rules, entries)
-        .map_err(|error| CommandRefusal::with(exception, error))?;
+        .map_err(|error| CommandRefusal::with_exception(exception, error))?;
     if server.node_id != node {
         let given = server.node_id;
         return Err(CommandRefusal::refused(format!(
@@ -146,7 +146,7 @@ fn segments(disk: &mut SimDisk) -> Vec<String> {
 }
 
 /// Removes the batches from `offset` on from every segment, as if they had not been flushed.
-pub(super) fn lose_from(disk: &mut SimDisk, offset: i64) -> Result<(), CommandRefusal> {
+pub(super) fn truncate_log_from(disk: &mut SimDisk, offset: i64) -> Result<(), CommandRefusal> {
     for name in segments(disk) {
         let path = format!("{PARTITION}/{name}");
         let bytes = disk.read(&path).map_err(CommandRefusal::refused)?;

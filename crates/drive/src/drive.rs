@@ -18,9 +18,14 @@ use engine::observer::Observer;
 use world::SimDisk;
 use world::{Machine, World};
 
+/// Like [`Drive::process`], but borrows only the world.
+pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {
+    world.machine(node).and_then(Machine::node)
+}
+
 /// The nodes, the undelivered messages and the clock. It executes one command at a time.
 ///
-/// The world does the actual work. This type adds the arbitrary choices of the Java driver.
+/// The world does the actual work. This type reproduces the Java driver's conventions.
 #[derive(Clone, Debug)]
 pub struct Drive {
     pub(super) setup: Setup,
@@ -28,11 +33,11 @@ pub struct Drive {
     pub(super) observer: Observer,
     pub(super) now_ms: i64,
     pub(super) nodes: BTreeMap<NodeId, DriverNode>,
-    pub(super) flights: BTreeMap<u64, InFlight>,
+    pub(super) undelivered: BTreeMap<u64, InFlight>,
     /// Delivered requests, with the number of the message and its version.
     pub(super) delivered: BTreeMap<Connection, (u64, i16)>,
     pub(super) newly_sent: Vec<Sent>,
-    pub(super) next_flight: u64,
+    pub(super) next_message_id: u64,
     operations: u64,
     pub(super) ids_drawn: u64,
     last_states: BTreeMap<NodeId, NodeState>,
@@ -46,10 +51,10 @@ impl Drive {
             observer: Observer::new(),
             now_ms: setup.clock_ms,
             nodes: BTreeMap::new(),
-            flights: BTreeMap::new(),
+            undelivered: BTreeMap::new(),
             delivered: BTreeMap::new(),
             newly_sent: Vec::new(),
-            next_flight: 1,
+            next_message_id: 1,
             operations: 0,
             ids_drawn: 0,
             last_states: BTreeMap::new(),
@@ -88,7 +93,7 @@ impl Drive {
         })
     }
 
-    /// The journal and the invariants.
+    /// The observer, which records events and checks the invariants.
     pub fn observer(&self) -> &Observer {
         &self.observer
     }
@@ -170,10 +175,7 @@ impl Drive {
 
     /// The process of a node, even after a fatal fault.
     pub(super) fn process(&self, node: NodeId) -> Option<&Node> {
-        self.world
-            .machine(node)
-            .and_then(Machine::process)
-            .and_then(node::NodeView::model)
+        model_node(&self.world, node)
     }
 
     /// The driver's data about a node, if the node is running.
@@ -210,7 +212,9 @@ impl Drive {
             DriveCommand::Run(plan) => self.run(&plan),
             DriveCommand::State(node) => self.state(node),
             DriveCommand::Log { node, bytes } => self.log(node, bytes),
-            DriveCommand::Controller { node, operation } => self.operate(node, operation),
+            DriveCommand::Controller { node, operation } => {
+                self.send_to_controller(node, operation)
+            }
             DriveCommand::Request {
                 node,
                 version,
@@ -249,7 +253,7 @@ impl Drive {
                 if std::mem::take(&mut self.running(node)?.held) {
                     self.quiesce(node)?;
                 }
-                self.collect(node)?;
+                self.collect_messages(node)?;
                 Ok(CommandResult::Done)
             }
             DriveCommand::Draws { node, values } => self.prescribe(node, values),
@@ -278,10 +282,9 @@ impl Drive {
         for node in self.nodes() {
             self.driver_node_mut(node)?.clock_moved();
             if self.running(node).is_ok() {
-                // The work of the other threads.
-                let cleaned =
+                let result =
                     self.as_listener(node, |replica, now, disk| replica.run_background(now, disk))?;
-                cleaned.map_err(CommandRefusal::refused)?;
+                result.map_err(CommandRefusal::refused)?;
                 self.settle(node)?;
             }
         }
@@ -305,7 +308,7 @@ impl Drive {
             states.push(driver_node.state(node, self.world.machine(node)));
             driver_node.clear_events();
         }
-        let in_flight = self.flights.iter();
+        let in_flight = self.undelivered.iter();
         Ok(CommandResult::State {
             nodes: states,
             in_flight: in_flight.map(|(id, flight)| flight.summary(*id)).collect(),
@@ -329,7 +332,7 @@ impl Drive {
             let last_offset = replica.prepare_append(now, epoch, records)?;
             replica.schedule_prepared_append(now).map(|()| last_offset)
         })?;
-        let last_offset = appended.map_err(|error| CommandRefusal::of_append(&error))?;
+        let last_offset = appended.map_err(|error| CommandRefusal::from_append_error(&error))?;
         Ok(CommandResult::Appended { last_offset })
     }
 
@@ -352,14 +355,14 @@ impl Drive {
             let id = OffsetAndEpoch::new(offset, epoch);
             let writer = replica
                 .create_snapshot(now, disk, id, now_ms)
-                .map_err(|error| CommandRefusal::of_snapshot(&error))?;
+                .map_err(|error| CommandRefusal::from_snapshot_error(&error))?;
             let Some(mut writer) = writer else {
                 return Ok(CommandResult::Snapshot { created: false });
             };
             if !is_ignored {
                 writer
                     .append(disk, records, now_ms)
-                    .map_err(|error| CommandRefusal::of_checkpoint(&error))?;
+                    .map_err(|error| CommandRefusal::from_writer_error(&error))?;
             }
             replica
                 .freeze_snapshot(now, disk, writer)

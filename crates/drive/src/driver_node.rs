@@ -22,7 +22,7 @@ pub(super) struct DriverNode {
     /// Number of starts so far.
     pub starts: i64,
     /// Number of directories that were replaced by one with another id.
-    pub directories: u64,
+    pub replaced_directories: u64,
     /// Messages that wait for the replica, with their numbers.
     pub inbox: VecDeque<(u64, InboxItem)>,
     /// The first random numbers of the next process.
@@ -109,7 +109,6 @@ impl DriverNode {
         self.draws.clear();
     }
 
-    /// The clock has changed.
     pub(crate) fn clock_moved(&mut self) {
         self.frozen |= self.status == ProcessStatus::Failed;
     }
@@ -127,7 +126,7 @@ impl DriverNode {
 
     /// Records an exception that terminated the replica's thread.
     pub(crate) fn fail_raft_thread(&mut self, cause: &impl ToString) {
-        self.note(Call::Fault {
+        self.record_call(Call::Fault {
             fatal: true,
             message: "Unexpected error in raft IO thread".to_owned(),
             cause: cause.to_string(),
@@ -136,7 +135,7 @@ impl DriverNode {
     }
 
     /// Stores a call for the next response, and returns its number.
-    pub(crate) fn note(&mut self, call: Call) -> u64 {
+    pub(crate) fn record_call(&mut self, call: Call) -> u64 {
         let number = self.next_call;
         self.next_call += 1;
         self.calls.push((number, call));
@@ -145,9 +144,9 @@ impl DriverNode {
 
     /// Stores the new random numbers for the next response.
     pub(crate) fn record_draws(&mut self, purpose: Purpose, draws: &mut Draws) {
-        let made = draws.take_log();
+        let log = draws.take_log();
         self.draws
-            .extend(made.into_iter().map(|draw| (purpose, draw)));
+            .extend(log.into_iter().map(|draw| (purpose, draw)));
     }
 
     /// Stores the listener events of one iteration of the replica.
@@ -155,14 +154,14 @@ impl DriverNode {
         for (mut call, handling) in recorded.callbacks {
             match handling {
                 Handling::Handled(read) => {
-                    call.read(read);
-                    self.note(call);
+                    call.set_batches(read);
+                    self.record_call(call);
                 }
                 Handling::Queued(read) => {
-                    let number = self.note(call);
+                    let number = self.record_call(call);
                     self.unread.push_back((number, read));
                 }
-                Handling::Discarded => drop(self.note(call)),
+                Handling::Discarded => drop(self.record_call(call)),
             }
         }
     }
@@ -175,40 +174,40 @@ impl DriverNode {
         let mut calls = recorded.calls;
         let faults = &controller.faults()[self.faults_seen..];
         self.faults_seen += faults.len();
-        let outlived = &controller.survived_faults()[self.fatal_faults_seen..];
-        self.fatal_faults_seen += outlived.len();
+        let survived = &controller.survived_faults()[self.fatal_faults_seen..];
+        self.fatal_faults_seen += survived.len();
         // A fault is counted before the controller renounces because of it.
-        let resigns = calls
+        let resign_index = calls
             .iter()
             .position(|call| matches!(call, Call::Resign { .. }))
             .unwrap_or(calls.len());
-        let counted = faults.iter().map(|fault| Call::Fault {
+        let non_fatal = faults.iter().map(|fault| Call::Fault {
             fatal: false,
             message: fault.event.clone(),
             cause: fault.text.clone(),
         });
         // Raft has already resigned when the renouncing fails.
-        let (first, rest) = match outlived.split_first() {
+        let (first, rest) = match survived.split_first() {
             Some((first, rest)) if !matches!(first, FatalFault::Renounce(_)) => (Some(first), rest),
-            _ => (None, outlived),
+            _ => (None, survived),
         };
         let fatal = first.into_iter().flat_map(fatal_fault);
-        let noted: Vec<Call> = counted.chain(fatal).collect();
-        calls.splice(resigns..resigns, noted);
+        let fault_calls: Vec<Call> = non_fatal.chain(fatal).collect();
+        calls.splice(resign_index..resign_index, fault_calls);
         // If renouncing after another fault failed, the second fault was already caught at its origin.
         calls.extend(rest.iter().map(|fault| fault_call(fault, true)));
-        if !outlived.is_empty() {
+        if !survived.is_empty() {
             self.status = ProcessStatus::Failed;
         }
-        self.mark_read(recorded.handled_event, outlived.first());
+        self.mark_read(recorded.handled_event, survived.first());
         for call in calls {
-            self.note(call);
+            self.record_call(call);
         }
     }
 
     /// Marks the part of the listener's event that was read: all of it, or the batches up to the one that caused a
     /// fault.
-    fn mark_read(&mut self, handled: Option<EventKind>, outlived: Option<&FatalFault>) {
+    fn mark_read(&mut self, handled: Option<EventKind>, survived: Option<&FatalFault>) {
         let Some(
             EventKind::HandleCommit
             | EventKind::HandleLoadSnapshot
@@ -218,7 +217,7 @@ impl DriverNode {
         else {
             return;
         };
-        let up_to = match outlived {
+        let up_to = match survived {
             None | Some(FatalFault::Checkpoint { .. }) => i64::MAX,
             Some(
                 FatalFault::CommittedRecord { base_offset, .. }
@@ -233,7 +232,7 @@ impl DriverNode {
                 .find(|(call_number, _)| *call_number == number)
         {
             read.retain(|batch| batch.base <= up_to);
-            call.read(read);
+            call.set_batches(read);
         }
     }
 
@@ -247,9 +246,7 @@ impl DriverNode {
 
     /// The state of the node, with the events since the last response.
     pub(crate) fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
-        let process = machine
-            .and_then(Machine::process)
-            .and_then(node::NodeView::model);
+        let process = machine.and_then(Machine::node);
         NodeState {
             node,
             up: process.is_some() && self.status != ProcessStatus::Failed,

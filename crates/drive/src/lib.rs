@@ -1,7 +1,7 @@
 //! Controls replicas and controllers step by step. Commands advance the clock and deliver the messages.
 //!
-//! This module takes the same commands as the driver of Kafka's own classes, and gives the same responses
-//! (`oracle/README.md`, "Schedules"). It also contains the arbitrary choices of that driver, so that the other
+//! This module takes the same commands as our Java test driver, which runs real Kafka classes, and gives the same responses
+//! (`oracle/README.md`, "Schedules"). It also contains the conventions of that driver, so that the other
 //! components do not need them. A controller handles all its events between two polls of its replica. Random numbers
 //! come from `java.util.Random` with the driver's seeds. The directory ids are fixed. Each replica has only a
 //! controller, and neither a metadata loader nor a registration.

@@ -8,6 +8,7 @@ use quorum_controller::{BackgroundWork, Controller, ControllerRng, Ids};
 use raft::RaftFault;
 use records::NodeId;
 
+use super::drive::model_node;
 use super::driver_node::ProcessStatus;
 use super::{
     CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
@@ -24,10 +25,10 @@ impl Drive {
             return Ok(CommandResult::Done);
         }
         self.driver_node_mut(node)?;
-        let given = self.world.with_node(node, |process, _, _| {
+        let applied = self.world.with_node(node, |process, _, _| {
             process.as_listener(|replica| replica.draws_mut().prescribe(values.iter().copied()));
         });
-        if given.is_none() {
+        if applied.is_none() {
             self.driver_node_mut(node)?.prescribed.extend(values);
         }
         Ok(CommandResult::Done)
@@ -50,14 +51,16 @@ impl Drive {
         let refusal = match self.world.machine(node).and_then(Machine::down) {
             Some(Down::Refused(StartRefusal::Raft(
                 fault @ (RaftFault::Open(_) | RaftFault::Corrupt(_)),
-            ))) => return Err(CommandRefusal::of_start(fault)),
-            Some(Down::Refused(StartRefusal::Raft(fault))) => CommandRefusal::of_start(fault),
+            ))) => return Err(CommandRefusal::from_start_fault(fault)),
+            Some(Down::Refused(StartRefusal::Raft(fault))) => {
+                CommandRefusal::from_start_fault(fault)
+            }
             // The log knows a snapshot whose file does not exist. This error can occur while the log is being
             // opened, or later.
             Some(Down::Refused(StartRefusal::Disk(
                 error @ DiskError::NotFound { operation, .. },
             ))) => {
-                let refusal = CommandRefusal::with("java.io.UncheckedIOException", error);
+                let refusal = CommandRefusal::with_exception("java.io.UncheckedIOException", error);
                 if *operation == Operation::Rename {
                     return Err(refusal);
                 }
@@ -68,7 +71,7 @@ impl Drive {
             _ => {
                 self.record_draws(node);
                 self.quiesce(node)?;
-                return self.collect(node);
+                return self.collect_messages(node);
             }
         };
         self.driver_node_mut(node)?.fail_at_startup();
@@ -89,19 +92,19 @@ impl Drive {
         let setup_seed = self.setup.seed;
         let driver_node = self.driver_node_mut(node)?;
         // Java's integers wrap around.
-        let own = i64::from(node.0) * 10 + (driver_node.starts - 1) * 100_000;
-        let seed = setup_seed.wrapping_mul(1000).wrapping_add(own);
-        let noted = |seed| {
+        let seed_offset = i64::from(node.0) * 10 + (driver_node.starts - 1) * 100_000;
+        let seed = setup_seed.wrapping_mul(1000).wrapping_add(seed_offset);
+        let logged_draws = |seed| {
             let mut draws = Draws::like_java(seed);
             draws.keep_log();
             draws
         };
-        let mut raft = noted(seed);
+        let mut raft = logged_draws(seed);
         raft.prescribe(std::mem::take(&mut driver_node.prescribed));
         Ok(NodeRng {
             raft,
             controller: ControllerRng {
-                placer: noted(seed.wrapping_add(1)),
+                placer: logged_draws(seed.wrapping_add(1)),
                 ids: Ids::Counted(0),
             },
             process: Rng::from_seed(seed.cast_unsigned()),
@@ -122,15 +125,11 @@ impl Drive {
             .nodes
             .get_mut(&node)
             .ok_or(CommandRefusal::NoSuchNode(node))?;
-        let process = self
-            .world
-            .machine(node)
-            .and_then(Machine::process)
-            .and_then(node::NodeView::model);
+        let process = model_node(&self.world, node);
         let controller = process.and_then(Node::controller);
         if let Some(controller) = controller.filter(|_| driver_node.is_controller_paused()) {
             for fault in after_crash::faults_of(&mut Controller::clone(controller), now) {
-                driver_node.note(fault);
+                driver_node.record_call(fault);
             }
         }
         driver_node.stop_process();
@@ -143,7 +142,7 @@ impl Drive {
         if let Some(offset) = keep_below
             && let Some(disk) = self.world.disk_mut(node)
         {
-            directories::lose_from(disk, offset)?;
+            directories::truncate_log_from(disk, offset)?;
             self.observer.disk_replaced(self.world.now(), node);
         }
         Ok(CommandResult::Done)
@@ -162,8 +161,8 @@ impl Drive {
             && let Ok(config) = directories::configuration(&self.setup, node)
         {
             let driver_node = self.driver_node_mut(node)?;
-            driver_node.directories += u64::from(remainder == RestartDirectory::Replaced);
-            let replaced = driver_node.directories;
+            driver_node.replaced_directories += u64::from(remainder == RestartDirectory::Replaced);
+            let replaced = driver_node.replaced_directories;
             let formatted = directories::formatted(&self.setup, &config, replaced)?;
             if let Some(disk) = self.world.disk_mut(node) {
                 *disk = formatted;

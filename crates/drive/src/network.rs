@@ -16,7 +16,11 @@ use super::{
 use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 /// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
-fn rewritten(request: Request, version: i16, latest: i16) -> Result<Request, CommandRefusal> {
+fn convert_to_version(
+    request: Request,
+    version: i16,
+    latest: i16,
+) -> Result<Request, CommandRefusal> {
     let mut request = request
         .at_version(version)
         .map_err(CommandRefusal::unsupported_version)?;
@@ -65,8 +69,8 @@ fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> 
 
 impl Drive {
     /// Collects the new messages of a process, and passes responses to the clients.
-    pub(super) fn collect(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
-        let mut is_cut_short = false;
+    pub(super) fn collect_messages(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
+        let mut raft_thread_failed = false;
         for mut message in self.world.take_pending() {
             match message.payload.clone() {
                 Sending::ControllerReply { number, outcome } => {
@@ -82,7 +86,7 @@ impl Drive {
                     };
                     driver_node.outcomes.push(outcome);
                 }
-                _ if is_cut_short => {}
+                _ if raft_thread_failed => {}
                 Sending::RaftRequest {
                     correlation_id,
                     request,
@@ -96,7 +100,7 @@ impl Drive {
                         // The driver's network throws an exception, which terminates the replica's thread.
                         let refusal = CommandRefusal::NobodyThere(address.to_string());
                         self.driver_node_mut(node)?.fail_raft_thread(&refusal);
-                        is_cut_short = true;
+                        raft_thread_failed = true;
                         continue;
                     };
                     let version = request.api().latest_version(&self.setup.rules.raft);
@@ -157,19 +161,19 @@ impl Drive {
     }
 
     fn send(&mut self, flight: InFlight) {
-        let id = self.next_flight;
-        self.next_flight += 1;
+        let id = self.next_message_id;
+        self.next_message_id += 1;
         self.newly_sent.push(Sent {
             brief: flight.summary(id),
             version: flight.version,
             correlation: flight.correlation,
             payload: flight.payload.clone(),
         });
-        self.flights.insert(id, flight);
+        self.undelivered.insert(id, flight);
     }
 
     pub(super) fn take_in_flight(&mut self, id: u64) -> Result<InFlight, CommandRefusal> {
-        self.flights
+        self.undelivered
             .remove(&id)
             .ok_or(CommandRefusal::NotInFlight(id))
     }
@@ -208,7 +212,7 @@ impl Drive {
                 message.version = Some(version);
                 message.payload = Sending::RaftRequest {
                     correlation_id: correlation,
-                    request: rewritten(request, version, latest)?,
+                    request: convert_to_version(request, version, latest)?,
                 };
                 self.delivered.insert(message.connection(), (id, version));
             }
@@ -307,7 +311,7 @@ impl Drive {
     }
 
     /// Sends a client request to a controller, whose thread handles it immediately.
-    pub(super) fn operate(
+    pub(super) fn send_to_controller(
         &mut self,
         node: NodeId,
         operation: ControllerOperation,
@@ -350,12 +354,12 @@ impl Drive {
             } = message.payload
             {
                 let exception = "org.apache.kafka.common.errors.NotControllerException";
-                return Err(CommandRefusal::with(exception, error));
+                return Err(CommandRefusal::with_exception(exception, error));
             }
         }
         self.driver_node_mut(node)?.pending.insert(number, pending);
         self.quiesce(node)?;
-        self.collect(node)?;
+        self.collect_messages(node)?;
         Ok(CommandResult::Operation(operation_number))
     }
 

@@ -1,13 +1,13 @@
-//! The steps of a node.
+//! Polls the replica and the controller of a node.
 
 use node::{Ended, Node, Thread};
 use quorum_controller::{Controller, ControllerRng, Ids};
 use records::NodeId;
 
 use super::call_recorder::CallRecorder;
+use super::drive::model_node;
 use super::driver_node::{DriverNode, InboxItem};
 use super::{CommandRefusal, CommandResult, Drive, Purpose};
-use world::Machine;
 
 impl Drive {
     /// Runs one iteration of the replica. After that, the controller handles all its events.
@@ -16,11 +16,11 @@ impl Drive {
         let (id, answered, put_back) = match next {
             None => (None, None, None),
             Some((id, InboxItem::Answered { operation, outcome })) => {
-                let again = InboxItem::Answered {
+                let item = InboxItem::Answered {
                     operation,
                     outcome: outcome.clone(),
                 };
-                (Some(id), Some((operation, outcome)), again.into())
+                (Some(id), Some((operation, outcome)), item.into())
             }
             Some((id, waiting)) => {
                 match waiting {
@@ -32,12 +32,8 @@ impl Drive {
             }
         };
         let (outcome, recorded) = self.run_thread(node, Thread::Raft);
-        let process = self
-            .world
-            .machine(node)
-            .and_then(Machine::process)
-            .and_then(node::NodeView::model);
-        let was_taken = process.is_some_and(|process| match answered {
+        let process = model_node(&self.world, node);
+        let was_handled = process.is_some_and(|process| match answered {
             Some(_) => outcome.is_ok() && process.replica().is_running(),
             None => process.inbox_length() == 0,
         });
@@ -46,7 +42,7 @@ impl Drive {
             .nodes
             .get_mut(&node)
             .ok_or(CommandRefusal::NoSuchNode(node))?;
-        match (was_taken, put_back) {
+        match (was_handled, put_back) {
             (true, _) => driver_node.outcomes.extend(answered),
             (false, Some(waiting)) => driver_node
                 .inbox
@@ -60,7 +56,7 @@ impl Drive {
         self.record_draws(node);
         self.settle(node)?;
         Ok(CommandResult::Polled {
-            handled: id.filter(|_| was_taken),
+            handled: id.filter(|_| was_handled),
             next_poll_within: waiting.and_then(|wait| wait.timeout_ms).unwrap_or(-1),
         })
     }
@@ -92,9 +88,9 @@ impl Drive {
 
     /// First passes on the responses of the replica, and then lets the controller handle all its events.
     pub(super) fn settle(&mut self, node: NodeId) -> Result<(), CommandRefusal> {
-        self.collect(node)?;
+        self.collect_messages(node)?;
         self.quiesce(node)?;
-        self.collect(node)
+        self.collect_messages(node)
     }
 
     /// Runs the controller until it has no more work at the current time. All nodes take their ids from the same
@@ -124,11 +120,7 @@ impl Drive {
                 }
             });
             self.ids_drawn = drawn.flatten().unwrap_or(self.ids_drawn);
-            let process = self
-                .world
-                .machine(node)
-                .and_then(Machine::process)
-                .and_then(node::NodeView::model);
+            let process = model_node(&self.world, node);
             if let (Some(driver_node), Some(process)) = (self.nodes.get_mut(&node), process) {
                 driver_node.record_controller_event(recorded, process);
             }

@@ -7,19 +7,15 @@ use records::{EncodeError, NodeId};
 /// Why a command was not executed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum CommandRefusal {
-    /// The node does not exist.
     #[error("no node {0}")]
     NoSuchNode(NodeId),
     /// The node is not running, or has had a fatal fault.
     #[error("node {0} is down")]
     Down(NodeId),
-    /// No node listens at this address.
     #[error("nobody listens at {0}")]
     NobodyThere(String),
-    /// There is no message with this number.
     #[error("message {0} is not in flight")]
     NotInFlight(u64),
-    /// The node has no controller.
     #[error("node {0} has no controller")]
     NoController(NodeId),
     /// The model does not support this.
@@ -35,7 +31,8 @@ pub enum CommandRefusal {
     /// The process had a fatal fault before its replica had a role.
     #[error("the replica of node {0} has no role")]
     NoRole(NodeId),
-    /// The command lacks a required part.
+    /// A required field is missing, or the command pauses a node without a controller. The Java driver throws a null pointer
+    /// exception.
     #[error("something is missing in the command")]
     Incomplete,
 }
@@ -48,27 +45,21 @@ const KAFKA_EXCEPTION: &str = "org.apache.kafka.common.KafkaException";
 impl CommandRefusal {
     /// The command refers to something that does not exist.
     pub fn illegal_argument(text: impl Into<String>) -> Self {
-        CommandRefusal::Refused {
-            exception: ILLEGAL_ARGUMENT,
-            text: text.into(),
-        }
+        Self::with_exception(ILLEGAL_ARGUMENT, text.into())
     }
 
     /// The command would never terminate.
     pub(super) fn endless(text: impl Into<String>) -> Self {
-        CommandRefusal::Refused {
-            exception: "endless",
-            text: text.into(),
-        }
+        Self::with_exception("endless", text.into())
     }
 
     /// The replica or the controller refused an argument.
     pub(super) fn refused(error: impl std::fmt::Display) -> Self {
-        CommandRefusal::with(ILLEGAL_ARGUMENT, error)
+        CommandRefusal::with_exception(ILLEGAL_ARGUMENT, error)
     }
 
     /// The replica or the controller refused the command with this exception.
-    pub(super) fn with(exception: &'static str, error: impl std::fmt::Display) -> Self {
+    pub(super) fn with_exception(exception: &'static str, error: impl std::fmt::Display) -> Self {
         let text = error.to_string();
         CommandRefusal::Refused { exception, text }
     }
@@ -76,11 +67,10 @@ impl CommandRefusal {
     /// The version cannot represent the request.
     pub(super) fn unsupported_version(error: impl std::fmt::Display) -> Self {
         let exception = "org.apache.kafka.common.errors.UnsupportedVersionException";
-        CommandRefusal::with(exception, error)
+        CommandRefusal::with_exception(exception, error)
     }
 
-    /// The error for a refused append.
-    pub(super) fn of_append(error: &AppendError) -> Self {
+    pub(super) fn from_append_error(error: &AppendError) -> Self {
         let exception = match error {
             AppendError::NotLeader { .. } => "org.apache.kafka.raft.errors.NotLeaderException",
             AppendError::FutureEpoch { .. } | AppendError::NoRecords => ILLEGAL_ARGUMENT,
@@ -94,11 +84,11 @@ impl CommandRefusal {
                 "org.apache.kafka.common.errors.UnsupportedVersionException"
             }
         };
-        CommandRefusal::with(exception, error)
+        CommandRefusal::with_exception(exception, error)
     }
 
     /// The error for records that cannot be written to a snapshot.
-    pub(super) fn of_checkpoint(error: &SnapshotWriterError) -> Self {
+    pub(super) fn from_writer_error(error: &SnapshotWriterError) -> Self {
         let exception = match error {
             SnapshotWriterError::Write(WriteError::Encode(
                 EncodeError::StringTooLong { .. } | EncodeError::TooLong { .. },
@@ -106,29 +96,27 @@ impl CommandRefusal {
             SnapshotWriterError::Write(WriteError::TooLarge { .. }) => BATCH_TOO_LARGE,
             _ => ILLEGAL_ARGUMENT,
         };
-        CommandRefusal::with(exception, error)
+        CommandRefusal::with_exception(exception, error)
     }
 
-    /// The error for a replica that did not start.
-    pub(super) fn of_start(fault: &RaftFault) -> Self {
+    pub(super) fn from_start_fault(fault: &RaftFault) -> Self {
         let exception = match fault {
             RaftFault::NoLastEpoch(_) => KAFKA_EXCEPTION,
             _ => ILLEGAL_ARGUMENT,
         };
-        CommandRefusal::with(exception, fault)
+        CommandRefusal::with_exception(exception, fault)
     }
 
-    /// The error for a refused snapshot.
-    pub(super) fn of_snapshot(error: &CreateSnapshotError) -> Self {
+    pub(super) fn from_snapshot_error(error: &CreateSnapshotError) -> Self {
         let exception = match error {
             CreateSnapshotError::UnexpectedVoters(_) => "java.lang.IllegalStateException",
             CreateSnapshotError::Id(SnapshotError::NoLastEpoch(_)) => KAFKA_EXCEPTION,
             _ => ILLEGAL_ARGUMENT,
         };
-        CommandRefusal::with(exception, error)
+        CommandRefusal::with_exception(exception, error)
     }
 
-    /// The exception that Kafka's driver reports.
+    /// The exception that the Java driver reports.
     pub fn exception(&self) -> &'static str {
         match self {
             CommandRefusal::NoSuchNode(_)

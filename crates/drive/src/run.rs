@@ -10,12 +10,12 @@ const MAX_STEPS: usize = 1_000_000;
 
 /// The steps of the scheduler so far.
 struct Progress {
-    did: Vec<String>,
-    fulfilled: bool,
+    steps: Vec<String>,
+    condition_met: bool,
 }
 
 impl Drive {
-    /// A simple scheduler that uses the single steps.
+    /// Delivers messages, polls nodes and advances the clock until the plan's time is up or its condition is met.
     pub(super) fn run(&mut self, plan: &RunPlan) -> Result<CommandResult, CommandRefusal> {
         if plan.ms > 0 && plan.step_ms <= 0 {
             let step_ms = plan.step_ms;
@@ -23,29 +23,29 @@ impl Drive {
                 "run by steps of {step_ms} ms would never end: expected at least 1"
             )));
         }
-        let moves = plan.ms / plan.step_ms.max(1);
-        if moves > MAX_STEPS as i64 {
+        let clock_steps = plan.ms / plan.step_ms.max(1);
+        if clock_steps > MAX_STEPS as i64 {
             return Err(CommandRefusal::refused(format!(
-                "run would move the clock {moves} times: at most {MAX_STEPS} are taken"
+                "run would move the clock {clock_steps} times: at most {MAX_STEPS} are taken"
             )));
         }
         let end = self.now_ms.saturating_add(plan.ms);
         let mut progress = Progress {
-            did: Vec::new(),
-            fulfilled: false,
+            steps: Vec::new(),
+            condition_met: false,
         };
         loop {
             self.run_until_quiet(plan, &mut progress)?;
-            if progress.fulfilled || self.now_ms >= end {
+            if progress.condition_met || self.now_ms >= end {
                 break;
             }
             let step_ms = plan.step_ms.min(end - self.now_ms);
             self.advance(step_ms)?;
-            progress.did.push(format!("advance {step_ms}"));
+            progress.steps.push(format!("advance {step_ms}"));
         }
         Ok(CommandResult::Ran {
-            did: progress.did,
-            reached: plan.until.is_some().then_some(progress.fulfilled),
+            did: progress.steps,
+            reached: plan.until.is_some().then_some(progress.condition_met),
         })
     }
 
@@ -56,25 +56,25 @@ impl Drive {
     ) -> Result<(), CommandRefusal> {
         let mut is_first_round = true;
         loop {
-            let before = progress.did.len();
+            let before = progress.steps.len();
             if before > MAX_STEPS {
                 return Err(CommandRefusal::endless(format!(
                     "{before} steps of a run, the clock shows {} ms",
                     self.now_ms
                 )));
             }
-            let flights: Vec<(u64, bool)> = self
-                .flights
+            let undelivered: Vec<(u64, bool)> = self
+                .undelivered
                 .iter()
                 .map(|(id, flight)| (*id, is_dropped(plan, flight)))
                 .collect();
-            for (id, is_dropped) in flights {
+            for (id, is_dropped) in undelivered {
                 if is_dropped {
                     self.take_in_flight(id)?;
-                    progress.did.push(format!("drop {id}"));
+                    progress.steps.push(format!("drop {id}"));
                 } else {
                     self.deliver(id, None)?;
-                    progress.did.push(format!("deliver {id}"));
+                    progress.steps.push(format!("deliver {id}"));
                 }
             }
             for node in self.nodes() {
@@ -84,22 +84,22 @@ impl Drive {
                     let replica = self.process(node).map(Node::replica);
                     let woken = replica.is_some_and(|replica| replica.waiting().woken);
                     let has_work = is_due || woken || has_message;
-                    // A replica that has shut down never takes its messages. Kafka's driver would poll it forever.
-                    let is_over = replica.is_some_and(|replica| !replica.is_running());
-                    if !has_work || (is_over && !is_due) {
+                    // A replica that has shut down never takes its messages. The Java driver would poll it forever.
+                    let has_shut_down = replica.is_some_and(|replica| !replica.is_running());
+                    if !has_work || (has_shut_down && !is_due) {
                         break;
                     }
                     is_due = false;
                     self.poll(node)?;
-                    progress.did.push(format!("poll {node}"));
+                    progress.steps.push(format!("poll {node}"));
                     if self.reached(plan.until.as_ref()) {
-                        progress.fulfilled = true;
+                        progress.condition_met = true;
                         return Ok(());
                     }
                 }
             }
             is_first_round = false;
-            if progress.did.len() == before {
+            if progress.steps.len() == before {
                 return Ok(());
             }
         }

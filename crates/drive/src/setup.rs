@@ -64,7 +64,7 @@ pub enum Trace {
 }
 
 impl Setup {
-    /// The default cluster id of Kafka's driver.
+    /// The default cluster id of the Java driver.
     pub const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
 
     /// A setup with the defaults of the driver.

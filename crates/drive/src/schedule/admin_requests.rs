@@ -17,6 +17,10 @@ use serde_json::{Map, Value};
 use super::exceptions::Exception;
 use crate::{CommandRefusal, ControllerOperation};
 
+// Codes that are valid only in ACL filters.
+const ANY: i8 = 1;
+const MATCH: i8 = 2;
+
 const OPERATIONS: [(&str, ControllerApi); 7] = [
     ("createTopics", ControllerApi::CreateTopics),
     ("createPartitions", ControllerApi::CreatePartitions),
@@ -87,7 +91,7 @@ pub(super) fn read_partial(
     };
     let complete = with_defaults(wire::schema(Api::from(api).request()), json);
     let mut request = decode(api, &complete, version)?.into_request().ok();
-    // Kafka's driver passes every request as version 0, in which older releases identify topics by name.
+    // The Java driver passes every request as version 0, in which older releases identify topics by name.
     if let Some(ControllerRequest::AlterPartition(request)) = &mut request
         && forms.alter_partition_topics == TopicNaming::ByName
     {
@@ -148,7 +152,7 @@ pub(super) fn read(
     })
 }
 
-/// Why Kafka's driver cannot pass a request to the controller.
+/// Why the Java driver cannot pass a request to the controller.
 fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
     fn repeats<T: Ord>(mut keys: impl Iterator<Item = T>) -> bool {
         let mut seen = BTreeSet::new();
@@ -161,8 +165,8 @@ fn refusal_of_driver(request: &ControllerRequest) -> Option<&'static str> {
             acl.operation,
             acl.permission_type,
         ]
-        .contains(&1)
-            || acl.pattern_type == 2
+        .contains(&ANY)
+            || acl.pattern_type == MATCH
     };
     let has_duplicates = match request {
         ControllerRequest::CreateAcls(acls) => {

@@ -20,7 +20,6 @@ pub(super) fn to_json(message: &Message, version: i16) -> Value {
     fields.finish()
 }
 
-/// The body of a request.
 pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
     let mut body = to_json(&Message::Request(request.clone()), version);
     match (request, rules.raft.pre_vote) {
@@ -37,7 +36,7 @@ pub(super) fn request(request: &Request, version: i16, rules: &Rules) -> Value {
     body
 }
 
-/// From 4.0 on, the fields of the candidate have the names of the replica's fields. Here the old names are restored.
+/// Kafka 4.0 renamed the `candidate*` fields of a vote request to `replica*`. This restores the old names.
 fn use_candidate_names(partition: &mut Value) {
     let Some(fields) = partition.as_object_mut() else {
         return;

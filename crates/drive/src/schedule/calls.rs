@@ -12,7 +12,7 @@ use serde_json::Value;
 use files::json;
 use files::json::Secrets;
 
-/// A [`Call`] in the format of Kafka's driver.
+/// A [`Call`] in the format of the Java driver.
 #[derive(Serialize)]
 #[serde(tag = "call", rename_all = "camelCase")]
 pub(super) enum CallJson<'a> {

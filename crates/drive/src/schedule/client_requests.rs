@@ -35,13 +35,13 @@ pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exc
     };
     let request = match api {
         ApiKey::Vote => vote(&body, rules)?,
-        ApiKey::BeginQuorumEpoch => begin(&body)?,
-        ApiKey::EndQuorumEpoch => end(&body)?,
+        ApiKey::BeginQuorumEpoch => begin_quorum_epoch(&body)?,
+        ApiKey::EndQuorumEpoch => end_quorum_epoch(&body)?,
         ApiKey::Fetch => fetch(&body)?,
         ApiKey::FetchSnapshot => fetch_snapshot(&body)?,
-        ApiKey::AddRaftVoter => Some(add(&body)?),
-        ApiKey::RemoveRaftVoter => Some(remove(&body)?),
-        ApiKey::UpdateRaftVoter => Some(update(&body)?),
+        ApiKey::AddRaftVoter => Some(add_voter(&body)?),
+        ApiKey::RemoveRaftVoter => Some(remove_voter(&body)?),
+        ApiKey::UpdateRaftVoter => Some(update_voter(&body)?),
         ApiKey::DescribeQuorum => describe(&body)?,
         ApiKey::ApiVersions => None,
     };
@@ -99,7 +99,7 @@ impl<'a> Fields<'a> {
         array.map(Vec::as_slice).ok_or_else(|| incomplete(name))
     }
 
-    fn inside(&self, value: &'a Value) -> Fields<'a> {
+    fn nested(&self, value: &'a Value) -> Fields<'a> {
         Fields {
             value,
             version: self.version,
@@ -116,6 +116,13 @@ impl<'a> Fields<'a> {
             read()
         } else {
             Ok(T::default())
+        }
+    }
+
+    fn voter_id(&self) -> Result<i32, Exception> {
+        match self.version {
+            ..1 => Ok(-1),
+            _ => self.int("voterId"),
         }
     }
 
@@ -147,7 +154,7 @@ impl<'a> Fields<'a> {
         let [topic] = self.array("topics")? else {
             return Ok(None);
         };
-        let topic = self.inside(topic);
+        let topic = self.nested(topic);
         let is_metadata = match name {
             "topicId" => topic.text(name)? == TOPIC_ID,
             // Raft identifies its partition by the topic id.
@@ -157,18 +164,18 @@ impl<'a> Fields<'a> {
         let [partition] = topic.array("partitions")? else {
             return Ok(None);
         };
-        let partition = self.inside(partition);
+        let partition = self.nested(partition);
         let is_first = partition.int(index)? == 0;
         Ok((is_metadata && is_first).then_some(partition))
     }
 
     fn endpoints(&self, name: &str) -> Result<Endpoints, Exception> {
         let mut endpoints = Vec::new();
-        for at in self.array(name)? {
-            let at = self.inside(at);
-            let listener = ListenerName::normalised(at.text("name")?);
-            let port = u16::try_from(at.integer("port")?).map_err(|_| incomplete("port"))?;
-            endpoints.push((listener, Address::new(at.text("host")?, port)));
+        for endpoint in self.array(name)? {
+            let endpoint = self.nested(endpoint);
+            let listener = ListenerName::normalised(endpoint.text("name")?);
+            let port = u16::try_from(endpoint.integer("port")?).map_err(|_| incomplete("port"))?;
+            endpoints.push((listener, Address::new(endpoint.text("host")?, port)));
         }
         Ok(Endpoints::new(endpoints))
     }
@@ -180,11 +187,7 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
         PreVote::Asked => "replica",
     };
     let cluster_id = body.cluster_id()?;
-    let voter_id = if body.version >= 1 {
-        body.int("voterId")?
-    } else {
-        -1
-    };
+    let voter_id = body.voter_id()?;
     let Some(partition) = body.partition("topicName", "partitionIndex")? else {
         return Ok(None);
     };
@@ -202,13 +205,9 @@ fn vote(body: &Fields<'_>, rules: &Rules) -> Result<Option<Request>, Exception> 
     })))
 }
 
-fn begin(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn begin_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.cluster_id()?;
-    let voter_id = if body.version >= 1 {
-        body.int("voterId")?
-    } else {
-        -1
-    };
+    let voter_id = body.voter_id()?;
     let leader_endpoints = match body.version {
         ..1 => Endpoints::empty(),
         _ => body.endpoints("leaderEndpoints")?,
@@ -226,7 +225,7 @@ fn begin(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     })))
 }
 
-fn end(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
+fn end_quorum_epoch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.cluster_id()?;
     let leader_endpoints = match body.version {
         ..1 => Endpoints::empty(),
@@ -238,7 +237,7 @@ fn end(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let mut preferred_candidates = Vec::new();
     if body.version >= 1 {
         for candidate in partition.array("preferredCandidates")? {
-            let candidate = body.inside(candidate);
+            let candidate = body.nested(candidate);
             let id = NodeId(candidate.int("candidateId")?);
             let directory = candidate.uuid("candidateDirectoryId")?;
             preferred_candidates.push(ReplicaKey::new(id, directory));
@@ -264,7 +263,7 @@ fn fetch(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let cluster_id = body.tagged_cluster_id()?;
     let replica_id = if body.version >= 15 {
         match body.value.get("replicaState") {
-            Some(state) => body.inside(state).int("replicaId")?,
+            Some(state) => body.nested(state).int("replicaId")?,
             None => -1,
         }
     } else {
@@ -309,7 +308,7 @@ fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     let Some(partition) = body.partition("name", "partition")? else {
         return Ok(None);
     };
-    let id = partition.inside(partition.field("snapshotId")?);
+    let id = partition.nested(partition.field("snapshotId")?);
     Ok(Some(Request::FetchSnapshot(FetchSnapshotRequest {
         cluster_id,
         replica_id,
@@ -321,7 +320,7 @@ fn fetch_snapshot(body: &Fields<'_>) -> Result<Option<Request>, Exception> {
     })))
 }
 
-fn add(body: &Fields<'_>) -> Result<Request, Exception> {
+fn add_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     Ok(Request::AddRaftVoter(AddRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         timeout_ms: body.int("timeoutMs")?,
@@ -335,7 +334,7 @@ fn add(body: &Fields<'_>) -> Result<Request, Exception> {
     }))
 }
 
-fn remove(body: &Fields<'_>) -> Result<Request, Exception> {
+fn remove_voter(body: &Fields<'_>) -> Result<Request, Exception> {
     Ok(Request::RemoveRaftVoter(RemoveRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         voter_id: body.int("voterId")?,
@@ -343,8 +342,8 @@ fn remove(body: &Fields<'_>) -> Result<Request, Exception> {
     }))
 }
 
-fn update(body: &Fields<'_>) -> Result<Request, Exception> {
-    let range = body.inside(body.field("kRaftVersionFeature")?);
+fn update_voter(body: &Fields<'_>) -> Result<Request, Exception> {
+    let range = body.nested(body.field("kRaftVersionFeature")?);
     Ok(Request::UpdateRaftVoter(UpdateRaftVoterRequest {
         cluster_id: body.cluster_id()?,
         current_leader_epoch: body.int("currentLeaderEpoch")?,

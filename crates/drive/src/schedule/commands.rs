@@ -62,7 +62,7 @@ pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveC
         },
         "run" => DriveCommand::Run(run_plan(&fields)?),
         "state" => DriveCommand::State(fields.number("node")?.map(NodeId)),
-        name if NAMES.contains(&name) => of_node(name, command, &fields, context)?,
+        name if NAMES.contains(&name) => parse_node_command(name, command, &fields, context)?,
         other => {
             let hint = hint(other, NAMES);
             let text = format!("unknown command `{other}`{hint}");
@@ -72,8 +72,7 @@ pub(super) fn parse(command: &Value, context: &ScheduleContext) -> Result<DriveC
     Ok(parsed)
 }
 
-/// Reads a command that contains a node.
-fn of_node(
+fn parse_node_command(
     name: &str,
     command: &Value,
     fields: &Fields<'_>,
@@ -94,7 +93,7 @@ fn of_node(
         },
         "controller" => DriveCommand::Controller {
             node,
-            operation: operations::of_controller(fields, context)?,
+            operation: operations::parse(fields, context)?,
         },
         "request" => DriveCommand::Request {
             node,
@@ -107,13 +106,13 @@ fn of_node(
         "append" => DriveCommand::Append {
             node,
             epoch: epoch()?,
-            records: given_records::of_command(fields, rules)?,
+            records: given_records::parse(fields, rules)?,
         },
         "snapshot" => DriveCommand::Snapshot {
             node,
             offset: fields.integer("offset")?,
             epoch: epoch()?,
-            records: given_records::of_command(fields, rules)?,
+            records: given_records::parse(fields, rules)?,
         },
         "resign" => DriveCommand::Resign {
             node,
@@ -146,8 +145,8 @@ fn of_node(
 }
 
 /// The node that must be running before the command is read any further.
-pub(super) fn must_run(command: &Value) -> Option<NodeId> {
-    let needs = [
+pub(super) fn required_running_node(command: &Value) -> Option<NodeId> {
+    let commands = [
         "poll",
         "append",
         "request",
@@ -159,7 +158,7 @@ pub(super) fn must_run(command: &Value) -> Option<NodeId> {
         "release",
     ];
     let name = command["cmd"].as_str()?;
-    needs.contains(&name).then(|| node_of(command))
+    commands.contains(&name).then(|| node_of(command))
 }
 
 fn node_of(command: &Value) -> NodeId {
@@ -171,7 +170,7 @@ fn node_of(command: &Value) -> NodeId {
 
 fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
     let drop = fields.objects("drop")?;
-    let until = fields.inside("until")?;
+    let until = fields.nested("until")?;
     Ok(RunPlan {
         ms: fields.integer("ms")?.unwrap_or(0),
         step_ms: fields.integer("step")?.unwrap_or(10),
@@ -181,20 +180,21 @@ fn run_plan(fields: &Fields<'_>) -> Result<RunPlan, Exception> {
 }
 
 /// The names of the roles in all releases.
-const ROLES: [(&str, &str); 7] = [
-    ("Unattached", "Unattached"),
-    ("Voted", "Voted"),
-    ("Prospective", "Prospective"),
-    ("Candidate", "Candidate"),
-    ("Leader", "Leader"),
-    ("Follower", "Follower"),
-    ("Resigned", "Resigned"),
+const ROLES: [&str; 7] = [
+    "Unattached",
+    "Voted",
+    "Prospective",
+    "Candidate",
+    "Leader",
+    "Follower",
+    "Resigned",
 ];
 
 fn condition(fields: &Fields<'_>) -> Result<Until, Exception> {
+    let roles = ROLES.map(|role| (role, role));
     let until = Until {
         node: fields.number("node")?.map(NodeId),
-        role: fields.word("role", &ROLES)?.map(str::to_owned),
+        role: fields.word("role", &roles)?.map(str::to_owned),
         min_epoch: fields.number("min_epoch")?,
         high_watermark: fields.integer("high_watermark")?,
         active: fields.flag("active")?,

@@ -5,12 +5,11 @@ use releases::Rules;
 #[derive(Clone, Debug)]
 pub(super) struct ScheduleContext {
     pub rules: Rules,
-    /// Whether unstable feature versions are enabled.
     pub unstable: UnstableFeatureVersions,
 }
 
 impl ScheduleContext {
-    /// All features that the surrounding servers support, by name.
+    /// All features that a server of this release supports, sorted by name.
     pub(super) fn supported_features(&self) -> Vec<(&'static str, VersionRange)> {
         let mut supported: Vec<_> = self
             .rules

@@ -5,12 +5,12 @@ use crate::CommandRefusal;
 const ILLEGAL_ARGUMENT: &str = "java.lang.IllegalArgumentException";
 const NUMBER_FORMAT: &str = "java.lang.NumberFormatException";
 
-/// Why a command was not executed: the class of the exception in Kafka's driver, and our own text.
+/// Why a command was not executed: the class of the exception in the Java driver, and our own text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Exception {
     /// The command lacks this required field.
     NullPointer(&'static str),
-    /// The command does not have the correct form. The reaction of Kafka's driver depends on its JSON reader.
+    /// The command does not have the correct form. The reaction of the Java driver depends on its JSON reader.
     Malformed(String),
     /// There is no command of this name, or it is a second `init`.
     Misplaced(String),
@@ -36,7 +36,6 @@ impl Exception {
         Exception::Malformed(text.into())
     }
 
-    /// Whether Kafka's driver would accept the command by accident.
     pub(super) fn is_malformed(&self) -> bool {
         matches!(self, Exception::Malformed(_))
     }

@@ -6,9 +6,9 @@ use serde_json::{Map, Value};
 
 use super::exceptions::Exception;
 
-/// The fields of all commands. As in Kafka's driver, a command can contain a field of another command, which has no
+/// The fields of all commands. As in the Java driver, a command can contain a field of another command, which has no
 /// effect.
-const OF_COMMANDS: [&str; 52] = [
+const COMMAND_FIELDS: [&str; 52] = [
     "api",
     "body",
     "clock",
@@ -67,24 +67,23 @@ const OF_COMMANDS: [&str; 52] = [
 /// unknown, and [`Fields::check_no_unknown`] reports it.
 pub(super) struct Fields<'a> {
     /// The command, or the part of it, for error messages.
-    place: String,
+    location: String,
     object: &'a Map<String, Value>,
     read: RefCell<Vec<&'static str>>,
 }
 
 impl<'a> Fields<'a> {
-    /// The fields of a command.
     pub(super) fn of_command(command: &'a Value) -> Result<Self, Exception> {
         let fields = Self::of_object("the command", command)?;
-        fields.read.borrow_mut().extend(OF_COMMANDS);
+        fields.read.borrow_mut().extend(COMMAND_FIELDS);
         Ok(fields)
     }
 
     /// The fields of a value that must be an object.
-    pub(super) fn of_object(place: &str, value: &'a Value) -> Result<Self, Exception> {
+    pub(super) fn of_object(location: &str, value: &'a Value) -> Result<Self, Exception> {
         let object = value.as_object();
-        let object = object.ok_or_else(|| expected(place, "an object", value))?;
-        Ok(Fields::of(place.to_owned(), object))
+        let object = object.ok_or_else(|| expected(location, "an object", value))?;
+        Ok(Fields::of(location.to_owned(), object))
     }
 
     /// The value of a field; `None` if it is missing.
@@ -105,14 +104,13 @@ impl<'a> Fields<'a> {
         match read(value) {
             Some(value) => Ok(Some(value)),
             None => Err(expected(
-                &format!("field `{name}` of {}", self.place),
+                &format!("field `{name}` of {}", self.location),
                 type_name,
                 value,
             )),
         }
     }
 
-    /// An integer of 64 bits.
     pub(super) fn integer(&self, name: &'static str) -> Result<Option<i64>, Exception> {
         self.read(name, "an integer", Value::as_i64)
     }
@@ -128,7 +126,7 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// A required field. Without it, Kafka's driver would find a null.
+    /// A required field. Without it, the Java driver throws a `NullPointerException`.
     pub(super) fn required<T>(
         &self,
         name: &'static str,
@@ -142,12 +140,10 @@ impl<'a> Fields<'a> {
         Ok(NodeId(self.number("node")?.unwrap_or(-1)))
     }
 
-    /// A field that must be `true` or `false`.
     pub(super) fn flag(&self, name: &'static str) -> Result<Option<bool>, Exception> {
         self.read(name, "true or false", Value::as_bool)
     }
 
-    /// The string under `name`; `None` where the field is absent.
     pub(super) fn text(&self, name: &'static str) -> Result<Option<&'a str>, Exception> {
         self.read(name, "a string", Value::as_str)
     }
@@ -167,7 +163,7 @@ impl<'a> Fields<'a> {
         let hint = hint(given, words.iter().map(|(word, _)| *word));
         Err(Exception::malformed(format!(
             "field `{name}` of {}: unknown word `{given}`{hint}",
-            self.place
+            self.location
         )))
     }
 
@@ -183,7 +179,6 @@ impl<'a> Fields<'a> {
         })
     }
 
-    /// A list of integers of 32 bits.
     pub(super) fn integers(&self, name: &'static str) -> Result<Option<Vec<i32>>, Exception> {
         self.list(name, "integers of 32 bits", |value| {
             i32::try_from(value.as_i64()?).ok()
@@ -198,25 +193,26 @@ impl<'a> Fields<'a> {
         self.read(name, "an object", Value::as_object)
     }
 
-    /// The fields of an object inside this one.
-    pub(super) fn inside(&self, name: &'static str) -> Result<Option<Fields<'a>>, Exception> {
-        let place = format!("`{name}` of {}", self.place);
-        Ok(self.entries(name)?.map(|object| Fields::of(place, object)))
+    pub(super) fn nested(&self, name: &'static str) -> Result<Option<Fields<'a>>, Exception> {
+        let location = format!("`{name}` of {}", self.location);
+        Ok(self
+            .entries(name)?
+            .map(|object| Fields::of(location, object)))
     }
 
     /// The fields of each object in a list.
     pub(super) fn objects(&self, name: &'static str) -> Result<Vec<Fields<'a>>, Exception> {
         let objects = self.list(name, "objects", Value::as_object)?;
-        let place = |at: usize| format!("`{name}[{at}]` of {}", self.place);
+        let location = |at: usize| format!("`{name}[{at}]` of {}", self.location);
         let objects = objects.into_iter().flatten().enumerate();
         Ok(objects
-            .map(|(at, object)| Fields::of(place(at), object))
+            .map(|(at, object)| Fields::of(location(at), object))
             .collect())
     }
 
-    fn of(place: String, object: &'a Map<String, Value>) -> Self {
+    fn of(location: String, object: &'a Map<String, Value>) -> Self {
         Fields {
-            place,
+            location,
             object,
             read: RefCell::default(),
         }
@@ -232,7 +228,7 @@ impl<'a> Fields<'a> {
         let hint = hint(unknown, read.iter().copied());
         Err(Exception::malformed(format!(
             "{} has no field `{unknown}`{hint}",
-            self.place
+            self.location
         )))
     }
 }
@@ -243,12 +239,12 @@ pub(super) fn hint<'a>(word: &str, known: impl IntoIterator<Item = &'a str>) -> 
 }
 
 /// Describes a value with a wrong type.
-pub(super) fn expected(place: &str, type_name: &str, found: &Value) -> Exception {
-    const SHOWN: usize = 60;
+pub(super) fn expected(location: &str, type_name: &str, found: &Value) -> Exception {
+    const MAX_SHOWN_CHARS: usize = 60;
     let text = found.to_string();
-    let shown: String = text.chars().take(SHOWN).collect();
-    let more = if shown.len() < text.len() { "…" } else { "" };
+    let shown: String = text.chars().take(MAX_SHOWN_CHARS).collect();
+    let ellipsis = if shown.len() < text.len() { "…" } else { "" };
     Exception::malformed(format!(
-        "{place}: expected {type_name}, found {shown}{more}"
+        "{location}: expected {type_name}, found {shown}{ellipsis}"
     ))
 }

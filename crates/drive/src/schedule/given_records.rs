@@ -11,10 +11,7 @@ use files::recorded;
 use files::recorded::{EncodeError, Expected};
 
 /// The records in a command: those in `records`, and then the number of no-op records in `noops`.
-pub(super) fn of_command(
-    fields: &Fields<'_>,
-    rules: &Rules,
-) -> Result<Vec<VersionedRecord>, Exception> {
+pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedRecord>, Exception> {
     let given = fields.list("records", "records", Some)?;
     let mut records = given
         .into_iter()
@@ -22,8 +19,8 @@ pub(super) fn of_command(
         .map(|given| read_record(given, rules))
         .collect::<Result<Vec<_>, _>>()?;
     let noops = fields.integer("noops")?.unwrap_or(0);
-    if noops > limits::RECORDS {
-        let max = limits::RECORDS;
+    if noops > limits::MAX_RECORDS {
+        let max = limits::MAX_RECORDS;
         return Err(Exception::malformed(format!(
             "{noops} records: `drive` takes at most {max} in a command"
         )));
@@ -134,7 +131,7 @@ mod tests {
             ))),
             "java.lang.NumberFormatException"
         );
-        // Unknown higher versions are not part of this test.
+        // An unknown higher version is accepted.
         assert!(
             read_record(
                 &json!({ "type": "NO_OP_RECORD", "version": 7, "data": {} }),

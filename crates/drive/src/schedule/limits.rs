@@ -1,10 +1,10 @@
 //! The limits of `drive`. They are far above the needs of any schedule, but protect the machine from bad input.
 
 /// Maximum number of voters and observers.
-pub(super) const NODES: usize = 100;
+pub(super) const MAX_NODES: usize = 100;
 /// Maximum size of a line in a schedule, in bytes.
 pub const LINE_BYTES: usize = 16 << 20;
 /// Maximum number of records in one command.
-pub(super) const RECORDS: i64 = 1 << 20;
+pub(super) const MAX_RECORDS: i64 = 1 << 20;
 /// The highest node id. The port of a node is 9000 plus its id.
 pub(super) const MAX_NODE_ID: i32 = 65_535 - 9_000;

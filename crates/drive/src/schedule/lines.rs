@@ -4,26 +4,26 @@ use std::io::{self, BufRead, Read as _};
 /// this beginning is not valid JSON.
 #[derive(Debug)]
 pub struct ScheduleLines<R> {
-    from: R,
+    reader: R,
     max_bytes: usize,
 }
 
 impl<R: BufRead> ScheduleLines<R> {
     /// Reads lines of at most `max_bytes` bytes.
-    pub fn new(from: R, max_bytes: usize) -> Self {
-        ScheduleLines { from, max_bytes }
+    pub fn new(reader: R, max_bytes: usize) -> Self {
+        ScheduleLines { reader, max_bytes }
     }
 
     fn read(&mut self) -> io::Result<Option<ScheduleLine>> {
         let mut bytes = Vec::new();
         let max = self.max_bytes as u64 + 1;
-        let count = (&mut self.from).take(max).read_until(b'\n', &mut bytes)?;
+        let count = (&mut self.reader).take(max).read_until(b'\n', &mut bytes)?;
         if count == 0 {
             return Ok(None);
         }
-        let is_cut = bytes.len() > self.max_bytes && bytes.last() != Some(&b'\n');
-        if is_cut {
-            self.from.skip_until(b'\n')?;
+        let is_too_long = bytes.len() > self.max_bytes && bytes.last() != Some(&b'\n');
+        if is_too_long {
+            self.reader.skip_until(b'\n')?;
             return Ok(Some(ScheduleLine::TooLong));
         }
         if bytes.last() == Some(&b'\n') {

@@ -1,4 +1,5 @@
-//! Schedules for [`Drive`](crate::Drive) as JSON lines, in the format of the driver of Kafka's own classes.
+//! A schedule is a list of commands for [`Drive`](crate::Drive), one JSON object per line. Our Java test driver, which runs real
+//! Kafka classes, reads the same format.
 //!
 //! Reading order: [`DrivenSchedule`] (takes a line and returns a line), `setup` and `commands` (read the lines, with `operations`,
 //! `admin_requests`, `client_requests`, `given_records`), `exceptions` (errors), `responses` and `states` (write

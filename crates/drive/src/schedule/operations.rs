@@ -16,7 +16,7 @@ use super::exceptions::Exception;
 use super::fields::{Fields, expected, hint};
 
 /// The operations with their own fields. All others contain a complete request.
-const OWN: [&str; 7] = [
+const SHORTHAND_OPERATIONS: [&str; 7] = [
     "registerController",
     "updateFeatures",
     "registerBroker",
@@ -26,14 +26,13 @@ const OWN: [&str; 7] = [
     "setConfig",
 ];
 
-/// Reads a request to a controller.
-pub(super) fn of_controller(
+pub(super) fn parse(
     fields: &Fields<'_>,
     context: &ScheduleContext,
 ) -> Result<ControllerOperation, Exception> {
     let request = match fields.text("op")?.unwrap_or_default() {
         "registerController" => controller_registration(fields, context)?,
-        "updateFeatures" => update_of_features(fields)?,
+        "updateFeatures" => feature_update(fields)?,
         "registerBroker" => broker_registration(fields, context)?,
         "unregisterBroker" => fields
             .number("id")?
@@ -43,7 +42,7 @@ pub(super) fn of_controller(
         "setConfig" => return set_configs(fields),
         other => return controller_method(other, fields, context),
     };
-    // Kafka's driver assigns the number of the operation before it checks for missing fields.
+    // The Java driver assigns the number of the operation before it checks for missing fields.
     Ok(match request {
         Some(request) => ControllerOperation::Request(request),
         None => ControllerOperation::Refused(CommandRefusal::Incomplete),
@@ -91,17 +90,17 @@ fn broker_registration(
     )))
 }
 
-fn endpoint(name: &str, base: i32, id: i32) -> Endpoint {
+fn endpoint(name: &str, base_port: i32, id: i32) -> Endpoint {
     Endpoint {
         name: name.to_owned(),
         host: "localhost".to_owned(),
-        port: base.wrapping_add(id) as u16,
+        port: base_port.wrapping_add(id) as u16,
         security_protocol: 0,
     }
 }
 
-fn update_of_features(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
-    // Kafka's driver converts both numbers to smaller types without a check.
+fn feature_update(fields: &Fields<'_>) -> Result<Option<ControllerRequest>, Exception> {
+    // The Java driver converts both numbers to smaller types without a check.
     let upgrade_type = UpgradeType::from_code(fields.integer("type")?.unwrap_or(1) as i8);
     let execution = match fields.flag("validate_only")? {
         Some(true) => Execution::ValidateOnly,
@@ -217,7 +216,8 @@ fn controller_method(
         } else {
             let hint = hint(
                 operation,
-                OWN.into_iter()
+                SHORTHAND_OPERATIONS
+                    .into_iter()
                     .chain(METHODS)
                     .chain(admin_requests::names()),
             );

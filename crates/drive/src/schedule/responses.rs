@@ -15,7 +15,7 @@ pub(super) fn fill(
     context: &ScheduleContext,
 ) {
     match &response.outcome {
-        Ok(detail) => fill_detail(line, detail, context),
+        Ok(result) => fill_result(line, result, context),
         Err(refusal) => {
             line.insert("ok".into(), false.into());
             if line.get("cmd").is_some_and(|name| name == "state") {
@@ -41,9 +41,9 @@ pub(super) fn fill(
     line.insert("sent".into(), sent.into());
 }
 
-fn fill_detail(line: &mut Map<String, Value>, detail: &CommandResult, context: &ScheduleContext) {
+fn fill_result(line: &mut Map<String, Value>, result: &CommandResult, context: &ScheduleContext) {
     let mut put = |key: &str, value: Value| drop(line.insert(key.to_owned(), value));
-    match detail {
+    match result {
         CommandResult::Done => {}
         CommandResult::SetUp { directory_ids } => {
             let ids: Map<String, Value> = directory_ids
@@ -90,18 +90,18 @@ fn fill_detail(line: &mut Map<String, Value>, detail: &CommandResult, context: &
     }
 }
 
-fn summary(brief: &MessageSummary) -> Map<String, Value> {
+fn summary(message: &MessageSummary) -> Map<String, Value> {
     let mut object = Map::new();
-    object.insert("id".into(), brief.id.into());
-    let kind = match brief.kind {
+    object.insert("id".into(), message.id.into());
+    let kind = match message.kind {
         MessageSide::Request => "request",
         MessageSide::Response => "response",
     };
     object.insert("kind".into(), kind.into());
-    object.insert("api".into(), brief.api.name().into());
-    object.insert("from".into(), brief.from.0.into());
-    object.insert("to".into(), brief.to.0.into());
-    if let Some(request) = brief.in_reply_to {
+    object.insert("api".into(), message.api.name().into());
+    object.insert("from".into(), message.from.0.into());
+    object.insert("to".into(), message.to.0.into());
+    if let Some(request) = message.in_reply_to {
         object.insert("in_reply_to".into(), request.into());
     }
     object

@@ -1,4 +1,4 @@
-//! Converts the responses of a controller to the JSON that Kafka's driver prints.
+//! Converts the responses of a controller to the JSON that the Java driver prints.
 
 use protocol::message::Errors;
 use protocol::wire::Message;
@@ -91,7 +91,7 @@ fn api_error(outcome: &Result<(), ApiError>) -> String {
     }
 }
 
-/// The driver prints an object of Kafka. Its text changed when its class became a Java record.
+/// The `toString()` of Kafka's reply, which changed when the class became a Java record.
 fn registration_reply(epoch: i64, line: Line) -> String {
     match ClientForms::of(line).broker_replies {
         ReplyText::Class => format!("BrokerRegistrationReply(epoch={epoch})"),
@@ -106,15 +106,15 @@ fn heartbeat_reply(reply: HeartbeatReply, line: Line) -> String {
         in_controlled_shutdown,
         should_shut_down,
     } = reply;
-    let first = format!(
+    let fields = format!(
         "isCaughtUp={is_caught_up}, isFenced={is_fenced}, inControlledShutdown={in_controlled_shutdown}"
     );
     match ClientForms::of(line).broker_replies {
         ReplyText::Class => {
-            format!("BrokerHeartbeatReply({first}, shouldShutDown = {should_shut_down})")
+            format!("BrokerHeartbeatReply({fields}, shouldShutDown = {should_shut_down})")
         }
         ReplyText::Record => {
-            format!("BrokerHeartbeatReply[{first}, shouldShutDown={should_shut_down}]")
+            format!("BrokerHeartbeatReply[{fields}, shouldShutDown={should_shut_down}]")
         }
     }
 }

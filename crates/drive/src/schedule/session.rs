@@ -16,7 +16,7 @@ pub struct DrivenSchedule {
     context: ScheduleContext,
     drive: Option<Drive>,
     /// The time of the clock before the setup.
-    early_ms: i64,
+    clock_before_init_ms: i64,
     bad_input: Option<String>,
 }
 
@@ -29,7 +29,7 @@ impl DrivenSchedule {
                 unstable: UnstableFeatureVersions::Disabled,
             },
             drive: None,
-            early_ms: 0,
+            clock_before_init_ms: 0,
             bad_input: None,
         }
     }
@@ -92,7 +92,8 @@ impl DrivenSchedule {
                 }
                 Err(error) => {
                     self.bad_input = error.bad_input();
-                    let node = commands::must_run(command).filter(|_| !error.is_malformed());
+                    let node =
+                        commands::required_running_node(command).filter(|_| !error.is_malformed());
                     let node_refusal = node.and_then(|node| drive.refusal_of(node));
                     let error = node_refusal.map_or(error, |refusal| Exception::of(&refusal));
                     self.refuse(&mut response, &error);
@@ -123,7 +124,7 @@ impl DrivenSchedule {
     fn execute_before_init(&mut self, command: &Value, response: &mut Map<String, Value>) {
         let error = match commands::parse(command, &self.context) {
             Ok(DriveCommand::Advance { ms } | DriveCommand::Run(RunPlan { ms, .. })) => {
-                self.early_ms = self.early_ms.saturating_add(ms);
+                self.clock_before_init_ms = self.clock_before_init_ms.saturating_add(ms);
                 None
             }
             Ok(DriveCommand::State(None)) => {
@@ -131,7 +132,9 @@ impl DrivenSchedule {
                 response.insert("in_flight".into(), json!([]));
                 None
             }
-            Err(error) if error.is_malformed() || commands::must_run(command).is_none() => {
+            Err(error)
+                if error.is_malformed() || commands::required_running_node(command).is_none() =>
+            {
                 Some(error)
             }
             _ => Some(Exception::illegal_argument("no such node")),
@@ -140,7 +143,7 @@ impl DrivenSchedule {
         if let Some(error) = error {
             return self.refuse(response, &error);
         }
-        response.insert("now".into(), self.early_ms.into());
+        response.insert("now".into(), self.clock_before_init_ms.into());
         response.insert("sent".into(), json!([]));
     }
 
@@ -150,7 +153,7 @@ impl DrivenSchedule {
         if let Some(drive) = &mut self.drive {
             responses::fill(response, &drive.take_pending(), &self.context);
         } else {
-            response.insert("now".into(), self.early_ms.into());
+            response.insert("now".into(), self.clock_before_init_ms.into());
             response.insert("sent".into(), json!([]));
         }
         response.insert("ok".into(), false.into());

@@ -82,7 +82,7 @@ fn distinct(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, 
     if nodes.is_empty() {
         return Err(Exception::NullPointer("nodes"));
     }
-    let (count, max) = (nodes.len() + observers.len(), limits::NODES);
+    let (count, max) = (nodes.len() + observers.len(), limits::MAX_NODES);
     if count > max {
         return Err(Exception::malformed(format!(
             "{count} nodes and observers: `drive` takes at most {max}"
@@ -91,7 +91,9 @@ fn distinct(nodes: &[NodeId], observers: &[NodeId]) -> Result<BTreeSet<NodeId>, 
     let mut known = BTreeSet::new();
     let mut all = nodes.iter().chain(observers);
     match all.find(|id| !known.insert(**id)) {
-        Some(twice) => Err(Exception::malformed(format!("node {twice} is named twice"))),
+        Some(duplicate) => Err(Exception::malformed(format!(
+            "node {duplicate} is named twice"
+        ))),
         None => Ok(known),
     }
 }
@@ -125,11 +127,11 @@ fn features(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
         .collect()
 }
 
-/// The `--add-scram` options of the formatter: `users` names with a number, and `user_bytes` more bytes.
+/// The formatter's `--add-scram` options: `users` numbered users, each name padded with `user_bytes` bytes.
 fn users(fields: &Fields<'_>) -> Result<Vec<String>, Exception> {
     let count = fields.integer("users")?.unwrap_or(0);
     let bytes = fields.integer("user_bytes")?.unwrap_or(0);
-    let max = limits::RECORDS;
+    let max = limits::MAX_RECORDS;
     if !(0..=max).contains(&count) || !(0..=max).contains(&(count * bytes.clamp(0, max) / 64)) {
         let what = format!(
             "`users` and `user_bytes`: expected names of at most {} bytes",
