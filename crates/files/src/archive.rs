@@ -52,7 +52,6 @@ const OTHER_FORMATS: [(&[u8], &str); 11] = [
 /// The compression of an archive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Packing {
-    /// The archive is not compressed.
     Plain,
     Gzip,
     Xz,
@@ -140,7 +139,13 @@ pub fn open(
             Packing::Gzip | Packing::Xz => stream(packing, &file),
         })
     };
-    let mut first = pass(input()?, limit(size), FIRST_PASS_BYTES, budget, want);
+    let mut first = pass(
+        input()?,
+        unpacked_limit(size),
+        FIRST_PASS_BYTES,
+        budget,
+        want,
+    );
     if !first.deferred.is_empty() && !first.is_over_budget {
         let mut want = |found: &Candidate| {
             if first.deferred.contains_key(found.path) {
@@ -151,7 +156,7 @@ pub fn open(
         };
         let second = pass(
             input()?,
-            limit(size),
+            unpacked_limit(size),
             u64::MAX,
             &mut Budget::default(),
             &mut want,
@@ -166,12 +171,15 @@ pub fn open(
             }
         }
         if let Some(cause) = not_read.first() {
-            return Ok(Some((packing, without_deferred(first, &cause.to_string()))));
+            return Ok(Some((
+                packing,
+                report_deferred_as_unread(first, &cause.to_string()),
+            )));
         }
     }
     Ok(Some((
         packing,
-        without_deferred(first, "reading stopped before this member"),
+        report_deferred_as_unread(first, "reading stopped before this member"),
     )))
 }
 
@@ -224,8 +232,14 @@ pub fn read(
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Reading {
-    let only = pass(stream(packing, packed), limit(size), u64::MAX, budget, want);
-    without_deferred(only, "a hard link to a member that was not read")
+    let single_pass = pass(
+        stream(packing, packed),
+        unpacked_limit(size),
+        u64::MAX,
+        budget,
+        want,
+    );
+    report_deferred_as_unread(single_pass, "a hard link to a member that was not read")
 }
 
 fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
@@ -241,12 +255,12 @@ fn stream<'a>(packing: Packing, packed: impl Read + 'a) -> Input<'a> {
 }
 
 /// The maximum uncompressed size of an archive with this compressed size, not counting partition directories.
-fn limit(size: u64) -> u64 {
+fn unpacked_limit(size: u64) -> u64 {
     size.saturating_mul(GROWTH_ALLOWED_TIMES)
         .clamp(GROWTH_ALLOWED_BYTES, MAX_UNPACKED_BYTES)
 }
 
-fn without_deferred(mut pass: Pass, why: &str) -> Reading {
+fn report_deferred_as_unread(mut pass: Pass, why: &str) -> Reading {
     for file in pass.deferred.into_values().flatten() {
         pass.reading.leave_out(file.path, why);
     }

@@ -39,8 +39,8 @@ pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {
 /// Java reads a byte order mark as three characters of the first key. That is harmless only before a comment or a blank line.
 pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String> {
     let bytes = properties.to_bytes();
-    let unmarked = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
-    let intended = Properties::parse("", &unmarked).ok()?;
+    let without_bom = bytes.slice_ref(bytes.strip_prefix(text_file::MARK.as_bytes())?);
+    let intended = Properties::parse("", &without_bom).ok()?;
     let (key, _) = intended
         .iter()
         .next()
@@ -50,8 +50,8 @@ pub(crate) fn byte_order_mark_problem(properties: &Properties) -> Option<String>
     ))
 }
 
-/// Reads the configuration in a properties file. A file that is not a configuration is bad input. A refusal by the
-/// release is a result.
+/// Reads the configuration in a properties file. The outer error means that the file is unreadable or malformed, the
+/// inner error that the release rejects the configuration.
 pub fn read_config(
     rules: &Rules,
     path: &Path,

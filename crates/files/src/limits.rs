@@ -21,11 +21,11 @@ pub const MAX_SERVICES: usize = 256;
 pub const MAX_INSPECTED_ENTRIES: usize = 100_000;
 /// Maximum size of a scenario file: 1 MiB.
 pub const MAX_SCENARIO_BYTES: u64 = 1 << 20;
-/// Maximum size of a `result.json` for `write`: 16 MiB.
+/// Maximum size of a real cluster's `result.json`, from which a scenario's `write` takes records: 16 MiB.
 pub const MAX_RECORDING_BYTES: u64 = 16 << 20;
 /// Maximum size of a recorded run for `replay`: 256 MiB.
 pub const MAX_RECORDED_RUN_BYTES: u64 = 256 << 20;
-/// Maximum size of the files in which `explore` counts over several runs: 16 MiB.
+/// Maximum size of the coverage files that `explore` accumulates across runs: 16 MiB.
 pub const MAX_COVERAGE_BYTES: u64 = 16 << 20;
 /// Maximum size of a shard file: 256 MiB. A seed takes 21 bytes.
 pub const MAX_SHARD_BYTES: u64 = 256 << 20;

@@ -113,11 +113,11 @@ impl Loader {
             ));
         };
         let (files, not_read) = reading.parts();
-        let mut part = Reading::default();
+        let mut subtree = Reading::default();
         for file in files {
             if let Some(path) = archive::inside(&file.path, within) {
                 let path = path.to_owned();
-                part.add(ReadFile { path, ..file });
+                subtree.add(ReadFile { path, ..file });
             }
         }
         // Members that certainly belong to another directory do not matter.
@@ -125,10 +125,10 @@ impl Loader {
             let elsewhere = path::below(&unread.path)
                 .is_ok_and(|path| archive::inside(&path, within).is_none());
             if !elsewhere {
-                part.leave_out(unread.path, unread.why);
+                subtree.leave_out(unread.path, unread.why);
             }
         }
-        Ok(part)
+        Ok(subtree)
     }
 }
 

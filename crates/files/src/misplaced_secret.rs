@@ -70,10 +70,10 @@ fn has_secret_line(value: &str) -> bool {
         &['=', ':', ' ', '\t']
     };
     let rest = end_of_secret_key(value).map(|end| value[end..].trim_end());
-    let mut before_signs = value.split_terminator('=').rev().skip(1);
+    let mut possible_keys = value.split_terminator('=').rev().skip(1);
     rest.is_some_and(|rest| {
         rest.starts_with(separators) || rest.trim_start().starts_with(separators)
-    }) || before_signs.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
+    }) || possible_keys.any(|text| ends_in_misspelt_key(text) || ends_in_secret_name(text))
 }
 
 /// Whether the value of a property that is not a secret contains the line that sets a secret.
@@ -81,7 +81,7 @@ pub(crate) fn has_joined_line(key: &str, value: &str) -> bool {
     !may_be_secret(key) && has_secret_line(value)
 }
 
-/// Refuses joined lines, because paths, addresses and errors would print the value.
+/// Rejects a value that has swallowed the next line if that line sets a secret, because error messages would print it.
 pub(crate) fn check_joined_lines<'a>(
     mut lines: impl Iterator<Item = (&'a str, &'a str)>,
 ) -> Result<(), Diagnosis> {

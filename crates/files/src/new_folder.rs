@@ -78,27 +78,17 @@ pub struct NewFolder {
 pub enum WriteError {
     /// The name cannot be joined to the folder.
     #[error("{name}: {why}, so it is not written")]
-    Name {
-        /// The given name.
-        name: String,
-        why: PathError,
-    },
-    /// A file or folder with this path already exists.
+    Name { name: String, why: PathError },
     #[error("{}: a file or folder with this name exists", path.display())]
     Exists { path: PathBuf },
-    /// The file system returned an error.
     #[error("{}: {error}", path.display())]
-    Io {
-        path: PathBuf,
-        /// The error of the system.
-        error: io::Error,
-    },
+    Io { path: PathBuf, error: io::Error },
     /// The data to be written cannot be read.
     #[error("{0}")]
     Disk(#[from] disk::DiskError),
 }
 
-fn failed(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
+fn io_error_at(path: &Path) -> impl FnOnce(io::Error) -> WriteError {
     let path = path.to_path_buf();
     move |error| match error.kind() {
         io::ErrorKind::AlreadyExists => WriteError::Exists { path },
@@ -219,7 +209,7 @@ pub fn not_written(path: &Path, error: &io::Error) -> Diagnosis {
     Diagnosis::new(format!("the file cannot be written: {error}")).at(path.display().to_string())
 }
 
-fn checked(name: &str) -> Result<String, WriteError> {
+fn validate_name(name: &str) -> Result<String, WriteError> {
     below(name).map_err(|why| WriteError::Name {
         name: name.to_owned(),
         why,
@@ -290,10 +280,10 @@ impl NewFolder {
 
     /// [`Self::create`], with this access.
     pub fn create_with(parent: &Path, name: &str, access: Access) -> Result<Self, WriteError> {
-        let name = checked(name)?;
-        fs::create_dir_all(parent).map_err(failed(parent))?;
+        let name = validate_name(name)?;
+        fs::create_dir_all(parent).map_err(io_error_at(parent))?;
         let path = parent.join(name);
-        access.create_dir(&path).map_err(failed(&path))?;
+        access.create_dir(&path).map_err(io_error_at(&path))?;
         Ok(NewFolder { path, access })
     }
 
@@ -303,17 +293,17 @@ impl NewFolder {
         name: &str,
         fill: impl FnOnce(&NewFolder) -> Result<(), WriteError>,
     ) -> Result<(), WriteError> {
-        let path = parent.join(checked(name)?);
-        fs::create_dir_all(parent).map_err(failed(parent))?;
+        let path = parent.join(validate_name(name)?);
+        fs::create_dir_all(parent).map_err(io_error_at(parent))?;
         let access = Access::Umask;
-        let hidden = temporary(access.mode()).tempdir_in(parent);
-        let mut hidden = hidden.map_err(failed(parent))?;
+        let staging = temporary(access.mode()).tempdir_in(parent);
+        let mut staging = staging.map_err(io_error_at(parent))?;
         fill(&NewFolder {
-            path: hidden.path().to_owned(),
+            path: staging.path().to_owned(),
             access,
         })?;
-        fs::rename(hidden.path(), &path).map_err(failed(&path))?;
-        hidden.disable_cleanup(true);
+        fs::rename(staging.path(), &path).map_err(io_error_at(&path))?;
+        staging.disable_cleanup(true);
         Ok(())
     }
 
@@ -325,16 +315,16 @@ impl NewFolder {
     /// Creates a folder inside it, with its parents.
     pub fn folder(&self, name: &str) -> Result<(), WriteError> {
         let mut path = self.path.clone();
-        for part in checked(name)?.split('/') {
+        for part in validate_name(name)?.split('/') {
             path.push(part);
             match self.access.create_dir(&path) {
                 Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {
-                    let found = fs::symlink_metadata(&path).map_err(failed(&path))?;
+                    let found = fs::symlink_metadata(&path).map_err(io_error_at(&path))?;
                     if !found.is_dir() {
                         return Err(WriteError::Exists { path });
                     }
                 }
-                made => made.map_err(failed(&path))?,
+                result => result.map_err(io_error_at(&path))?,
             }
         }
         Ok(())
@@ -342,7 +332,7 @@ impl NewFolder {
 
     /// Creates a new file inside it, with its parent folders.
     pub fn file(&self, name: &str, content: &[u8]) -> Result<(), WriteError> {
-        let name = checked(name)?;
+        let name = validate_name(name)?;
         match path::parent(&name) {
             "" => {}
             parent => self.folder(parent)?,
@@ -350,7 +340,7 @@ impl NewFolder {
         let path = self.path.join(&name);
         let file = self.access.create_file(&path);
         file.and_then(|mut file| file.write_all(content))
-            .map_err(failed(&path))
+            .map_err(io_error_at(&path))
     }
 
     /// Copies everything below `from` on a disk to the folder `name`.
@@ -363,7 +353,7 @@ impl NewFolder {
                 EntryKind::File { .. } => self.file(&target, &disk.read(&source)?)?,
                 EntryKind::Special(special) => {
                     let error = io::Error::other(special.to_string());
-                    return Err(failed(Path::new(&source))(error));
+                    return Err(io_error_at(Path::new(&source))(error));
                 }
             }
         }

@@ -65,7 +65,7 @@ pub(crate) fn inlined(mut text: String, path: &Path) -> Result<String, Diagnosis
     Ok(text)
 }
 
-/// Undoes the inlining of rules in a new text for the scenario at `path`, so that it still follows its rule-set files.
+/// Replaces the inlined rule sets in `new` with the rule file names that the scenario at `path` uses.
 pub fn with_file_names(new: &str, path: &Path) -> String {
     let old = text_file::read(path, MAX_SCENARIO_BYTES).unwrap_or_default();
     let (files, mut new) = (named_in(&old, path).unwrap_or_default(), new.to_owned());

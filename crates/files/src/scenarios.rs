@@ -41,7 +41,7 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
     let mut found = Vec::new();
     for path in paths {
         if path.is_dir() {
-            found.extend(below(path)?);
+            found.extend(find_in_directory(path)?);
         } else {
             found.push(path.clone());
         }
@@ -51,7 +51,8 @@ pub fn find(paths: &[PathBuf]) -> Result<Vec<ScenarioText>, Diagnosis> {
         if sources.iter().any(|known| known.path == path) {
             continue;
         }
-        let text = text(&path).map_err(|error| cannot_read(&path).found(error))?;
+        let text = crate::text_file::read(&path, MAX_SCENARIO_BYTES)
+            .map_err(|error| cannot_read(&path).found(error))?;
         let text = crate::rule_files::inlined(text, &path)?;
         sources.push(ScenarioText {
             name: path.display().to_string(),
@@ -125,11 +126,7 @@ fn relative_prefix(to: &Path, from: &Path) -> Result<String, Diagnosis> {
     }
 }
 
-fn text(path: &Path) -> Result<String, String> {
-    crate::text_file::read(path, MAX_SCENARIO_BYTES)
-}
-
-fn below(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
+fn find_in_directory(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
     let root = dir
         .to_str()
         .ok_or_else(|| cannot_read(dir).found("its name is not UTF-8"))?;
@@ -148,7 +145,7 @@ fn below(dir: &Path) -> Result<Vec<PathBuf>, Diagnosis> {
 }
 
 fn want(found: &Candidate) -> Want {
-    let named = Path::new(found.path)
+    let is_scenario = Path::new(found.path)
         .extension()
         .is_some_and(|extension| extension == SUFFIX);
     match (found.kind, found.via) {
@@ -156,7 +153,7 @@ fn want(found: &Candidate) -> Want {
         (EntryKind::Directory, Via::Link) => {
             Want::Refused("a symbolic link to a directory, which is not followed")
         }
-        (EntryKind::File { .. } | EntryKind::Special(_), _) if named => Want::Name,
+        (EntryKind::File { .. } | EntryKind::Special(_), _) if is_scenario => Want::Name,
         (EntryKind::File { .. } | EntryKind::Special(_), _) => Want::Nothing,
     }
 }

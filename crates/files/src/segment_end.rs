@@ -59,7 +59,7 @@ pub(crate) struct End {
     pub(crate) last: Option<Sample>,
 }
 
-/// An element of [`raft_log::SegmentOffsets::samples`].
+/// A batch's `((base offset, leader epoch), top 16 bits of the CRC)`: see [`raft_log::SegmentOffsets::samples`].
 type Sample = ((i64, i32), u16);
 
 fn sample(header: &[u8]) -> Sample {
@@ -123,17 +123,17 @@ pub(crate) fn of_stream(input: &mut dyn Read, mut left: u64, mut end: i64) -> Re
 
 /// Begins at the last entry of the offset index, so that a full segment costs a few reads.
 pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
-    // A broker appends to the segment first, so an entry that is read earlier is inside of it.
+    // Read the index first. A broker writes the segment before the index, so the entry then points inside the segment.
     let entry = last_entry(&path.with_extension("index"));
     let Regular { file, metadata } = regular::open(path)?;
     let mut input = BufReader::new(&file);
-    let mut from = |position: u64| {
+    let mut scan_from = |position: u64| {
         input.seek(SeekFrom::Start(position))?;
         of_stream(&mut input, metadata.len().saturating_sub(position), base)
     };
     // After a crash, the index can point past the end of the segment.
     if let Some((delta, position)) = entry {
-        match from(position.into()) {
+        match scan_from(position.into()) {
             Ok(end) if end.offset - base > delta.into() => {
                 let mut header = [0; HEADER_BYTES];
                 file.read_exact_at(&mut header, 0)?;
@@ -146,7 +146,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
             _ => {}
         }
     }
-    let end = from(0)?;
+    let end = scan_from(0)?;
     let is_inside = |(_, position)| u64::from(position) < metadata.len() - end.excess;
     Ok(End {
         has_wrong_index: entry.is_some_and(is_inside),
@@ -158,7 +158,7 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
 fn last_entry(index: &Path) -> Option<(u32, u32)> {
     let Regular { file, metadata } = regular::open(index).ok()?;
     let (mut low, mut high, mut last) = (0, metadata.len() / INDEX_ENTRY_BYTES, None);
-    // The index of any other segment ends with its last entry.
+    // Probe the end first, because the index of a closed segment has no padding.
     let mut middle = high.checked_sub(1)?;
     while low < high {
         let mut entry = [0; 8];

@@ -25,15 +25,10 @@ pub(crate) fn is_unmodelled(entry: &Candidate) -> bool {
         && (entry.kind != EntryKind::Directory || entry.path.ends_with("-future"))
 }
 
-/// Whether a file is named like one of a partition other than the metadata log.
+/// Whether a path names a file in a topic partition's folder, as opposed to the metadata log.
 pub(crate) fn is_topic_file(file: &str) -> bool {
-    is_partition_name(path::file_name(path::parent(file))) && is_of_partition(file)
-}
-
-/// Like [`is_topic_file`], but the folder need not have the name of a partition.
-pub(crate) fn is_of_partition(file: &str) -> bool {
     let folder = path::file_name(path::parent(file));
-    !folder.is_empty()
+    is_partition_name(folder)
         && !world::is_metadata_log(folder)
         && is_partition_file_name(path::file_name(file))
 }

@@ -14,22 +14,14 @@ impl<R: BufRead> Gzip<R> {
 }
 
 impl<R: BufRead> Read for Gzip<R> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
-        while let Some(member) = self.0.as_mut().filter(|_| !into.is_empty()) {
-            let read = member.read(into)?;
+    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
+        while let Some(member) = self.0.as_mut().filter(|_| !buf.is_empty()) {
+            let read = member.read(buf)?;
             if read > 0 {
                 return Ok(read);
             }
-            if member
-                .get_mut()
-                .fill_buf()?
-                .first()
-                .is_some_and(|byte| *byte != 0)
-            {
-                self.0 = self
-                    .0
-                    .take()
-                    .map(|member| GzDecoder::new(member.into_inner()));
+            if let [1..=u8::MAX, ..] = member.get_mut().fill_buf()? {
+                self.0 = self.0.take().map(GzDecoder::into_inner).map(GzDecoder::new);
                 continue;
             }
             for byte in member.get_mut().bytes() {

@@ -18,7 +18,7 @@ pub(super) enum Kind {
     /// Information about the archive or about other members. It does not change their content.
     Header,
     /// A directory of an incremental archive that lists files which are only in an earlier one.
-    Increment,
+    IncrementalDirectory,
     /// Any other member, with its description.
     Other(String),
 }
@@ -32,7 +32,7 @@ pub(super) fn checked(bytes: &[u8]) -> Option<Header> {
 }
 
 /// GNU tar leaves the size of a volume label blank, which the tar crate refuses.
-pub(super) fn complete_label(block: &mut [u8]) {
+pub(super) fn fix_volume_label(block: &mut [u8]) {
     if let Some(mut label) = checked(block).filter(|header| header.entry_type().as_byte() == b'V') {
         label.set_size(0);
         label.set_cksum();
@@ -67,7 +67,7 @@ pub(super) fn describe<R: Read>(entry: &mut Entry<R>) -> io::Result<(String, Kin
         EntryType::Fifo => other("a FIFO"),
         EntryType::Char => other("a character device"),
         EntryType::Block => other("a block device"),
-        EntryType::XGlobalHeader => global(entry)?.map_or(Kind::Header, Kind::Other),
+        EntryType::XGlobalHeader => global_header_problem(entry)?.map_or(Kind::Header, Kind::Other),
         kind => other(&format!(
             "a member of the type `{}`",
             kind.as_byte().escape_ascii()
@@ -81,7 +81,7 @@ fn directory(listing: impl BufRead) -> io::Result<Kind> {
     let mut previous = 0;
     for byte in listing.bytes() {
         match (previous, byte?) {
-            (0, b'N') => return Ok(Kind::Increment),
+            (0, b'N') => return Ok(Kind::IncrementalDirectory),
             (_, byte) => previous = byte,
         }
     }
@@ -130,8 +130,8 @@ fn file<R: Read>(entry: &mut Entry<R>, name: &mut String) -> io::Result<Kind> {
     }
 }
 
-/// Whether a header for all later members contains more than times and owners.
-fn global<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
+/// Why a global pax header is unsupported; `None` if it sets only harmless attributes such as times and owners.
+fn global_header_problem<R: Read>(entry: &mut Entry<R>) -> io::Result<Option<String>> {
     const HARMLESS: [&str; 9] = [
         "comment",
         "atime",

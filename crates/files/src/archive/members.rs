@@ -16,7 +16,6 @@ use crate::topic_data::{is_partition_name, is_topic_file};
 /// The headers and the padding of a member with a long name.
 const OVERHEAD_BYTES: u64 = 4 * 512;
 
-/// The result of a pass.
 #[derive(Default)]
 pub(super) struct Pass {
     pub(super) reading: Reading,
@@ -26,11 +25,11 @@ pub(super) struct Pass {
     pub(super) is_over_budget: bool,
 }
 
-/// Reads requested files up to `keep_bytes`, and defers the others.
+/// Reads requested files up to `eager_bytes`, and defers the others.
 pub(super) fn pass(
     input: Input,
     limit: u64,
-    keep_bytes: u64,
+    eager_bytes: u64,
     budget: &mut Budget,
     want: &mut dyn FnMut(&Candidate) -> Want,
 ) -> Pass {
@@ -39,7 +38,7 @@ pub(super) fn pass(
         budget,
         want,
         allowance,
-        keep_bytes,
+        eager_bytes,
         known: BTreeMap::new(),
         contents: BTreeMap::new(),
         folder: String::new(),
@@ -48,11 +47,11 @@ pub(super) fn pass(
     if let Err(error) = members.read_all(tar::Archive::new(Unpacked::new(input, allowance))) {
         let member_count = members.known.len();
         // The messages of the libraries describe their internal state, so they are replaced.
-        let is_short = error.kind() == io::ErrorKind::UnexpectedEof
+        let is_truncated = error.kind() == io::ErrorKind::UnexpectedEof
             || error.to_string().contains("failed to read entire block");
         let why = if allowance.is_exceeded.get() || error.kind() == io::ErrorKind::OutOfMemory {
             format!("after {member_count} members, {error}")
-        } else if is_short {
+        } else if is_truncated {
             format!("the archive is truncated after {member_count} members")
         } else {
             format!(
@@ -69,7 +68,7 @@ struct Members<'a> {
     budget: &'a mut Budget,
     want: &'a mut dyn FnMut(&Candidate) -> Want,
     allowance: &'a Allowance,
-    keep_bytes: u64,
+    eager_bytes: u64,
     known: BTreeMap<String, EntryKind>,
     /// The files that were read, for hard links to them.
     contents: BTreeMap<String, bytes::Bytes>,
@@ -115,12 +114,12 @@ impl Members<'_> {
         Ok(())
     }
 
-    /// Returns whether the member counts as an entry. The files of a topic's partition count as one.
+    /// Handles one member. Returns whether it counts against the entry limit; all skipped files of a partition count as one.
     fn member<R: Read>(&mut self, mut entry: Entry<R>) -> io::Result<bool> {
         let (raw, kind) = describe(&mut entry)?;
         let path = match (path::below(&raw), &kind) {
             (_, Kind::Header) => return Ok(false),
-            (_, Kind::Increment) => {
+            (_, Kind::IncrementalDirectory) => {
                 let why = format!(
                     "it is an incremental archive, which lacks the unchanged files of {raw}"
                 );
@@ -157,7 +156,7 @@ impl Members<'_> {
                 })
             }
             Kind::Other(why) => Err(why.clone()),
-            Kind::Directory | Kind::Header | Kind::Increment => Ok(EntryKind::Directory),
+            Kind::Directory | Kind::Header | Kind::IncrementalDirectory => Ok(EntryKind::Directory),
         };
         let is_topic = is_topic_file(&path);
         let candidate_kind = found
@@ -227,8 +226,8 @@ impl Members<'_> {
     ) -> io::Result<()> {
         let source = match kind {
             Kind::HardLink(target) => target,
-            Kind::File { size, sparse } if size <= self.keep_bytes => {
-                self.keep_bytes -= size;
+            Kind::File { size, sparse } if size <= self.eager_bytes => {
+                self.eager_bytes -= size;
                 let content = self.bytes(&file, sparse, stored)?;
                 self.contents.insert(file.path.clone(), content.into());
                 file.path.clone()

@@ -30,14 +30,14 @@ fn gzip(bytes: &[u8]) -> Vec<u8> {
     encoder.finish().unwrap()
 }
 
-fn reading(bytes: &[u8]) -> Reading {
+fn read_all(bytes: &[u8]) -> Reading {
     let packing = packing(bytes).unwrap_or(Packing::Plain);
     let (size, mut budget) = (bytes.len() as u64, Budget::default());
     read(packing, bytes, size, &mut budget, &mut |_| Want::Whole)
 }
 
-fn parts(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
-    let (files, not_read) = reading(bytes).parts();
+fn files_and_errors(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
+    let (files, not_read) = read_all(bytes).parts();
     let names = files.into_iter().map(|file| file.path).collect();
     (names, not_read.iter().map(NotRead::to_string).collect())
 }
@@ -46,13 +46,13 @@ fn parts(bytes: &[u8]) -> (Vec<String>, Vec<String>) {
 fn plain_and_compressed_archives_have_the_same_content() {
     let plain = tar_of(&[("./a", b"first"), ("d/b", b"second")]);
     assert_eq!(packing(&plain), Some(Packing::Plain));
-    let files = reading(&plain).whole().unwrap();
+    let files = read_all(&plain).whole().unwrap();
     assert_eq!(files[1].content.as_deref(), Some(&b"second"[..]));
     let packed = gzip(&plain);
     assert_eq!(packing(&packed), Some(Packing::Gzip));
-    assert_eq!(reading(&packed), reading(&plain));
+    assert_eq!(read_all(&packed), read_all(&plain));
     let concatenated = [gzip(&plain[..700]), gzip(&plain[700..])].concat();
-    assert_eq!(reading(&concatenated), reading(&plain));
+    assert_eq!(read_all(&concatenated), read_all(&plain));
     assert_eq!(packing(b"quorum-state"), None);
 }
 
@@ -62,13 +62,13 @@ fn an_archive_truncated_anywhere_is_incomplete() {
     let packed = gzip(&plain);
     // Zeros at the end of a tar are only padding.
     for cut in 0..2048 + 512 {
-        assert!(!parts(&plain[..cut]).1.is_empty(), "{cut}");
+        assert!(!files_and_errors(&plain[..cut]).1.is_empty(), "{cut}");
     }
-    assert!(parts(&plain[..2048 + 512]).1.is_empty());
+    assert!(files_and_errors(&plain[..2048 + 512]).1.is_empty());
     for cut in 2..packed.len() {
-        assert!(!parts(&packed[..cut]).1.is_empty(), "{cut}");
+        assert!(!files_and_errors(&packed[..cut]).1.is_empty(), "{cut}");
     }
-    let (files, not_read) = parts(&plain[..512 + 512 + 512 + 3]);
+    let (files, not_read) = files_and_errors(&plain[..512 + 512 + 512 + 3]);
     assert_eq!(files, ["a"]);
     assert!(
         not_read.contains(&"d/b: the archive ends after 3 of its 6 bytes".to_owned()),
@@ -80,18 +80,21 @@ fn an_archive_truncated_anywhere_is_incomplete() {
 fn data_after_the_end_marker_is_reported() {
     let archive = tar_of(&[("a", b"first")]);
     let concatenated = [archive.clone(), tar_of(&[("b", b"second")])].concat();
-    let (files, not_read) = parts(&concatenated);
+    let (files, not_read) = files_and_errors(&concatenated);
     assert_eq!(files, ["a"]);
     assert_eq!(not_read, ["data follows the end-of-archive marker"]);
     let padded = [archive, vec![0; 20_000]].concat();
-    assert!(reading(&padded).whole().is_ok());
+    assert!(read_all(&padded).whole().is_ok());
 }
 
 #[test]
 fn only_zeros_may_follow_the_last_gzip_member() {
     let packed = gzip(&tar_of(&[("a", b"first")]));
     for (tail, is_whole) in [(&[0; 9000][..], true), (&[0, 0, 1], false), (&[1], false)] {
-        assert_eq!(reading(&[&packed, tail].concat()).whole().is_ok(), is_whole);
+        assert_eq!(
+            read_all(&[&packed, tail].concat()).whole().is_ok(),
+            is_whole
+        );
     }
 }
 
@@ -122,7 +125,7 @@ fn members_that_are_not_regular_files_are_reported() {
         EntryType::Regular,
         b"1\n",
     );
-    let (files, not_read) = parts(&builder.into_inner().unwrap());
+    let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, ["plain"]);
     for (_, name, why) in kinds {
         let found = not_read.iter().find(|entry| entry.starts_with(name));
@@ -140,7 +143,7 @@ fn members_that_are_not_regular_files_are_reported() {
 
 #[test]
 fn escaping_and_duplicate_names_are_reported() {
-    let (files, not_read) = parts(&tar_of(&[
+    let (files, not_read) = files_and_errors(&tar_of(&[
         ("../up", b"1"),
         ("d/../../up", b"1"),
         ("/etc/absolute", b"1"),
@@ -173,7 +176,7 @@ fn a_name_in_an_extended_header_is_validated_too() {
     append(&mut builder, "harmless", EntryType::Regular, b"1");
     append(&mut builder, "x", EntryType::XHeader, b"9 path=a\nb\n");
     append(&mut builder, "other", EntryType::Regular, b"1");
-    let (files, not_read) = parts(&builder.into_inner().unwrap());
+    let (files, not_read) = files_and_errors(&builder.into_inner().unwrap());
     assert_eq!(files, Vec::<String>::new());
     assert!(not_read[0].contains("`..`"), "{not_read:?}");
     assert!(
@@ -195,7 +198,7 @@ fn a_small_archive_does_not_grow_without_bound() {
         encoder.write_all(&zeros).unwrap();
     }
     let packed = encoder.finish().unwrap();
-    let (files, not_read) = parts(&packed);
+    let (files, not_read) = files_and_errors(&packed);
     assert_eq!(files, Vec::<String>::new());
     assert!(
         not_read
@@ -221,7 +224,7 @@ fn attributes_of_macos_are_not_files() {
     append(&mut builder, "x", EntryType::XHeader, attributes);
     append(&mut builder, "./d/0.log", EntryType::Regular, b"1");
     assert_eq!(
-        parts(&builder.into_inner().unwrap()),
+        files_and_errors(&builder.into_inner().unwrap()),
         (vec!["d/0.log".to_owned()], Vec::new())
     );
 }
@@ -236,7 +239,7 @@ fn a_sparse_map_must_fit_its_data() {
         ];
         builder.append_pax_extensions(records).unwrap();
         append(&mut builder, "s", EntryType::Regular, b"ab");
-        reading(&builder.into_inner().unwrap())
+        read_all(&builder.into_inner().unwrap())
             .whole()
             .ok()?
             .remove(0)
@@ -282,6 +285,6 @@ fn damage_never_causes_a_panic() {
     for at in 0..packed.len() {
         let mut flipped = packed.clone();
         flipped[at] ^= 0x10;
-        drop(reading(&flipped));
+        drop(read_all(&flipped));
     }
 }

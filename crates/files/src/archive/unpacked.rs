@@ -4,7 +4,7 @@ use std::cell::Cell;
 use std::fs::File;
 use std::io::{self, Read, Seek, SeekFrom};
 
-use super::header::complete_label;
+use super::header::fix_volume_label;
 use crate::limits::MAX_XZ_MEMORY_KIB;
 
 /// How many more bytes may be unpacked.
@@ -51,7 +51,6 @@ pub(super) struct Unpacked<'a> {
     input: Input<'a>,
     allowance: &'a Allowance,
     position: u64,
-    /// Whether the end was reached.
     pub(super) reached_eof: bool,
 }
 
@@ -67,7 +66,7 @@ impl<'a> Unpacked<'a> {
 }
 
 /// Names the limit in an out-of-memory error. Only the xz decoder has a memory limit.
-fn named_limit(error: io::Error) -> io::Error {
+fn explain_memory_limit(error: io::Error) -> io::Error {
     if error.kind() != io::ErrorKind::OutOfMemory {
         return error;
     }
@@ -79,21 +78,21 @@ fn named_limit(error: io::Error) -> io::Error {
 }
 
 impl Read for Unpacked<'_> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let input: &mut dyn Read = match &mut self.input {
             Input::File(file, _) => file,
             Input::Stream(stream) => stream,
         };
-        let read = match into.get_mut(..512) {
+        let read = match buf.get_mut(..512) {
             Some(mut block) if self.position == 0 => {
-                let read =
-                    io::copy(&mut input.take(512), &mut block).map_err(named_limit)? as usize;
-                complete_label(&mut into[..read]);
+                let read = io::copy(&mut input.take(512), &mut block)
+                    .map_err(explain_memory_limit)? as usize;
+                fix_volume_label(&mut buf[..read]);
                 read
             }
-            _ => input.read(into).map_err(named_limit)?,
+            _ => input.read(buf).map_err(explain_memory_limit)?,
         };
-        self.reached_eof |= read == 0 && !into.is_empty();
+        self.reached_eof |= read == 0 && !buf.is_empty();
         self.position += read as u64;
         self.allowance.spend(read as u64)?;
         Ok(read)

@@ -59,7 +59,7 @@ impl Manifest {
 
 #[derive(Debug, Serialize, Deserialize)]
 pub(super) struct Configuration {
-    /// Its path on the host, which the commands of a procedure name.
+    /// The path of `server.properties` on the host, for the commands in recovery procedures.
     pub(super) file: String,
     pub(super) has_continuations: bool,
     pub(super) properties: Vec<Property>,
@@ -85,7 +85,7 @@ pub(super) struct Directory {
     pub(super) has_segments: bool,
     pub(super) pages: usize,
     pub(super) metadata_logs: Vec<String>,
-    /// The files that have a member.
+    /// The files whose content is in the archive.
     pub(super) copied: Vec<String>,
     /// The sizes of the files whose content is left out.
     pub(super) listed: BTreeMap<String, u64>,

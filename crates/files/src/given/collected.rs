@@ -45,17 +45,17 @@ impl Members {
         serde_json::from_slice(&self.take(name)?).map_err(|error| format!("{name}: {error}"))
     }
 
-    fn content(&mut self, at: usize, directory: &Directory) -> Result<Content, String> {
+    fn content(&mut self, index: usize, directory: &Directory) -> Result<Content, String> {
         let mut content = Content::default();
         for path in &directory.copied {
             content
                 .files
-                .push((path.clone(), self.take(&format::file_member(at, path))?));
+                .push((path.clone(), self.take(&format::file_member(index, path))?));
         }
         for page in 0..directory.pages {
             content
                 .folders
-                .extend(self.parse::<Vec<Folder>>(&format::page_member(at, page))?);
+                .extend(self.parse::<Vec<Folder>>(&format::page_member(index, page))?);
         }
         let folders = content.folders.iter().flat_map(|folder| {
             let misnamed = match &folder.log {
@@ -79,7 +79,7 @@ impl Members {
 
 impl Collected {
     /// Whether a file begins like an archive of `collect`.
-    pub(super) fn is_at(file: &str) -> bool {
+    pub(super) fn is_collect_archive(file: &str) -> bool {
         archive::begins_with(Path::new(file), format::VERSION_MEMBER) == Some(true)
     }
 
@@ -89,7 +89,7 @@ impl Collected {
                 .at(file)
                 .advice("copy it again, or repeat kraftsim collect; a terminal, as with `exec -t`, corrupts its output")
         };
-        let is_collected = Self::is_at(file);
+        let is_collected = Self::is_collect_archive(file);
         let mut want = |_: &Candidate| {
             if is_collected {
                 Want::Whole
@@ -137,7 +137,7 @@ impl Collected {
             return Err(damaged("its time is out of range".to_owned()));
         }
         let directories = manifest.directories.iter().enumerate();
-        let contents = directories.map(|(at, directory)| members.content(at, directory));
+        let contents = directories.map(|(index, directory)| members.content(index, directory));
         let contents = contents.collect::<Result<_, _>>().map_err(damaged)?;
         Ok(Collected { manifest, contents })
     }
@@ -155,7 +155,7 @@ impl Collected {
         self.manifest.unread()
     }
 
-    /// The configuration, with the places of its lines on the host.
+    /// The configuration, with each property's file and line on the host.
     pub(super) fn lines(&self) -> Lines {
         let (configuration, mut lines) = (&self.manifest.configuration, Lines::default());
         lines.file = Some(configuration.file.clone());
@@ -269,7 +269,7 @@ impl Content {
                 _ => {}
             }
         }
-        let small = self.folders.iter().flat_map(|folder| {
+        let inline_files = self.folders.iter().flat_map(|folder| {
             folder
                 .files
                 .iter()
@@ -279,7 +279,7 @@ impl Content {
             .files
             .iter()
             .cloned()
-            .chain(small)
+            .chain(inline_files)
             .map(|(path, content)| (path, content.len() as u64, content));
         let listed = directory
             .listed

@@ -40,7 +40,7 @@ pub(super) fn check(nodes: &mut [Node]) -> Result<(), Diagnosis> {
 fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
     let (source, config, _) = node;
     let is_given = |id| nodes.iter().any(|other| other.1.node_id == id);
-    isolated(node).is_some()
+    isolated_service(node).is_some()
         && source.file == nodes[0].0.file
         && config.quorum_voters.iter().all(|(id, _)| is_given(*id))
         && !source.not_checked.iter().any(|part| {
@@ -51,7 +51,8 @@ fn is_self_contained(node: &Node, nodes: &[Node]) -> bool {
         })
 }
 
-/// An address or a qualified name can lead to a published port, and another service can be a proxy, so those remain assumptions.
+/// Flags plain host names that no service of the project has. IP addresses, qualified names and other services stay merely
+/// unverified, since a published port or a proxy may make them work.
 fn mark_unknown_hosts(source: &mut NodeSource) {
     let known = source
         .service()
@@ -106,7 +107,7 @@ fn shared_directory(a: &Node, b: &Node) -> Option<Diagnosis> {
 }
 
 /// A Compose service with its own network namespace and the usual host names.
-fn isolated((source, ..): &Node) -> Option<&Service> {
+fn isolated_service((source, ..): &Node) -> Option<&Service> {
     source
         .compose_service()
         .filter(|service| !service.has_custom_network)
@@ -138,7 +139,11 @@ fn host_of<'a>(from: &'a Node, to: &'a Node) -> Option<&'a str> {
 
 /// Why one container certainly cannot connect to a controller in another.
 fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
-    let (client, server, host) = (isolated(from)?, isolated(to)?, host_of(from, to)?);
+    let (client, server, host) = (
+        isolated_service(from)?,
+        isolated_service(to)?,
+        host_of(from, to)?,
+    );
     let (id, name) = (to.1.node_id, server.name.as_ref()?);
     let error = |why: &str| {
         Diagnosis::new(format!(
@@ -152,26 +157,26 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
     {
         let error =
             error("its controller listener is bound to the loopback interface of its container");
-        let place = to.0.setting("listeners").to_string();
+        let location = to.0.setting("listeners").to_string();
         return Some(
             error
-                .at(place)
+                .at(location)
                 .advice(format!("listen on {name}, or leave the host empty")),
         );
     }
-    if server.is_reached(client, host) {
+    if server.is_reachable_from(client, host) {
         return None;
     }
-    let place = if from.1.quorum_voters.is_empty() {
+    let location = if from.1.quorum_voters.is_empty() {
         to.0.setting("advertised.listeners")
     } else {
         from.0.setting("controller.quorum.voters")
     };
     let mut neighbours = nodes
         .iter()
-        .filter_map(isolated)
+        .filter_map(isolated_service)
         .filter(|service| service.file == client.file);
-    let reached = neighbours.find(|service| service.is_reached(client, host));
+    let reached = neighbours.find(|service| service.is_reachable_from(client, host));
     if let Some(reached) = is_loopback(host).then_some(client).or(reached) {
         let error = error(&format!(
             "{host} leads to service {}",
@@ -179,7 +184,7 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
         ));
         return Some(
             error
-                .at(place.to_string())
+                .at(location.to_string())
                 .advice(format!("node {id} is service {name}: use its host name")),
         );
     }
@@ -194,9 +199,9 @@ fn unreachable(from: &Node, to: &Node, nodes: &[Node]) -> Option<Diagnosis> {
 
 /// A connection that works only if something outside the Compose files makes it work.
 fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
-    let (client, server) = (isolated(from)?, isolated(to)?);
+    let (client, server) = (isolated_service(from)?, isolated_service(to)?);
     let service = server.name.clone()?;
-    let is_unverified = |host: &&str| !server.is_reached(client, host);
+    let is_unverified = |host: &&str| !server.is_reachable_from(client, host);
     if let Some(host) = host_of(from, to).filter(is_unverified).map(str::to_owned) {
         return Some(NotChecked::HostName { host, service });
     }
@@ -215,7 +220,7 @@ fn unverified_route(from: &Node, to: &Node) -> Option<NotChecked> {
 /// A container can bind only its own addresses.
 fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
     node.1.listeners.iter().filter_map(|listener| {
-        let (own, host) = (isolated(node)?, listener.host.clone()?);
+        let (own, host) = (isolated_service(node)?, listener.host.clone()?);
         let is_any = host
             .parse()
             .is_ok_and(|address: IpAddr| address.is_unspecified());
@@ -228,10 +233,13 @@ fn foreign_bind_addresses(node: &Node) -> impl Iterator<Item = NotChecked> {
 /// A broker without static voters finds the quorum only through its bootstrap servers.
 fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
     let is_controller = |node: &&Node| node.1.has_role(ProcessRole::Controller);
-    let client =
-        isolated(from).filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
+    let client = isolated_service(from)
+        .filter(|_| from.1.quorum_voters.is_empty() && !is_controller(&from))?;
     let servers = &from.1.quorum_bootstrap_servers;
-    let mut controllers = nodes.iter().filter(is_controller).filter_map(isolated);
+    let mut controllers = nodes
+        .iter()
+        .filter(is_controller)
+        .filter_map(isolated_service);
     let (host, service) = (
         servers.first()?.host.clone(),
         controllers.clone().next()?.name.clone()?,
@@ -239,7 +247,7 @@ fn unknown_bootstrap_host(from: &Node, nodes: &[Node]) -> Option<NotChecked> {
     let is_found = controllers.any(|service| {
         servers
             .iter()
-            .any(|server| service.is_reached(client, &server.host))
+            .any(|server| service.is_reachable_from(client, &server.host))
     });
     (!is_found).then_some(NotChecked::HostName { host, service })
 }

@@ -10,7 +10,7 @@ use world::{FoundDirectory, WantIn};
 
 use super::collected::Collected;
 use super::container::mounts::Mount;
-use super::host_copy::{HostCopy, Placed};
+use super::host_copy::{HostCopy, LocatedDir};
 use super::metadata_logs;
 use super::node_source::NodeSource;
 use terminal::Diagnosis;
@@ -19,7 +19,7 @@ use terminal::Diagnosis;
 pub(super) enum Directories {
     /// Each path of the node, with the place where it is stored.
     InPlace(Vec<(String, Mount)>),
-    Copied(HostCopy, Vec<Placed>),
+    Copied(HostCopy, Vec<LocatedDir>),
     /// An archive of `collect`, with the paths of the node.
     Collected(Arc<Collected>, Vec<String>),
 }
@@ -39,7 +39,9 @@ impl Directories {
     ) -> Result<Self, Diagnosis> {
         let dirs = config.all_directories();
         let collected = match copy {
-            Some(copy) if Collected::is_at(copy) => Some(Arc::new(Collected::open(copy)?)),
+            Some(copy) if Collected::is_collect_archive(copy) => {
+                Some(Arc::new(Collected::open(copy)?))
+            }
             Some(_) => None,
             None => source.collected.clone(),
         };
@@ -86,7 +88,7 @@ impl Directories {
             let Mount::Bind(root) = mount else {
                 continue;
             };
-            for (below, owner) in metadata_logs::below(Path::new(&root)) {
+            for (below, owner) in metadata_logs::find_all(Path::new(&root)) {
                 let dir = path::clean(&path::join(&target, &below));
                 // Without a meta.properties, a log in an arbitrary mount could belong to any node.
                 let is_own = owner.map_or(dirs.contains(&target), |owner| owner == config.node_id);
@@ -103,7 +105,7 @@ impl Directories {
         Ok(Directories::InPlace(places))
     }
 
-    /// The archive of `collect` that holds them.
+    /// The `collect` archive, if the directories come from one.
     pub(super) fn collected(&self) -> Option<&Collected> {
         match self {
             Directories::Collected(collected, _) => Some(collected),
@@ -111,7 +113,7 @@ impl Directories {
         }
     }
 
-    /// Their paths as the node sees them.
+    /// The directory paths as the node sees them.
     pub(super) fn paths(&self) -> Vec<String> {
         match self {
             Directories::InPlace(places) => places.iter().map(|(dir, _)| dir.clone()).collect(),
@@ -123,7 +125,7 @@ impl Directories {
         }
     }
 
-    /// Their paths on this machine with links resolved; `None` for those that do not exist.
+    /// The directory paths on this machine with links resolved; `None` for those that do not exist.
     pub(super) fn real_paths(&self) -> Vec<Option<PathBuf>> {
         let real = |(_, mount): &(String, Mount)| match mount {
             Mount::Bind(place) => Path::new(place).canonicalize().ok(),
@@ -139,7 +141,7 @@ impl Directories {
         }
     }
 
-    /// Counts the metadata logs without reading them, and returns the files that exceed the limits.
+    /// Charges the sizes of the metadata logs to `budget`, and returns the files that exceed the limits.
     pub(super) fn too_large(&self, budget: &mut Budget) -> Vec<NotRead> {
         let files: Vec<(String, u64)> = match self {
             Directories::Collected(collected, _) => collected.sizes(),

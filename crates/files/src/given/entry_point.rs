@@ -48,18 +48,18 @@ pub(super) fn run(
     Some(EntryPointExit { image, cause })
 }
 
-/// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are added to `parts`.
+/// Finds a path that must be writable but is read-only. Other possible effects of read-only mounts are reported as unchecked in `parts`.
 fn read_only(
     container: &Container,
     config: &ServerConfig,
     parts: &mut Vec<String>,
 ) -> Option<Cause> {
     let Container { service, image, .. } = container;
-    let mut needed = Vec::new();
+    let mut must_be_writable = Vec::new();
     if let Some(file) = image.written_file().filter(|_| container.runs_entry_point) {
-        needed.extend([path::parent(file), file]);
+        must_be_writable.extend([path::parent(file), file]);
         if matches!(image, Image::Confluent | Image::ConfluentLocal) {
-            needed.push(
+            must_be_writable.push(
                 service
                     .environment
                     .get("KAFKA_DATA_DIRS")
@@ -67,14 +67,14 @@ fn read_only(
             );
         }
     }
-    needed.push(&config.metadata_log_dir);
+    must_be_writable.push(&config.metadata_log_dir);
     let others = config
         .log_dirs
         .iter()
         .filter(|dir| service.read_only_at(dir).is_some());
     parts.extend(others.map(|dir| format!("the read-only log directory {dir}")));
     parts.extend(service.is_read_only.then(|| "`read_only`".to_owned()));
-    needed.into_iter().find_map(|path| {
+    must_be_writable.into_iter().find_map(|path| {
         let target = service.read_only_at(path)?.to_owned();
         let path = path.to_owned();
         Some(Cause::ReadOnly { path, target })
@@ -159,7 +159,7 @@ fn required_files(service: &Service) -> &'static [&'static str] {
 }
 
 /// Whether the container certainly lacks the file that a variable names. Secrets are often left out of a copy, so a file
-/// that its folder on this machine lacks is only added to `parts`.
+/// that its folder on this machine lacks is only reported as unchecked in `parts`.
 fn lacks_file(service: &Service, variable: &str, parts: &mut Vec<String>) -> bool {
     let name = service
         .environment

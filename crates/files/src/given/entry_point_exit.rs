@@ -1,5 +1,3 @@
-//! Why a container or a start script exits before Kafka starts.
-
 use std::fmt;
 
 use super::container::image::Image;
@@ -52,7 +50,7 @@ impl EntryPointExit {
         }
     }
 
-    /// Whether a container exits. Otherwise it is the start script that `--cluster-id` or `--new-cluster` stands for.
+    /// Whether a container exits. Otherwise it is the start script that `--cluster-id` or `--new-cluster` simulates.
     pub fn is_container(&self) -> bool {
         self.image.is_some()
     }

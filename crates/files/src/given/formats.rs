@@ -61,15 +61,15 @@ fn process_variable(name: &str) -> Option<String> {
 }
 
 /// The nodes of `FILE`, or the node of `FILE#SERVICE`.
-pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
-    if archive::begins_with(Path::new(named), "").is_some() {
-        return Ok(vec![NodeSource::of_archive(named)?]);
+pub(super) fn read(argument: &str, image: Option<Image>) -> Result<Vec<NodeSource>, Diagnosis> {
+    if archive::begins_with(Path::new(argument), "").is_some() {
+        return Ok(vec![NodeSource::of_archive(argument)?]);
     }
-    let (file, selected) = match named.rsplit_once('#') {
-        Some((file, service)) if !Path::new(named).exists() && Path::new(file).is_file() => {
+    let (file, selected) = match argument.rsplit_once('#') {
+        Some((file, service)) if !Path::new(argument).exists() && Path::new(file).is_file() => {
             (file, Some(service))
         }
-        _ => (named, None),
+        _ => (argument, None),
     };
     server_log::refuse(Path::new(file))?;
     let bytes = regular::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|error| {
@@ -81,7 +81,7 @@ pub(super) fn read(named: &str, image: Option<Image>) -> Result<Vec<NodeSource>,
     match format_of(&text) {
         Format::Compose => services(file, &text, selected, image),
         _ if selected.is_some() => {
-            Err(Diagnosis::new("only a Compose file has services to select with #").at(named))
+            Err(Diagnosis::new("only a Compose file has services to select with #").at(argument))
         }
         Format::Properties => Ok(vec![NodeSource::of_properties(file)?]),
         Format::Environment => {
@@ -202,8 +202,8 @@ fn services(
     }
     let first = &mut nodes[0];
     let unreadable = unreadable.iter().map(|(name, _)| format!("service {name}"));
-    let in_mode = |name| format!("service {name} in ZooKeeper mode");
-    let with_zookeeper = with_zookeeper.iter().map(in_mode);
+    let describe = |name| format!("service {name} in ZooKeeper mode");
+    let with_zookeeper = with_zookeeper.iter().map(describe);
     let parts: Vec<_> = unreadable.chain(with_zookeeper).collect();
     first
         .not_checked
@@ -286,10 +286,10 @@ fn no_controller(
     nodes: &[NodeSource],
     others: &[String],
 ) -> Diagnosis {
-    let named = selected
+    let suffix = selected
         .map(|name| format!(" named {name}"))
         .unwrap_or_default();
-    let mut error = Diagnosis::new(format!("the Compose file has no KRaft controller{named}"))
+    let mut error = Diagnosis::new(format!("the Compose file has no KRaft controller{suffix}"))
         .at(file)
         .expected("a service whose process.roles contains controller")
         .advice("if other files complete this one, give the output of `docker compose config`; if a command writes the server.properties, give that file");

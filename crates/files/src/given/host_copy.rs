@@ -16,7 +16,7 @@ use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log};
 use terminal::Diagnosis;
 
-const LINK: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
+const SYMLINK_REFUSAL: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
 
 /// Every formatted directory contains at least one of these.
 const MARKER_FILES: [&str; 2] = [meta_properties::FILE_NAME, METADATA_LOG_DIR_NAME];
@@ -56,7 +56,7 @@ enum DirKind {
 
 /// A directory of a configuration, with its location in the copy.
 #[derive(Clone, Debug)]
-pub(super) struct Placed {
+pub(super) struct LocatedDir {
     pub(super) dir: String,
     /// Path in the copy; empty if the copy itself is this directory.
     below: String,
@@ -71,21 +71,21 @@ impl HostCopy {
         let path = named.to_owned();
         if Path::new(named).is_dir() {
             let kind = CopyKind::Directory;
-            let logs = metadata_logs::below(Path::new(named));
+            let logs = metadata_logs::find_all(Path::new(named));
             return Ok(HostCopy { path, kind, logs });
         }
         server_log::refuse(Path::new(named))?;
         let (file, within) = archive::split(Path::new(named)).map_err(unusable)?;
         let mut directories = BTreeMap::new();
         let (mut logs, mut log_files) = (MetadataLogs::new(), Vec::new());
-        let mut note = |found: &Candidate| {
+        let mut record = |found: &Candidate| {
             let Some(path) = archive::inside(found.path, &within) else {
                 return Want::Nothing;
             };
-            note_directories(&mut directories, path, found.kind);
+            record_directories(&mut directories, path, found.kind);
             if let Some(dir) = metadata_logs::directory_of(path) {
                 logs.insert(dir.to_owned(), None);
-                log_files.extend(metadata_logs::loaded(path.to_owned(), found.kind));
+                log_files.extend(metadata_logs::size_if_loaded(path.to_owned(), found.kind));
             }
             match (found.name(), found.kind) {
                 (
@@ -98,7 +98,7 @@ impl HostCopy {
             }
         };
         // This pass has its own limit, so that the whole limit remains for the files.
-        let listing = archive::open(&file, &mut Budget::default(), &mut note);
+        let listing = archive::open(&file, &mut Budget::default(), &mut record);
         let Some((_, listing)) = listing.map_err(|error| unusable(error.to_string()))? else {
             return Err(
                 unusable("it is neither a directory nor an archive".to_owned())
@@ -125,22 +125,21 @@ impl HostCopy {
         Ok(HostCopy { path, kind, logs })
     }
 
-    /// Finds the directories of a configuration in the copy. The common parent directories of all of them can be
-    /// missing.
-    pub(super) fn place(&self, dirs: &[String]) -> Result<Vec<Placed>, Diagnosis> {
+    /// Locates the configured directories in the copy, which may omit any part of their common parent path.
+    pub(super) fn place(&self, dirs: &[String]) -> Result<Vec<LocatedDir>, Diagnosis> {
         let names: Vec<Vec<String>> = dirs.iter().map(|dir| components(dir)).collect();
         let (mut links, mut best, mut best_score) = (Vec::new(), None, (0, 0));
         for skipped in 0..=common_prefix_len(&names) {
             let place = |(dir, names): (&String, &Vec<String>)| {
                 let below = names[skipped..].join("/");
-                Placed {
+                LocatedDir {
                     dir: dir.clone(),
                     dir_kind: self.dir_kind(&below, &mut links),
                     below,
                 }
             };
-            let placed: Vec<Placed> = dirs.iter().zip(&names).map(place).collect();
-            // An empty directory could be any directory, unless it has the correct name.
+            let placed: Vec<LocatedDir> = dirs.iter().zip(&names).map(place).collect();
+            // Prefer the layout with the most formatted directories, then with the most subdirectories that match by name.
             let inner = placed
                 .iter()
                 .filter(|directory| !directory.below.is_empty());
@@ -161,7 +160,7 @@ impl HostCopy {
     }
 
     /// The log directories that are not among `placed`, and do not belong to another node.
-    pub(super) fn other_logs(&self, placed: &[Placed], node: NodeId) -> Vec<Placed> {
+    pub(super) fn other_logs(&self, placed: &[LocatedDir], node: NodeId) -> Vec<LocatedDir> {
         let Some(first) = placed.first() else {
             return Vec::new();
         };
@@ -171,7 +170,7 @@ impl HostCopy {
             owner.is_none_or(|owner| owner == node)
                 && placed.iter().all(|directory| directory.below != **below)
         });
-        let others = others.map(|(below, _)| Placed {
+        let others = others.map(|(below, _)| LocatedDir {
             dir: path::clean(&path::join(root, below)),
             below: below.clone(),
             dir_kind: DirKind::LogDirectory,
@@ -180,7 +179,7 @@ impl HostCopy {
     }
 
     /// The paths and sizes of the files in a directory's metadata log.
-    pub(super) fn log_files(&self, placed: &Placed) -> Vec<(String, u64)> {
+    pub(super) fn log_files(&self, placed: &LocatedDir) -> Vec<(String, u64)> {
         let CopyKind::Archive { log_files, .. } = &self.kind else {
             return metadata_logs::files(&path::join(&self.path, &placed.below));
         };
@@ -192,7 +191,7 @@ impl HostCopy {
     }
 
     /// The path of an existing directory with links resolved. It may point into an archive.
-    pub(super) fn real_path(&self, placed: &Placed) -> Option<PathBuf> {
+    pub(super) fn real_path(&self, placed: &LocatedDir) -> Option<PathBuf> {
         let root = match &self.kind {
             CopyKind::Directory => fs::canonicalize(&self.path).ok()?,
             CopyKind::Archive { file, within, .. } => file.canonicalize().ok()?.join(within),
@@ -226,7 +225,7 @@ impl HostCopy {
     }
 
     /// The archive and the path of a directory in it, or no archive and its path on this machine.
-    pub(super) fn location(&self, placed: &Placed) -> (Option<&Path>, String) {
+    pub(super) fn location(&self, placed: &LocatedDir) -> (Option<&Path>, String) {
         match &self.kind {
             CopyKind::Directory => (None, path::join(&self.path, &placed.below)),
             CopyKind::Archive { file, within, .. } => {
@@ -237,7 +236,7 @@ impl HostCopy {
 
     fn dir_kind(&self, below: &str, links: &mut Vec<NotRead>) -> DirKind {
         match &self.kind {
-            CopyKind::Directory => on_disk(&self.path, below, links),
+            CopyKind::Directory => dir_kind_on_disk(&self.path, below, links),
             CopyKind::Archive { directories, .. } => {
                 directories.get(below).copied().unwrap_or(DirKind::Missing)
             }
@@ -247,7 +246,7 @@ impl HostCopy {
     /// Reads the requested files of the directories. An archive is read in one pass.
     pub(super) fn read(
         &self,
-        placed: &[Placed],
+        placed: &[LocatedDir],
         budget: &mut Budget,
         want: &mut WantIn,
     ) -> Vec<FoundDirectory> {
@@ -279,12 +278,12 @@ impl HostCopy {
 
     fn read_directories(
         &self,
-        placed: &[Placed],
+        placed: &[LocatedDir],
         budget: &mut Budget,
         want: &mut WantIn,
     ) -> Vec<Result<Reading, DiskError>> {
         let mut disk = ReadOnlyDisk::new(StdDisk::new());
-        let read = |directory: &Placed| {
+        let read = |directory: &LocatedDir| {
             if directory.dir_kind == DirKind::Missing {
                 return Ok(Reading::default());
             }
@@ -294,7 +293,7 @@ impl HostCopy {
                 found.via,
             ) {
                 (Want::Nothing, _) => Want::Nothing,
-                (_, Via::Link) => Want::Refused(LINK),
+                (_, Via::Link) => Want::Refused(SYMLINK_REFUSAL),
                 (wanted, Via::Name) => wanted,
             })
         };
@@ -305,7 +304,7 @@ impl HostCopy {
 fn read_archive(
     file: &Path,
     within: &str,
-    placed: &[Placed],
+    placed: &[LocatedDir],
     budget: &mut Budget,
     want: &mut WantIn,
 ) -> Vec<Result<Reading, DiskError>> {
@@ -358,7 +357,7 @@ fn read_archive(
 fn containing_directory<'a>(
     member: &'a str,
     within: &str,
-    placed: &[Placed],
+    placed: &[LocatedDir],
 ) -> Option<(usize, &'a str)> {
     let path = archive::inside(member, within)?;
     let candidates = placed.iter().enumerate();
@@ -368,19 +367,19 @@ fn containing_directory<'a>(
 }
 
 /// Adds the directories that the path of a member implies.
-fn note_directories(directories: &mut BTreeMap<String, DirKind>, member: &str, kind: EntryKind) {
-    let mut note = |path: &str, dir_kind: DirKind| {
+fn record_directories(directories: &mut BTreeMap<String, DirKind>, member: &str, kind: EntryKind) {
+    let mut record = |path: &str, dir_kind: DirKind| {
         let known = directories.entry(path.to_owned()).or_insert(dir_kind);
         *known = dir_kind.max(*known);
     };
     if kind == EntryKind::Directory {
-        note(member, DirKind::Directory);
+        record(member, DirKind::Directory);
     }
     let mut inner = member;
     loop {
         let outer = path::parent(inner);
         let is_marker = MARKER_FILES.contains(&path::file_name(inner));
-        note(
+        record(
             outer,
             if is_marker {
                 DirKind::LogDirectory
@@ -396,7 +395,7 @@ fn note_directories(directories: &mut BTreeMap<String, DirKind>, member: &str, k
 }
 
 /// The kind of a directory on this machine. Links on the path are not followed.
-fn on_disk(root: &str, below: &str, links: &mut Vec<NotRead>) -> DirKind {
+fn dir_kind_on_disk(root: &str, below: &str, links: &mut Vec<NotRead>) -> DirKind {
     let mut path = PathBuf::from(root);
     for name in below.split('/').filter(|name| !name.is_empty()) {
         path.push(name);
@@ -406,15 +405,15 @@ fn on_disk(root: &str, below: &str, links: &mut Vec<NotRead>) -> DirKind {
         if found.is_symlink() {
             links.push(NotRead {
                 path: path.display().to_string(),
-                why: LINK.to_owned(),
+                why: SYMLINK_REFUSAL.to_owned(),
             });
         }
         if !found.is_dir() {
             return DirKind::Missing;
         }
     }
-    let holds = |name: &&str| path.join(name).symlink_metadata().is_ok();
-    if MARKER_FILES.iter().any(holds) {
+    let contains_file = |name: &&str| path.join(name).symlink_metadata().is_ok();
+    if MARKER_FILES.iter().any(contains_file) {
         DirKind::LogDirectory
     } else {
         DirKind::Directory

@@ -20,7 +20,7 @@ use crate::limits::MAX_CONFIG_BYTES;
 pub(super) type MetadataLogs = BTreeMap<String, Option<NodeId>>;
 
 /// Searches a directory tree. Links are not followed.
-pub(super) fn below(root: &Path) -> MetadataLogs {
+pub(super) fn find_all(root: &Path) -> MetadataLogs {
     let mut logs = MetadataLogs::new();
     let mut pending = vec![(String::new(), 0)];
     for _ in 0..MAX_ENTRIES {
@@ -54,12 +54,12 @@ pub(super) fn files(dir: &str) -> Vec<(String, u64)> {
     let log = path::join(dir, METADATA_LOG_DIR_NAME);
     let entries = StdDisk::new().list(&log).unwrap_or_default().into_iter();
     entries
-        .filter_map(|entry| loaded(path::join(&log, &entry.name), entry.kind))
+        .filter_map(|entry| size_if_loaded(path::join(&log, &entry.name), entry.kind))
         .collect()
 }
 
 /// An entry of a metadata log with its size, if a rehearsal loads its content.
-pub(super) fn loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
+pub(super) fn size_if_loaded(file: String, kind: EntryKind) -> Option<(String, u64)> {
     match kind {
         EntryKind::File { size }
             if FileKind::of_name(path::file_name(&file)) != FileKind::Index =>

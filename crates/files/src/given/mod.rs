@@ -87,7 +87,7 @@ fn unformatted_id(text: &str) -> Result<i32, &'static str> {
 /// Kafka accepts any text, but an id with other characters is more likely a path or the next option.
 fn cluster_id(text: &str) -> Result<String, &'static str> {
     let in_id = |ch: char| ch.is_ascii_alphanumeric() || "-_=+".contains(ch);
-    let is_option = text.starts_with("--") && text.len() != 22;
+    let is_option = text.starts_with("--") && text.len() != BASE64_UUID_LEN;
     if text.is_empty() || is_option || !text.chars().all(in_id) {
         return Err("expected the id itself, as `kafka-storage random-uuid` prints it");
     }
@@ -133,6 +133,7 @@ impl FromStr for Moment {
     }
 }
 
+const BASE64_UUID_LEN: usize = 22;
 const DAY_MS: i64 = 86_400_000;
 
 impl NodesArgs {
@@ -165,19 +166,19 @@ impl NodesArgs {
     ) -> Result<Vec<Subject>, CommandError> {
         let (sources, mut known) = self.sources(archives)?;
         // All nodes are measured before the first is loaded, so that too much input is refused before memory grows.
-        let (mut nodes, mut measured) = (Vec::new(), Budget::default());
+        let (mut nodes, mut size_budget) = (Vec::new(), Budget::default());
         for warning in validation::typos(&sources) {
             writeln!(console.err, "warning: {warning}")?;
         }
         for mut source in sources {
-            let config = validation::accepted(&mut source, releases)?;
+            let config = validation::validate(&mut source, releases)?;
             let copy = self.data.iter().find(|data| data.node == config.node_id);
             let directories = if self.new_cluster {
                 Directories::none(&config)
             } else {
                 Directories::find(&source, &config, copy.map(|data| data.path.as_str()))?
             };
-            check_fully_read(&[(config.node_id, &directories.too_large(&mut measured))])?;
+            check_fully_read(&[(config.node_id, &directories.too_large(&mut size_budget))])?;
             nodes.push((source, config, directories));
         }
         known.extend(nodes.iter().map(|(_, config, _)| config.node_id));
@@ -250,7 +251,7 @@ impl NodesArgs {
         check_count(sources.len())?;
         let has_archive = sources.iter().any(|source| source.collected.is_some());
         for source in &mut sources {
-            source.is_beside_archive = has_archive;
+            source.compares_with_archive = has_archive;
             source.cluster_id.clone_from(&self.cluster_id);
         }
         Ok((sources, stopped))
@@ -258,12 +259,12 @@ impl NodesArgs {
 
     /// Refuses options for unknown nodes, and more than one `--data` for a node.
     fn check_named(&self, nodes: &[NodeId]) -> Result<(), Diagnosis> {
-        let gathered = self.data.iter().map(|data| data.node);
+        let with_data = self.data.iter().map(|data| data.node);
         let mut named = self
             .unformatted
             .iter()
             .map(|id| NodeId(*id))
-            .chain(gathered);
+            .chain(with_data);
         if let Some(unknown) = named.find(|id| !nodes.contains(id)) {
             return Err(no_such_node(nodes, unknown));
         }
@@ -292,7 +293,7 @@ fn check_count(given: usize) -> Result<(), Diagnosis> {
     Ok(())
 }
 
-/// A node of which `collect` could not read an essential file counts as not given, so that its logs stay unknown.
+/// Drops the nodes whose archives lack an essential file, so that their logs are treated as unknown.
 fn leave_out_incomplete(nodes: &mut Vec<(NodeSource, config::ServerConfig, Directories)>) {
     let unread = |directories: &Directories| directories.collected()?.unread().into_iter().next();
     // Without any other node, the unread files are an error.
@@ -350,7 +351,7 @@ fn check_directories_exist(unformatted: &[i32], subjects: &[Subject]) -> Result<
         if !missing.is_empty() && !is_unformatted && !subject.is_collected() {
             let places = missing.iter().map(|dir| NotRead {
                 path: dir.clone(),
-                why: subject.why_missing(dir),
+                why: subject.missing_reason(dir),
             });
             return Err(Diagnosis::new(format!(
                 "a directory of node {id} does not exist, so nothing is rehearsed"

@@ -33,7 +33,6 @@ pub struct NodeFile {
 }
 
 impl NodeFile {
-    /// Whether this is the `meta.properties` file.
     pub fn is_meta_properties(&self) -> bool {
         path::file_name(&self.name) == meta_properties::FILE_NAME
     }

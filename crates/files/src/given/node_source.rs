@@ -27,7 +27,7 @@ pub(super) struct NodeSource {
     /// The archive from which the lines come.
     pub(super) collected: Option<Arc<Collected>>,
     /// Whether its passwords are compared with the checksums in an archive.
-    pub(super) is_beside_archive: bool,
+    pub(super) compares_with_archive: bool,
     pub(super) notes: Vec<String>,
     pub(super) not_checked: Vec<NotChecked>,
     /// Why a config provider would fail if the node ran on this machine.
@@ -113,7 +113,7 @@ impl NodeSource {
     ) -> Result<Self, Diagnosis> {
         let known = chosen.or_else(|| Image::of_reference(service.image.as_ref()?));
         let image = known.unwrap_or_else(|| Image::of_environment(&service.environment));
-        // A variable in place of the whole name most likely stands for the image that the other variables suggest.
+        // If the image name is an unresolved variable, assume the image that the environment suggests.
         let is_variable = service
             .image
             .as_ref()
@@ -155,16 +155,18 @@ impl NodeSource {
                 .unwrap_or_else(|| format!("of {}", service.file));
             not_checked.push(NotChecked::UnknownImage { image });
         }
-        let any = |names: Vec<String>| (!names.is_empty()).then_some(names);
+        let non_empty = |names: Vec<String>| (!names.is_empty()).then_some(names);
         not_checked.extend(
-            any(environment.unset.iter().cloned().collect())
+            non_empty(environment.unset.iter().cloned().collect())
                 .map(|names| NotChecked::UnsetVariables { names }),
         );
         not_checked.extend(
-            any(unused(&service, image, &lines)).map(|names| NotChecked::ImageVariables { names }),
+            non_empty(unused_variables(&service, image, &lines))
+                .map(|names| NotChecked::ImageVariables { names }),
         );
-        not_checked
-            .extend(any(service.unread.clone()).map(|parts| NotChecked::ComposeParts { parts }));
+        not_checked.extend(
+            non_empty(service.unread.clone()).map(|parts| NotChecked::ComposeParts { parts }),
+        );
         Ok(NodeSource {
             file: service.file.clone(),
             lines,
@@ -199,12 +201,12 @@ impl NodeSource {
     pub(super) fn may_format(&self) -> bool {
         self.container.as_ref().is_some_and(|container| {
             let words = container.service.words();
-            let starts_at_once = words
+            let runs_kafka_directly = words
                 .first()
                 .is_some_and(|word| word.contains("kafka-server-start"));
             !container.runs_entry_point
                 && container.image != Image::Other
-                && !starts_at_once
+                && !runs_kafka_directly
                 && self.cluster_id.is_none()
         })
     }
@@ -224,7 +226,7 @@ impl NodeSource {
     }
 
     /// Reports the log directories that may be lost when the container is replaced.
-    pub(super) fn transient(&self, dirs: &[String]) -> Vec<NotChecked> {
+    pub(super) fn ephemeral_directories(&self, dirs: &[String]) -> Vec<NotChecked> {
         let unchecked_part = |dir: &String| match (self.place(dir), dir.clone()) {
             (Mount::Container | Mount::Tmpfs, dir) => Some(NotChecked::NoVolume { dir }),
             (Mount::Anonymous, dir) => Some(NotChecked::AnonymousVolume { dir }),
@@ -235,13 +237,15 @@ impl NodeSource {
             parts: vec![format!("the tmpfs of {dir}, which every restart empties")],
         });
         // Of the images, only Apache's is known to start in the root directory.
-        let is_unsure = self.container.as_ref().is_some_and(|container| {
+        let has_unknown_working_dir = self.container.as_ref().is_some_and(|container| {
             let service = &container.service;
             container.image != Image::Apache
                 && service.name.is_some()
                 && service.working_dir.is_none()
         });
-        let relative = dirs.iter().filter(|dir| is_unsure && !dir.starts_with('/'));
+        let relative = dirs
+            .iter()
+            .filter(|dir| has_unknown_working_dir && !dir.starts_with('/'));
         let relative = relative.map(|dir| NotChecked::ComposeParts {
             parts: vec![format!("the `working_dir` to which {dir} is relative")],
         });
@@ -299,7 +303,7 @@ fn add_image(service: &mut Service, image: Image) {
 }
 
 /// The variables that set no property of any release, Kafka's first.
-fn unused(service: &Service, image: Image, lines: &Lines) -> Vec<String> {
+fn unused_variables(service: &Service, image: Image, lines: &Lines) -> Vec<String> {
     let used = lines.settings().filter(|(key, _)| is_known_key(key));
     let mut used: BTreeSet<&str> = used.map(|(_, setting)| setting.name.as_str()).collect();
     used.extend(image.cluster_id_variables());

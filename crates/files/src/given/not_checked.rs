@@ -32,7 +32,7 @@ pub enum NotChecked {
     },
     /// The host of a voter is not among the names of its service.
     HostName { host: String, service: String },
-    /// The same for the listener over which brokers replicate.
+    /// Like [`Self::HostName`], for the inter-broker listener.
     BrokerHostName { host: String, service: String },
     /// The host of a listener, which is not a known name or address of its service.
     BindAddress { host: String, service: String },

@@ -42,21 +42,22 @@ impl Summaries {
 
 /// The topic files seen during a directory walk, by log directory and partition folder.
 #[derive(Default)]
-pub(super) struct SeenSegments(BTreeMap<(String, String), Seen>);
+pub(super) struct SeenSegments(BTreeMap<(String, String), PartitionFiles>);
 
 /// The files of one partition folder. Whole directories and `collect` both get their summaries from it.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
-pub(super) struct Seen {
+pub(super) struct PartitionFiles {
     has_files: bool,
     /// Whether the folder, its topic id or its leader epochs could not be read.
     pub(super) has_unread_file: bool,
     /// By base offset. The end offsets are filled in after the walk.
     segments: BTreeMap<i64, Result<End, Unread>>,
     /// An index or a producer snapshot shows that the folder was copied completely.
-    has_side_files: bool,
-    /// The offset of the last producer snapshot, and the base offset of the last index.
-    side_end: i64,
+    has_index_or_snapshot: bool,
+    /// The offset of the last producer snapshot.
+    producer_snapshot_offset: i64,
+    /// The base offset of the last offset index.
     last_index: Option<i64>,
     misnamed: Vec<String>,
     /// At startup, a broker replaces segments with the `.swap` files left by a compaction.
@@ -90,7 +91,7 @@ impl SeenSegments {
     }
 
     /// A partition folder may have been renamed, so any name counts.
-    fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut Seen> {
+    fn folder(&mut self, dir: &str, folder: &str) -> Option<&mut PartitionFiles> {
         let is_partition =
             !folder.is_empty() && !folder.contains('/') && !world::is_metadata_log(folder);
         is_partition.then(|| {
@@ -138,11 +139,11 @@ impl SeenSegments {
             .0
             .iter()
             .filter_map(|((dir, folder), seen)| Some((path::join(dir, folder), seen.summary()?)));
-        Summaries::of(folders, self.0.values().any(Seen::has_segments))
+        Summaries::of(folders, self.0.values().any(PartitionFiles::has_segments))
     }
 }
 
-impl Seen {
+impl PartitionFiles {
     /// Adds an entry that is not a directory.
     pub(super) fn add(&mut self, name: &str, is_regular: bool) {
         if !is_partition_file_name(name) {
@@ -154,7 +155,7 @@ impl Seen {
         if !is_regular {
             return self.misnamed.push(name.to_owned());
         }
-        self.has_side_files |= matches!(
+        self.has_index_or_snapshot |= matches!(
             FileKind::of_name(name),
             FileKind::Index | FileKind::Producers
         );
@@ -168,7 +169,9 @@ impl Seen {
             Some((Ok(base @ 0..), "log")) => {
                 self.segments.insert(base, Err(Unread::Unreadable));
             }
-            Some((Ok(offset), "snapshot")) => self.side_end = self.side_end.max(offset),
+            Some((Ok(offset), "snapshot")) => {
+                self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset)
+            }
             Some((Ok(base), "index")) => self.last_index = self.last_index.max(Some(base)),
             _ => {}
         }
@@ -176,7 +179,7 @@ impl Seen {
 
     /// Whether it has a segment, or a file that accompanies one.
     pub(super) fn has_segments(&self) -> bool {
-        !self.segments.is_empty() || self.has_side_files
+        !self.segments.is_empty() || self.has_index_or_snapshot
     }
 
     /// Reads the ends of the segments from a folder on this machine.
@@ -233,7 +236,7 @@ impl Seen {
             .max(orphan)
             // Even an empty partition has a segment.
             .max(self.segments.is_empty().then_some(1))
-            .max(Some(self.side_end))
+            .max(Some(self.producer_snapshot_offset))
             .filter(|end| *end > last.offset);
         // A segment that lacks records has a gap or a torn end instead.
         let padded = self.segments.iter().filter_map(|(base, end)| {

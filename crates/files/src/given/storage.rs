@@ -20,7 +20,7 @@ const NEW_CLUSTER_ID: &str = "bmV3LWNsdXN0ZXItMDAwMQ";
 
 /// Gives each node without an entry point a start script that formats it. They share one cluster id and one voter set.
 pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
-    let of_image = |(source, _): &(&mut NodeSource, _)| {
+    let from_image = |(source, _): &(&mut NodeSource, _)| {
         let container = source.container.as_ref()?;
         let default = source
             .entry_point()
@@ -35,7 +35,7 @@ pub(super) fn plan_new_cluster(nodes: &mut [(&mut NodeSource, &ServerConfig)]) {
     };
     let cluster_id = nodes
         .iter()
-        .find_map(of_image)
+        .find_map(from_image)
         .unwrap_or_else(|| NEW_CLUSTER_ID.to_owned());
     let mut draws = SeededDraws::new(Rng::from_seed(u64::MAX), 0);
     let voter = |(source, config): &(&mut NodeSource, &ServerConfig)| {
@@ -117,11 +117,11 @@ pub(super) fn format(
         (request.quorum, flag) = quorum_flag(source);
     }
     let release = config.release;
-    let fails = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
+    let format_error = |error: &dyn fmt::Display| Box::new(Cause::FormatFails(error.to_string()));
     let plan = plan(&release.rules(), config, &request, &mut copy, &mut draws)
-        .map_err(|error| fails(&error))?;
+        .map_err(|error| format_error(&error))?;
     plan.write(disk, &mut draws)
-        .map_err(|error| fails(&error))?;
+        .map_err(|error| format_error(&error))?;
     disk.settle();
     if source.initial_controllers.is_some() {
         let voters_note = if flag.is_empty() {
@@ -151,8 +151,8 @@ fn variable<'a>(source: &'a NodeSource, name: &str) -> Option<&'a str> {
 /// The flag for a controller without static voters, and its description for a note.
 fn quorum_flag(source: &mut NodeSource) -> (QuorumFlag, &'static str) {
     let has_entry_point = source.entry_point().is_some();
-    let of_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
-    match of_image.or(source.initial_controllers.as_deref()) {
+    let from_image = variable(source, "KAFKA_INITIAL_CONTROLLERS").filter(|_| has_entry_point);
+    match from_image.or(source.initial_controllers.as_deref()) {
         Some(voters) => (
             QuorumFlag::InitialControllers(voters.to_owned()),
             ", with --initial-controllers",
@@ -178,16 +178,16 @@ fn cluster_id(
         .filter_map(|(dir, id)| Some((*dir, id.clone()?)));
     let container = source.entry_point();
     let image = container.map(|container| container.image);
-    let is_adopted =
+    let image_reuses_id =
         |dir: &str| image == Some(Image::Bitnami) && path::clean(dir) == bitnami::DATA_DIR;
-    if let Some((_, id)) = ids.clone().find(|(dir, _)| is_adopted(dir)) {
+    if let Some((_, id)) = ids.clone().find(|(dir, _)| image_reuses_id(dir)) {
         return Ok(Some(id));
     }
-    let of_file = container.and_then(|container| {
+    let from_file = container.and_then(|container| {
         let (name, id) = container.cluster_id()?;
         Some((Some(container.service.setting(name)), id.to_owned()))
     });
-    if let (Some(option), Some((Some(setting), id))) = (&source.cluster_id, &of_file)
+    if let (Some(option), Some((Some(setting), id))) = (&source.cluster_id, &from_file)
         && option != id
         && !id.contains("${")
     {
@@ -195,7 +195,7 @@ fn cluster_id(
             .notes
             .push(format!("--cluster-id replaces {setting}"));
     }
-    let given = source.cluster_id.clone().map(|id| (None, id)).or(of_file);
+    let given = source.cluster_id.clone().map(|id| (None, id)).or(from_file);
     let default = image.and_then(Image::default_cluster_id).map(str::to_owned);
     match (given, ids.clone().next()) {
         (Some((setting, given)), _) if !given.contains("${") => {

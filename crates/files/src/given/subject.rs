@@ -98,7 +98,11 @@ impl Subject {
                     .put(&disk::path::join(folder, name), bytes::Bytes::new());
             }
         }
-        let mut not_checked = [source.transient(&dirs), source.not_checked.clone()].concat();
+        let mut not_checked = [
+            source.ephemeral_directories(&dirs),
+            source.not_checked.clone(),
+        ]
+        .concat();
         not_checked.extend((!paths.is_empty()).then_some(NotChecked::LogDirEntries { paths }));
         Subject {
             config_path: source.file.clone(),
@@ -159,7 +163,7 @@ impl Subject {
     }
 
     /// Why a directory of the configuration is not on this machine.
-    pub(super) fn why_missing(&self, dir: &str) -> String {
+    pub(super) fn missing_reason(&self, dir: &str) -> String {
         match self.source.place(dir) {
             Mount::Volume { name, .. } => format!("it is in the Docker volume {name}"),
             Mount::Anonymous => "it is in an anonymous Docker volume".to_owned(),
@@ -196,9 +200,9 @@ impl Subject {
             let error = Diagnosis::new(format!("this file gives node {id} no container"));
             return Err(error.at(file).advice("rehearse it on its own with -c"));
         }
-        source.is_beside_archive = self.source.is_beside_archive;
+        source.compares_with_archive = self.source.compares_with_archive;
         source.cluster_id.clone_from(&self.source.cluster_id);
-        let config = validation::accepted(&mut source, releases)?;
+        let config = validation::validate(&mut source, releases)?;
         if config.node_id != self.node() {
             return Ok(config);
         }

@@ -17,7 +17,7 @@ use crate::misplaced_secret::{check_joined_lines, shown_name};
 use terminal::Diagnosis;
 use terminal::diagnosis::MAX_LISTED;
 
-/// Properties whose default cannot stand in for an unknown value.
+/// Properties that must be resolved, because falling back to their defaults would change the cluster.
 const ESSENTIAL: [&str; 9] = [
     "node.id",
     "broker.id",
@@ -78,14 +78,14 @@ fn check_not_zookeeper(source: &NodeSource) -> Result<(), Diagnosis> {
             .is_some_and(|value| !value.trim().is_empty())
     };
     if is_set("zookeeper.connect") && !is_set("process.roles") {
-        let error = zookeeper_mode("this node").at(place(source, "zookeeper.connect"));
+        let error = zookeeper_mode("this node").at(location(source, "zookeeper.connect"));
         return Err(with_notes(source, error));
     }
     Ok(())
 }
 
 /// The configuration of a controller, read by the first of `releases` that accepts it.
-pub(super) fn accepted(
+pub(super) fn validate(
     source: &mut NodeSource,
     releases: &[Rules],
 ) -> Result<ServerConfig, Diagnosis> {
@@ -97,7 +97,7 @@ pub(super) fn accepted(
     check_not_zookeeper(source)?;
     let resolved = resolve_available(source.lines.iter(), &mut &*source);
     let (mut lines, mut keys) = resolved.map_err(|error| unusable(source, &error))?;
-    if source.is_beside_archive {
+    if source.compares_with_archive {
         super::redaction::redact_jaas_entries(&mut lines);
     }
     let is_unknown = |key: &str| {
@@ -114,7 +114,7 @@ pub(super) fn accepted(
     if is_unknown("advertised.listeners") {
         replace_unknown_broker_hosts(&mut lines);
     }
-    // A release would refuse the reference as a number or a boolean, but it never sees the reference.
+    // Drop unresolved references that fail to parse as a number or boolean: a real server would see the resolved value.
     for rules in releases {
         while let Err(ConfigError::Value { key, .. }) = ServerConfig::parse(rules, lines.clone()) {
             if !is_unknown(&key)
@@ -129,7 +129,7 @@ pub(super) fn accepted(
         let is_unresolved = |key: &&str| is_unknown(key) && lines.get(*key).is_some_and(|value| value.contains("${"));
         match ESSENTIAL.into_iter().find(is_unresolved) {
             Some(key) => Diagnosis::new(format!("the value of {key} is needed, but it cannot be resolved here"))
-                .at(place(source, key))
+                .at(location(source, key))
                 .found(lines[key].as_str())
                 .advice("set the variable in the environment of kraftsim, or write the value into a copy of the file"),
             None => unusable(source, &error),
@@ -139,7 +139,7 @@ pub(super) fn accepted(
         let key = "process.roles";
         let error =
             Diagnosis::new("this node has no KRaft role, and ZooKeeper mode is not modelled")
-                .at(place(source, key))
+                .at(location(source, key))
                 .expected(format!("{key} with controller or broker"))
                 .found(source.lines.get(key).unwrap_or("nothing"))
                 .advice("rehearse the nodes of a KRaft cluster");
@@ -228,11 +228,11 @@ fn unknown_voter_host(source: &NodeSource, config: &ServerConfig) -> Option<NotC
 /// them. Each warning appears once, with all its places.
 pub(super) fn typos<'a>(sources: impl IntoIterator<Item = &'a NodeSource>) -> Vec<String> {
     let mut warnings: Vec<(Vec<String>, String)> = Vec::new();
-    for (place, text) in sources.into_iter().flat_map(ignored_properties) {
+    for (location, text) in sources.into_iter().flat_map(ignored_properties) {
         match warnings.iter_mut().find(|(_, known)| *known == text) {
-            Some((places, _)) if places.contains(&place) => {}
-            Some((places, _)) => places.push(place),
-            None => warnings.push((vec![place], text)),
+            Some((places, _)) if places.contains(&location) => {}
+            Some((places, _)) => places.push(location),
+            None => warnings.push((vec![location], text)),
         }
     }
     warnings
@@ -246,7 +246,7 @@ fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, Stri
     let mut unknown: Vec<_> = source
         .lines
         .settings()
-        .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_of_vendor(key))
+        .filter(|(key, _)| !is_known_key(key) && key.is_ascii() && !is_vendor_key(key))
         .collect();
     unknown.sort_by_key(|(_, setting)| setting.line);
     unknown.into_iter().take(MAX_LISTED).filter_map(|(key, setting)| {
@@ -254,18 +254,18 @@ fn ignored_properties(source: &NodeSource) -> impl Iterator<Item = (String, Stri
         if CLIENT_PROPERTIES.split(' ').any(|known| known == key) {
             return Some((setting.place(), format!("a server ignores `{name}`: {key} is a client property")));
         }
-        let near = nearest_key(key)?;
-        let near = match &source.container {
-            Some(container) if !setting.is_property() => container.image.variable(&near),
-            _ => near,
+        let suggestion = nearest_key(key)?;
+        let suggestion = match &source.container {
+            Some(container) if !setting.is_property() => container.image.variable(&suggestion),
+            _ => suggestion,
         };
-        let text = format!("Kafka ignores `{name}`, which is not a property of any release; did you mean `{near}`?");
+        let text = format!("Kafka ignores `{name}`, which is not a property of any release; did you mean `{suggestion}`?");
         Some((setting.place(), text))
     })
 }
 
 /// Whether a key is meant for Confluent's server or for the scripts of an image.
-fn is_of_vendor(key: &str) -> bool {
+fn is_vendor_key(key: &str) -> bool {
     let (first, last) = (key.split('.').next(), key.rsplit('.').next());
     matches!(first, Some("confluent" | "rest" | "jmx"))
         || key.starts_with("kafka.rest.")
@@ -286,10 +286,10 @@ fn unusable(source: &NodeSource, error: &ConfigError) -> Diagnosis {
             .filter(|key| what.contains(key))
             .max_by_key(|key| key.len()),
     };
-    let place = blamed.map_or_else(|| source.file.clone(), |key| place(source, key));
+    let location = blamed.map_or_else(|| source.file.clone(), |key| location(source, key));
     with_notes(
         source,
-        Diagnosis::new(format!("the configuration cannot be used: {what}")).at(place),
+        Diagnosis::new(format!("the configuration cannot be used: {what}")).at(location),
     )
 }
 
@@ -305,7 +305,7 @@ fn with_notes(source: &NodeSource, error: Diagnosis) -> Diagnosis {
         .fold(error, Diagnosis::found)
 }
 
-fn place(source: &NodeSource, key: &str) -> String {
+fn location(source: &NodeSource, key: &str) -> String {
     let setting = source.setting(key);
     if setting.is_property() {
         setting.place()

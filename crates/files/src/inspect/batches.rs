@@ -1,8 +1,8 @@
-//! Inspects files of record batches: segments, snapshots and the legacy file.
+//! Inspects files of record batches: segments, snapshots and `bootstrap.checkpoint`.
 
 use bytes::Bytes;
 use disk::path::file_name;
-use raft_log::batch::{Checksum, RecordRules, read_batches, read_batches_with};
+use raft_log::batch::{Batch, Checksum, RecordError, RecordRules, read_batches, read_batches_with};
 use raft_log::checkpoint::{Checkpoint, SnapshotState, parse_name, snapshot_file_name};
 use raft_log::log::{check_offsets, offset_in_name};
 use raft_log::{Corrupt, Damage};
@@ -11,6 +11,10 @@ use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::file_report::{BatchAt, Content, FileReport};
+
+// Positions of fields in a batch header.
+const LEADER_EPOCH_AT: u64 = 12;
+const LAST_OFFSET_DELTA_AT: u64 = 23;
 
 /// All batches with a readable header, and all damage. A batch with a wrong checksum and the batches after it are
 /// included.
@@ -52,6 +56,14 @@ fn scan(path: &str, content: &Bytes) -> (Vec<BatchAt>, Vec<Corrupt>) {
     }
 }
 
+fn check_records(batch: &Batch) -> Result<(), RecordError> {
+    if batch.is_control() {
+        batch.control_records().map(drop)
+    } else {
+        batch.data_records().map(drop)
+    }
+}
+
 /// Records that cannot be read, although the checksum of their batch is correct or is not checked.
 fn unreadable_records(path: &str, batches: &[BatchAt], rules: RecordRules) -> Vec<Corrupt> {
     let mut damage = Vec::new();
@@ -64,11 +76,7 @@ fn unreadable_records(path: &str, batches: &[BatchAt], rules: RecordRules) -> Ve
         if !checksum_holds && rules == RecordRules::Raft {
             continue;
         }
-        let problem = if batch.is_control() {
-            batch.control_records().map(drop)
-        } else {
-            batch.data_records().map(drop)
-        };
+        let problem = check_records(batch);
         damage.extend(problem.err().map(|error| error.in_file(path, *position)));
     }
     damage
@@ -85,7 +93,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
             Damage::Torn => "ends inside a batch",
             Damage::Invalid => "contains an invalid batch",
         };
-        report.notes.push(format!(
+        report.note(format!(
             "{problem}: the next start keeps the first {valid} bytes, truncates {lost}, and deletes all later segments"
         ));
     }
@@ -95,9 +103,7 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         .extend(unreadable_records(&path, &batches, RecordRules::Raft));
     let base = offset_in_name(file_name(&path));
     if base.is_none() {
-        report
-            .notes
-            .push("its name does not begin with an offset".to_owned());
+        report.note("its name does not begin with an offset");
     }
     let mut next = base.unwrap_or(0);
     let mut epoch = -1;
@@ -115,28 +121,22 @@ pub fn segment(report: &mut FileReport, content: &Bytes) {
         } else if i64::from(batch.last_offset_delta()) != i64::from(batch.count()) - 1 {
             let expected = format!("a last offset delta of {}", batch.count() - 1);
             let found = batch.last_offset_delta().to_string();
-            report
-                .damage
-                .push(Corrupt::invalid(&path, position + 23, expected, found));
+            report.add_invalid(position + LAST_OFFSET_DELTA_AT, expected, found);
         } else if batch.base_offset() != next {
             let found = format!("offset {}", batch.base_offset());
             let expected = format!("a batch that starts at offset {next}");
-            report
-                .damage
-                .push(Corrupt::invalid(&path, *position, expected, found));
+            report.add_invalid(*position, expected, found);
         }
         if batch.leader_epoch() < epoch {
             let expected = format!("epoch {epoch} or later");
             let found = format!("epoch {}", batch.leader_epoch());
-            report
-                .damage
-                .push(Corrupt::invalid(&path, position + 12, expected, found));
+            report.add_invalid(position + LEADER_EPOCH_AT, expected, found);
         }
         (next, epoch) = (next.max(batch.next_offset()), batch.leader_epoch());
     }
     if refused {
         let note = "its offsets are out of order: a server does not start with this file";
-        report.notes.push(note.to_owned());
+        report.note(note);
     }
     report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
@@ -156,7 +156,7 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
     let (batches, damage) = scan(&path, content);
     let name = parse_name(file_name(&path));
     if let Err(error) = &name {
-        report.notes.push(format!(
+        report.note(format!(
             "a server does not start if a file has this name: {error}"
         ));
     }
@@ -165,28 +165,23 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
         Ok(Some(name)) => name.id,
         _ => OffsetAndEpoch::default(),
     };
-    let opened = snapshot_file_name(id);
+    let canonical_name = snapshot_file_name(id);
     if matches!(&name, Ok(Some(name)) if name.state == SnapshotState::Frozen)
-        && file_name(&path) != opened
+        && file_name(&path) != canonical_name
     {
-        report.notes.push(format!(
-            "a server parses this name as {opened} and opens that file, so it may not start: remove this file"
+        report.note(format!(
+            "a server parses this name as {canonical_name} and opens that file, so it may not start: remove this file"
         ));
     }
-    let loads = load(&Checkpoint::new(&path, id, content.clone()));
-    match loads {
+    match load(&Checkpoint::new(&path, id, content.clone())) {
         Err(error) if !partial => {
-            report
-                .notes
-                .push(format!("a server that loads it exits: {error}"));
+            report.note(format!("a server that loads it exits: {error}"));
             if !damage.iter().any(|known| known.position == error.position) {
                 report.damage.push(error);
             }
         }
         Ok(Some(end)) if !partial => {
-            report
-                .notes
-                .push(format!("a server treats byte {end} as the end of the file"));
+            report.note(format!("a server treats byte {end} as the end of the file"));
         }
         _ => {}
     }
@@ -201,9 +196,7 @@ pub fn checkpoint(report: &mut FileReport, content: &Bytes) {
         matches!(footer, Some(ControlRecord::SnapshotFooter(_)))
     });
     if !has_footer && !partial {
-        report
-            .notes
-            .push("it has no footer, which no server requires".to_owned());
+        report.note("it has no footer, which no server requires");
     }
     report.damage.sort_by_key(|damage| damage.position);
     report.content = Content::Batches(batches);
@@ -214,26 +207,18 @@ fn load(checkpoint: &Checkpoint) -> Result<Option<u64>, Corrupt> {
     let mut batches = checkpoint.batches();
     for next in batches.by_ref() {
         let (position, batch) = next?;
-        let read = if batch.is_control() {
-            batch.control_records().map(drop)
-        } else {
-            batch.data_records().map(drop)
-        };
-        read.map_err(|error| error.in_file(checkpoint.name(), position))?;
+        check_records(&batch).map_err(|error| error.in_file(checkpoint.name(), position))?;
     }
     Ok(batches.torn().map(|_| batches.position()))
 }
 
-/// Inspects the legacy file, whose checksums Kafka does not verify.
+/// Inspects `bootstrap.checkpoint`, whose checksums Kafka does not verify.
 pub fn legacy(report: &mut FileReport, content: &Bytes) {
     let path = report.path.clone();
     let (batches, damage) = scan(&path, content);
-    let read = raft_log::legacy::LegacyFile::parse(&path, content);
-    match read {
+    match raft_log::legacy::LegacyFile::parse(&path, content) {
         Err(error) => {
-            report
-                .notes
-                .push(format!("a server that reads it exits: {error}"));
+            report.note(format!("a server that reads it exits: {error}"));
             if !damage.iter().any(|known| known.position == error.position) {
                 report.damage.push(error);
             }
@@ -243,19 +228,15 @@ pub fn legacy(report: &mut FileReport, content: &Bytes) {
                 let end = batches
                     .last()
                     .map_or(0, |b| b.position + b.batch.size() as u64);
-                report
-                    .notes
-                    .push(format!("a server treats byte {end} as the end of the file"));
+                report.note(format!("a server treats byte {end} as the end of the file"));
             }
             if batches.iter().any(|batch| !batch.checksum_holds) {
-                report
-                    .notes
-                    .push("a server does not verify the checksums of this file".to_owned());
+                report.note("a server does not verify the checksums of this file");
             }
             let is_version = |record: &VersionedRecord| matches!(&record.record, MetadataRecord::FeatureLevel(feature) if feature.name == "metadata.version");
             if !file.records().any(is_version) {
                 let note = "it contains no metadata.version, so a server that reads it exits";
-                report.notes.push(note.to_owned());
+                report.note(note);
             }
         }
     }

@@ -31,9 +31,7 @@ pub enum Status {
     SameRecords,
     /// Both sources have the file, with different contents.
     Differs,
-    /// Only the first source has the file.
     OnlyLeft,
-    /// Only the second source has the file.
     OnlyRight,
     /// The file does not belong to a controller, and was not read. Both sizes are the same.
     NotCompared,
@@ -53,9 +51,7 @@ impl Status {
 pub struct Difference {
     /// Path of the field, such as `batches[2].records[0].data.featureLevel`.
     pub at: String,
-    /// The value in the first file.
     pub left: Option<Value>,
-    /// The value in the second file.
     pub right: Option<Value>,
 }
 
@@ -64,7 +60,6 @@ pub struct Difference {
 pub struct FileDiff {
     /// Path of the file in the sources.
     pub path: String,
-    /// Whether both sides are equal.
     pub status: Status,
     /// The differences, at most [`MAX_DIFFERENCES`].
     pub differences: Vec<Difference>,
@@ -83,7 +78,7 @@ impl FileDiff {
         }
     }
 
-    fn differs_at(&mut self, difference: Difference) {
+    fn add_difference(&mut self, difference: Difference) {
         if self.differences.len() < MAX_DIFFERENCES {
             self.differences.push(difference);
         } else {
@@ -108,16 +103,16 @@ pub fn compare(left: &InspectReport, right: &InspectReport, secrets: Secrets) ->
     for unread in left.source.not_read.iter().chain(&right.source.not_read) {
         pairs.entry(&unread.path).or_default();
     }
-    let only = |path: &str, status| FileDiff::without_differences(path, status);
+    let with_status = |path: &str, status| FileDiff::without_differences(path, status);
     let compared = pairs.into_iter().map(|(path, pair)| match pair {
         // This entry means an incomplete archive, not a file.
         _ if path.is_empty() => None,
         _ if may_be_unread(left, path) || may_be_unread(right, path) => {
-            Some(only(path, Status::NotRead))
+            Some(with_status(path, Status::NotRead))
         }
         (Some(a), Some(b)) => Some(compare_files(a, b, secrets)),
-        (Some(_), None) => Some(only(path, Status::OnlyLeft)),
-        (None, _) => Some(only(path, Status::OnlyRight)),
+        (Some(_), None) => Some(with_status(path, Status::OnlyLeft)),
+        (None, _) => Some(with_status(path, Status::OnlyRight)),
     });
     compared.flatten().collect()
 }
@@ -164,7 +159,7 @@ fn compare_files(left: &FileReport, right: &FileReport, secrets: Secrets) -> Fil
     file
 }
 
-/// The comparison uses the real values. Two different keys therefore differ, even if both are printed as redacted.
+/// The comparison uses the real values. Two different secrets therefore differ, even if both are printed as redacted.
 fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, found: &mut FileDiff) {
     if let (Content::Batches(a), Content::Batches(b)) = (&left.content, &right.content) {
         for at in 0..a.len().max(b.len()) {
@@ -181,7 +176,7 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
             };
             let (unredacted, shown) = (value(Secrets::Shown), value(secrets));
             let at = format!("batches[{at}]");
-            differ(
+            diff_values(
                 &at,
                 (unredacted.0.as_ref(), unredacted.1.as_ref()),
                 (shown.0.as_ref(), shown.1.as_ref()),
@@ -199,16 +194,22 @@ fn compare_content(left: &FileReport, right: &FileReport, secrets: Secrets, foun
             (Some(&unredacted.0), Some(&unredacted.1)),
             (Some(&shown.0), Some(&shown.1)),
         );
-        differ("", unredacted, shown, found);
+        diff_values("", unredacted, shown, found);
     }
     let (a, b) = (damages(left), damages(right));
     let pair = (Some(&a), Some(&b));
-    differ("damage", pair, pair, found);
+    diff_values("damage", pair, pair, found);
 }
 
 type Pair<'a> = (Option<&'a Value>, Option<&'a Value>);
 
-fn differ(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
+fn children(pair: Pair<'_>, key: impl serde_json::value::Index) -> Pair<'_> {
+    let [left, right] = [pair.0, pair.1].map(|value| value?.get(&key));
+    (left, right)
+}
+
+/// Compares `pair` recursively, but reports the values of `shown`, which may be redacted.
+fn diff_values(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
     match pair {
         (a, b) if a == b => {}
         (Some(Value::Object(a)), Some(Value::Object(b))) => {
@@ -220,28 +221,16 @@ fn differ(at: &str, pair: Pair, shown: Pair, found: &mut FileDiff) {
                 } else {
                     format!("{at}.{name}")
                 };
-                let shown = (
-                    shown.0.and_then(|value| value.get(name)),
-                    shown.1.and_then(|value| value.get(name)),
-                );
-                differ(&at, (a.get(name), b.get(name)), shown, found);
+                diff_values(&at, children(pair, name), children(shown, name), found);
             }
         }
         (Some(Value::Array(a)), Some(Value::Array(b))) => {
             for index in 0..a.len().max(b.len()) {
-                let shown = (
-                    shown.0.and_then(|value| value.get(index)),
-                    shown.1.and_then(|value| value.get(index)),
-                );
-                differ(
-                    &format!("{at}[{index}]"),
-                    (a.get(index), b.get(index)),
-                    shown,
-                    found,
-                );
+                let at = format!("{at}[{index}]");
+                diff_values(&at, children(pair, index), children(shown, index), found);
             }
         }
-        _ => found.differs_at(Difference {
+        _ => found.add_difference(Difference {
             at: at.to_owned(),
             left: shown.0.cloned(),
             right: shown.1.cloned(),

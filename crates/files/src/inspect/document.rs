@@ -83,9 +83,7 @@ enum QuorumStateField {
 /// The whole report. The batches are converted one after the other, so that printing needs no more memory than the
 /// files.
 pub struct Document<'a> {
-    /// The printed report.
     pub report: &'a InspectReport,
-    /// Whether credentials are printed.
     pub secrets: Secrets,
 }
 
@@ -174,7 +172,7 @@ fn damage(damage: &Corrupt) -> Value {
     })
 }
 
-/// The content of a file, with its name. For a file of batches, [`batch_at`] returns the single batches.
+/// The JSON key and value for a file's content. `None` if there is no content, or if it is batches, which [`batch_at`] converts.
 pub fn content(content: &Content, secrets: Secrets) -> Option<(&'static str, Value)> {
     Some(match content {
         Content::None | Content::Batches(_) => return None,

@@ -41,13 +41,23 @@ pub struct FileReport {
     /// Path of the file in the source.
     pub path: String,
     pub kind: FileKind,
-    /// Size in bytes.
     pub size: u64,
     /// The bytes of the file; `None` if they were not read.
     pub bytes: Option<Bytes>,
     pub content: Content,
     /// The corrupt parts of the file.
     pub damage: Vec<Corrupt>,
-    /// Other useful information.
+    /// Remarks for the user, such as what a server would do with the file.
     pub notes: Vec<String>,
+}
+
+impl FileReport {
+    pub(super) fn add_invalid(&mut self, position: u64, expected: String, found: String) {
+        let damage = Corrupt::invalid(&self.path, position, expected, found);
+        self.damage.push(damage);
+    }
+
+    pub(super) fn note(&mut self, text: impl Into<String>) {
+        self.notes.push(text.into());
+    }
 }

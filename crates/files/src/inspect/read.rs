@@ -33,12 +33,10 @@ pub fn read(file: &SourceFile) -> FileReport {
     match file_name(&report.path).rsplit('.').next() {
         Some("deleted") => {
             let note = "marked for deletion; the next start removes it";
-            report.notes.push(note.to_owned());
+            report.note(note);
         }
         Some("part" | "tmp") => {
-            report
-                .notes
-                .push("left by a write that was not finished".to_owned());
+            report.note("left by a write that was not finished");
         }
         _ => {}
     }
@@ -51,8 +49,8 @@ fn fill(report: &mut FileReport, content: &Bytes) {
         FileKind::Segment => return batches::segment(report, content),
         FileKind::Checkpoint => return batches::checkpoint(report, content),
         FileKind::Legacy => return batches::legacy(report, content),
-        FileKind::Producers => return producers(report, content),
-        FileKind::Index => return index(report, content),
+        FileKind::Producers => return inspect_producer_snapshot(report, content),
+        FileKind::Index => return inspect_index(report, content),
         FileKind::Unknown | FileKind::Lock => return,
         FileKind::QuorumState => QuorumStateFile::parse(&path, content).map(Content::QuorumState),
         FileKind::LeaderEpochs => leader_epochs::parse(&path, content).map(Content::Epochs),
@@ -69,9 +67,7 @@ fn fill(report: &mut FileReport, content: &Bytes) {
         Ok(content) => report.content = content,
         Err(damage) => {
             report.damage.push(damage);
-            report
-                .notes
-                .push("a server does not start with this file".to_owned());
+            report.note("a server does not start with this file");
         }
     }
 }
@@ -89,7 +85,7 @@ fn text(path: &str, content: &Bytes) -> Result<Content, Corrupt> {
 
 /// The file contains version 1, a CRC-32C of the rest, and the number of producers. Kafka creates a missing or
 /// damaged file again.
-fn producers(report: &mut FileReport, content: &Bytes) {
+fn inspect_producer_snapshot(report: &mut FileReport, content: &Bytes) {
     const HEADER: usize = 10;
     let path = &report.path;
     let field = |at: usize| u32::from_be_bytes([0, 1, 2, 3].map(|byte| content[at + byte]));
@@ -107,16 +103,14 @@ fn producers(report: &mut FileReport, content: &Bytes) {
         let expected = format!("CRC-32C {:08x}", crc32c::crc32c(&content[6..]));
         Corrupt::invalid(path, 2, expected, format!("{:08x}", field(2)))
     } else {
-        return report.notes.push(format!("{} producers", field(6)));
+        return report.note(format!("{} producers", field(6)));
     };
     report.damage.push(damage);
-    report
-        .notes
-        .push("the next start creates it again".to_owned());
+    report.note("the next start creates it again");
 }
 
 /// Each entry has a relative offset and a position, or a timestamp and a relative offset. Unused entries are zeros.
-fn index(report: &mut FileReport, content: &Bytes) {
+fn inspect_index(report: &mut FileReport, content: &Bytes) {
     let entry = if report.path.contains(".timeindex") {
         12
     } else {
@@ -126,7 +120,7 @@ fn index(report: &mut FileReport, content: &Bytes) {
         .chunks(entry)
         .filter(|entry| entry.iter().any(|byte| *byte != 0))
         .count();
-    report.notes.push(format!(
+    report.note(format!(
         "{used} entries in use; the next start creates it again"
     ));
 }

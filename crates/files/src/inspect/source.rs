@@ -24,7 +24,6 @@ use terminal::Diagnosis;
 pub enum SourceKind {
     Directory,
     Archive(Packing),
-    /// A single file.
     File,
 }
 
@@ -62,10 +61,10 @@ pub struct Source {
 pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
     let (mut topics, initial_budget) = (TopicFolders::default(), budget.clone());
     if Path::new(path).is_dir() {
-        survey(path, &mut topics)?;
+        prescan(path, &mut topics)?;
     }
     let mut source = read(path, budget, &mut topics)?;
-    if topics.correct() {
+    if topics.fix_wrong_guesses() {
         drop(source);
         *budget = initial_budget;
         source = read(path, budget, &mut topics)?;
@@ -89,7 +88,7 @@ pub fn open(path: &str, budget: &mut Budget) -> Result<Source, Diagnosis> {
 }
 
 /// Walks a directory without reading a file. This finds the topic folders, and fails early if the tree has too many entries.
-fn survey(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
+fn prescan(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
     let (mut disk, mut entries) = (ReadOnlyDisk::new(StdDisk::new()), 0);
     // The next pass reports what cannot be listed.
     let _ = read_tree(&mut disk, root, &mut Budget::default(), &mut |found| {
@@ -105,7 +104,7 @@ fn survey(root: &str, topics: &mut TopicFolders) -> Result<(), Diagnosis> {
         );
         return Err(Diagnosis::new(what).at(root).advice("name a log directory"));
     }
-    topics.correct();
+    topics.fix_wrong_guesses();
     Ok(())
 }
 
@@ -119,7 +118,7 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
     if metadata.is_dir() {
         return directory(path, budget, topics).map_err(|error| unreadable(error.to_string()));
     }
-    // A segment that was overwritten with text is damaged.
+    // Text in a file named like a segment is reported as damage, not rejected as a server log.
     if !is_segment_name(path::file_name(path)) {
         server_log::refuse(Path::new(path))?;
     }
@@ -132,11 +131,11 @@ fn read(path: &str, budget: &mut Budget, topics: &mut TopicFolders) -> Result<So
             reading,
             Vec::new(),
         )),
-        None => single(path).map_err(|error| unreadable(error.to_string())),
+        None => read_single_file(path).map_err(|error| unreadable(error.to_string())),
     }
 }
 
-fn single(path: &str) -> io::Result<Source> {
+fn read_single_file(path: &str) -> io::Result<Source> {
     let content = regular::read(Path::new(path), MAX_FILE_BYTES)?;
     let name = path::file_name(path).to_owned();
     let kind = match FileKind::of_name(&name) {
@@ -237,7 +236,7 @@ fn want(
         (EntryKind::File { .. }, FileKind::Unknown) => Want::Name,
         (EntryKind::File { .. }, FileKind::Lock) => {
             if !root.is_empty() {
-                in_use.push(lock(&path::join(root, path::parent(found.path))));
+                in_use.push(describe_lock(&path::join(root, path::parent(found.path))));
             }
             Want::Openable
         }
@@ -245,7 +244,7 @@ fn want(
     }
 }
 
-fn lock(dir: &str) -> String {
+fn describe_lock(dir: &str) -> String {
     match lock_state(&Path::new(dir).join(".lock")) {
         Lock::Held => format!("{dir}: a process holds .lock, so some files may be incomplete"),
         Lock::LeftBehind => format!(

@@ -38,7 +38,7 @@ impl TopicFolders {
     }
 
     /// Reverts the wrong guesses of a pass. Returns whether there were any.
-    pub(super) fn correct(&mut self) -> bool {
+    pub(super) fn fix_wrong_guesses(&mut self) -> bool {
         let is_topic = |folder: &String| {
             self.log_directories.contains(path::parent(folder))
                 && !self.quorum_folders.contains(folder)

@@ -9,7 +9,6 @@ use serde_json::{Map, Value};
 /// Whether credentials, and configuration values that may be credentials, are printed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Secrets {
-    /// They are printed.
     Shown,
     /// They are replaced by `(redacted)`.
     Redacted,
@@ -40,12 +39,11 @@ pub struct Fields {
     secrets: Secrets,
     bytes: ByteStrings,
     /// The open structs and arrays, outermost first.
-    open: Vec<Open>,
-    /// The finished value.
+    stack: Vec<Frame>,
     root: Value,
 }
 
-enum Open {
+enum Frame {
     Struct {
         fields: Map<String, Value>,
         name: &'static str,
@@ -63,7 +61,7 @@ impl Fields {
         Fields {
             secrets,
             bytes: ByteStrings::Encoded,
-            open: Vec::new(),
+            stack: Vec::new(),
             root: Value::Null,
         }
     }
@@ -80,8 +78,8 @@ impl Fields {
     }
 
     fn secrecy(&self) -> Secrecy {
-        match self.open.last() {
-            Some(Open::Struct { secrecy, .. } | Open::Array { secrecy, .. }) => *secrecy,
+        match self.stack.last() {
+            Some(Frame::Struct { secrecy, .. } | Frame::Array { secrecy, .. }) => *secrecy,
             None => Secrecy::Public,
         }
     }
@@ -97,11 +95,11 @@ impl Fields {
     }
 
     fn put(&mut self, value: Value) {
-        match self.open.last_mut() {
-            Some(Open::Struct { fields, name, .. }) => {
+        match self.stack.last_mut() {
+            Some(Frame::Struct { fields, name, .. }) => {
                 fields.insert((*name).to_owned(), value);
             }
-            Some(Open::Array { items, .. }) => items.push(value),
+            Some(Frame::Array { items, .. }) => items.push(value),
             None => self.root = value,
         }
     }
@@ -110,7 +108,7 @@ impl Fields {
 impl Visitor for Fields {
     fn begin_struct(&mut self) {
         let secrecy = self.secrecy();
-        self.open.push(Open::Struct {
+        self.stack.push(Frame::Struct {
             fields: Map::new(),
             name: "",
             secrecy,
@@ -118,17 +116,17 @@ impl Visitor for Fields {
     }
 
     fn end_struct(&mut self) {
-        if let Some(Open::Struct { fields, .. }) = self.open.pop() {
+        if let Some(Frame::Struct { fields, .. }) = self.stack.pop() {
             self.put(Value::Object(fields));
         }
     }
 
     fn field(&mut self, name: &'static str, secrecy: Secrecy) {
-        if let Some(Open::Struct {
+        if let Some(Frame::Struct {
             name: current,
             secrecy: current_secrecy,
             ..
-        }) = self.open.last_mut()
+        }) = self.stack.last_mut()
         {
             *current = name;
             *current_secrecy = secrecy;
@@ -137,14 +135,14 @@ impl Visitor for Fields {
 
     fn begin_array(&mut self, _len: usize) {
         let secrecy = self.secrecy();
-        self.open.push(Open::Array {
+        self.stack.push(Frame::Array {
             items: Vec::new(),
             secrecy,
         });
     }
 
     fn end_array(&mut self) {
-        if let Some(Open::Array { items, .. }) = self.open.pop() {
+        if let Some(Frame::Array { items, .. }) = self.stack.pop() {
             self.put(Value::Array(items));
         }
     }
@@ -172,8 +170,8 @@ impl Visitor for Fields {
     }
 
     fn bytes(&mut self, value: &[u8]) {
-        match (self.bytes, self.open.last_mut()) {
-            (ByteStrings::Counted, Some(Open::Struct { fields, name, .. })) => {
+        match (self.bytes, self.stack.last_mut()) {
+            (ByteStrings::Counted, Some(Frame::Struct { fields, name, .. })) => {
                 fields.insert(format!("{name}SizeInBytes"), value.len().into());
             }
             _ => self.scalar(Value::from(STANDARD.encode(value))),

@@ -24,7 +24,6 @@ pub enum EncodeError {
     #[error("{field}: {found} is not a valid {expected}")]
     Value {
         field: &'static str,
-        /// The value that was found.
         found: String,
         expected: Expected,
     },
@@ -36,12 +35,10 @@ pub enum Expected {
     WholeNumber,
     /// A number that fits into the width of the field.
     SmallerNumber,
-    /// A number with a fraction.
     FloatingPointNumber,
     /// `true` or `false`.
     TruthValue,
     Text,
-    /// A string of base64.
     Base64,
     /// A string with an id.
     Id,
@@ -99,8 +96,8 @@ fn write_struct(
     version: i16,
     out: &mut Vec<u8>,
 ) -> Result<(), EncodeError> {
-    let none = Map::new();
-    let data = data.as_object().unwrap_or(&none);
+    let empty = Map::new();
+    let data = data.as_object().unwrap_or(&empty);
     let mut tagged: Vec<(u32, Vec<u8>)> = Vec::new();
     let known = schema
         .fields

@@ -89,12 +89,12 @@ impl<'a> Selection<'a> {
 
 /// The replacement for times that are missing in a recording: 2100-01-01 in ms since 1970. It is so late that nothing
 /// expires during a run.
-const ANY_TIME_MS: i64 = 4_102_444_800_000;
+const FAR_FUTURE_MS: i64 = 4_102_444_800_000;
 
 /// Replaces the placeholders in a value by the ids and ports of the recording.
 pub fn filled_in(value: &Value, volatile: &Value) -> Value {
     match value {
-        Value::String(text) if text == "<time>" => ANY_TIME_MS.into(),
+        Value::String(text) if text == "<time>" => FAR_FUTURE_MS.into(),
         Value::String(text) => match &volatile["ports"][text] {
             Value::Null => Value::String(with_ids(text, &volatile["ids"])),
             port => port.clone(),
@@ -127,18 +127,18 @@ mod tests {
     use super::batches;
 
     #[test]
-    fn batches_of_an_action_without_what_controllers_write_themselves() {
+    fn control_batches_and_registrations_are_skipped() {
         let config = |name: &str| {
             json!({"type": "CONFIG_RECORD", "version": 0,
                 "data": {"resourceType": 16, "resourceName": name, "name": "k", "value": "v"}})
         };
-        let own = json!({"type": "REGISTER_CONTROLLER_RECORD", "version": 0, "data": {}});
+        let registration = json!({"type": "REGISTER_CONTROLLER_RECORD", "version": 0, "data": {}});
         let document = json!({
             "volatile": {"ids": {"<topic-a>": "the-id"}, "ports": {}},
             "actions": [{"n": 3, "records": [
                 {"offset": 4, "control": true, "records": [{"type": "LeaderChange"}]},
-                {"offset": 5, "control": false, "records": [config("<topic-a>"), own.clone()]},
-                {"offset": 7, "control": false, "records": [own]},
+                {"offset": 5, "control": false, "records": [config("<topic-a>"), registration.clone()]},
+                {"offset": 7, "control": false, "records": [registration]},
                 {"offset": 8, "control": false, "records": [config("b")]},
             ]}],
         });

@@ -35,7 +35,8 @@ impl Activity {
         }
     }
 
-    /// Whether a server has run since this moment. The locks of another container are invisible, but its writes are not.
+    /// Whether a server has run since this sample was taken. The locks of another container are invisible, but its writes are
+    /// not.
     pub(super) fn has_run_since(&self, dirs: &[String]) -> bool {
         let has_run = || {
             let now = Activity::of(dirs);

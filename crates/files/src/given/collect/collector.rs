@@ -70,11 +70,11 @@ impl Collector {
                 .advice("run it inside the container, on the file that the image has written: see docs/upgrades.md#collecting-the-files"));
         };
         let releases: Vec<_> = Release::ALL.into_iter().rev().map(Release::rules).collect();
-        let config = validation::accepted(&mut source, &releases)?;
+        let config = validation::validate(&mut source, &releases)?;
         // This user may not be allowed to read the files of a config provider.
         source.local_failure = None;
         let mut dirs = Directories::find(&source, &config, None)?.paths();
-        dirs.extend(neighbours::of(&dirs, config.node_id));
+        dirs.extend(neighbours::find(&dirs, config.node_id));
         if let Some(dir) = dirs.iter().find(|dir| dir.contains("${")) {
             return Err(
                 Diagnosis::new(format!("the log directory {dir} cannot be resolved"))
@@ -123,28 +123,28 @@ impl Collector {
         // The second round reads the folders that were created or moved during the first.
         for round in 0..=usize::from(activity.has_lock_file) {
             let mut pending = Vec::new();
-            for (at, dir) in self.dirs.iter().enumerate() {
-                let mut entries = writer.list(at);
+            for (index, dir) in self.dirs.iter().enumerate() {
+                let mut entries = writer.list(index);
                 if round == 0 {
-                    writer.copy(at, OpenFiles::of_directory(dir, &entries))?;
+                    writer.copy(index, OpenFiles::of_directory(dir, &entries))?;
                 }
                 entries.retain(|entry| {
-                    entry.kind == EntryKind::Directory && seen[at].insert(entry.name.clone())
+                    entry.kind == EntryKind::Directory && seen[index].insert(entry.name.clone())
                 });
-                pending.push(writer.partition_folders(at, entries));
+                pending.push(writer.partition_folders(index, entries));
             }
             let total = done + pending.iter().map(Vec::len).sum::<usize>();
-            for (at, names) in pending.iter().enumerate() {
+            for (index, names) in pending.iter().enumerate() {
                 for page in names.chunks(FOLDERS_PER_PAGE) {
-                    writer.page(at, scan_all(&self.dirs[at], page, &activity))?;
+                    writer.page(index, scan_all(&self.dirs[index], page, &activity))?;
                     done += page.len();
                     progress(done, total);
                 }
             }
         }
-        for (at, dir) in self.dirs.iter().enumerate() {
-            for log in writer.directories[at].metadata_logs.clone() {
-                writer.copy(at, OpenFiles::of_metadata_log(dir, &log))?;
+        for (index, dir) in self.dirs.iter().enumerate() {
+            for log in writer.directories[index].metadata_logs.clone() {
+                writer.copy(index, OpenFiles::of_metadata_log(dir, &log))?;
             }
         }
         let collection = Collection {
@@ -158,9 +158,9 @@ impl Collector {
 fn scan_all(dir: &str, names: &[String], activity: &Activity) -> Vec<Scan> {
     let scan = |name: &String| folder::scan(dir, name, activity.has_lock_file);
     thread::scope(|scope| {
-        let shares = names.chunks(names.len().div_ceil(THREADS));
-        let workers: Vec<_> = shares
-            .map(|share| scope.spawn(move || share.iter().map(scan).collect::<Vec<_>>()))
+        let chunks = names.chunks(names.len().div_ceil(THREADS));
+        let workers: Vec<_> = chunks
+            .map(|chunk| scope.spawn(move || chunk.iter().map(scan).collect::<Vec<_>>()))
             .collect();
         workers
             .into_iter()
@@ -181,7 +181,8 @@ struct Writer<'a> {
     unknown: Vec<NotRead>,
 }
 
-/// Cloned hosts have equal inodes but other boot ids, and a new directory can reuse an inode but not its time of creation.
+/// A hash that identifies a directory on one host. The boot id tells cloned hosts apart, and the creation time tells reused
+/// inodes apart.
 fn identity(dir: &str) -> Option<u64> {
     let (metadata, mut digest) = (fs::metadata(dir).ok()?, determinism::Digest::new());
     let boot = fs::read("/proc/sys/kernel/random/boot_id").ok()?;
@@ -210,8 +211,8 @@ impl<'a> Writer<'a> {
         Ok(writer)
     }
 
-    fn list(&mut self, at: usize) -> Vec<Entry> {
-        let directory = &mut self.directories[at];
+    fn list(&mut self, index: usize) -> Vec<Entry> {
+        let directory = &mut self.directories[index];
         match StdDisk::new().list(&directory.path) {
             Ok(entries) => return entries,
             Err(DiskError::NotFound { .. }) if directory.copied.is_empty() => {
@@ -223,8 +224,8 @@ impl<'a> Writer<'a> {
     }
 
     /// Records the metadata logs among `folders`, and returns the names of the others.
-    fn partition_folders(&mut self, at: usize, folders: Vec<Entry>) -> Vec<String> {
-        let (directory, mut others) = (&mut self.directories[at], Vec::new());
+    fn partition_folders(&mut self, index: usize, folders: Vec<Entry>) -> Vec<String> {
+        let (directory, mut others) = (&mut self.directories[index], Vec::new());
         for Entry { name, .. } in folders {
             if is_metadata_log(&directory.path, &name) {
                 directory.metadata_logs.push(name);
@@ -239,8 +240,8 @@ impl<'a> Writer<'a> {
         others
     }
 
-    fn page(&mut self, at: usize, scans: Vec<Scan>) -> io::Result<()> {
-        let (directory, mut folders) = (&mut self.directories[at], Vec::new());
+    fn page(&mut self, index: usize, scans: Vec<Scan>) -> io::Result<()> {
+        let (directory, mut folders) = (&mut self.directories[index], Vec::new());
         for Scan {
             folder,
             has_links,
@@ -258,26 +259,26 @@ impl<'a> Writer<'a> {
             }
             folders.push(folder);
         }
-        let member = format::page_member(at, directory.pages);
+        let member = format::page_member(index, directory.pages);
         directory.pages += 1;
         self.append(&member, &serde_json::to_vec(&folders)?)
     }
 
     /// Copies each file up to the size that it had when it was opened.
-    fn copy(&mut self, at: usize, mut files: OpenFiles) -> io::Result<()> {
+    fn copy(&mut self, index: usize, mut files: OpenFiles) -> io::Result<()> {
         for (path, open) in files.copied {
             let size = open.metadata.len();
             let mut content = Padded {
                 input: open.file,
                 failure: None,
             };
-            self.stream(&format::file_member(at, &path), size, &mut content)?;
+            self.stream(&format::file_member(index, &path), size, &mut content)?;
             match content.failure {
-                None => self.directories[at].copied.push(path),
+                None => self.directories[index].copied.push(path),
                 Some(why) => drop(files.unread.insert(path, why)),
             }
         }
-        let directory = &mut self.directories[at];
+        let directory = &mut self.directories[index];
         directory.listed.append(&mut files.listed);
         directory.unread.append(&mut files.unread);
         directory.has_links |= files.has_links;
@@ -331,11 +332,11 @@ struct Padded<R> {
 }
 
 impl<R: Read> Read for Padded<R> {
-    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+    fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         if self.failure.is_none() {
             self.failure = self
                 .input
-                .read_exact(into)
+                .read_exact(buf)
                 .err()
                 .map(|error| match error.kind() {
                     io::ErrorKind::UnexpectedEof => "it was truncated while it was read".to_owned(),
@@ -343,9 +344,9 @@ impl<R: Read> Read for Padded<R> {
                 });
         }
         if self.failure.is_some() {
-            into.fill(0);
+            buf.fill(0);
         }
-        Ok(into.len())
+        Ok(buf.len())
     }
 }
 
@@ -355,7 +356,7 @@ mod tests {
 
     #[test]
     fn an_open_file_is_copied_if_it_grows_and_unknown_if_it_shrinks() {
-        for (later, expected) in [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))] {
+        for (new_content, expected) in [("node.id=1\nversion=1", (1, 0)), ("node", (0, 1))] {
             let (temp, mut out) = (tempfile::tempdir().unwrap(), Vec::new());
             let (dirs, file) = (
                 [temp.path().display().to_string()],
@@ -364,7 +365,7 @@ mod tests {
             std::fs::write(&file, "node.id=1").unwrap();
             let mut writer = Writer::new(&mut out, &dirs).unwrap();
             let files = OpenFiles::of_directory(&dirs[0], &writer.list(0));
-            std::fs::write(&file, later).unwrap();
+            std::fs::write(&file, new_content).unwrap();
             std::fs::remove_file(&file).unwrap();
             writer.copy(0, files).unwrap();
             let directory = &writer.directories[0];

@@ -7,7 +7,7 @@ use std::{fs, io};
 use disk::regular;
 
 use crate::given::collect_format::{Folder, Log};
-use crate::given::segments::Seen;
+use crate::given::segments::PartitionFiles;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::segment_end::Unread;
 
@@ -23,7 +23,7 @@ pub(super) struct Scan {
     pub(super) has_segments: bool,
 }
 
-/// The part of a folder that appends within one leader epoch and one segment do not change.
+/// The file names and small files of a folder. Appends change them only by rolling a segment or starting a leader epoch.
 #[derive(Default, PartialEq, Eq)]
 struct Listing {
     /// The names, each with whether it is a regular file.
@@ -36,12 +36,12 @@ struct Listing {
 /// Reads the folder `name` of a log directory. If a server may be using it, a summary counts only if no segment was
 /// rolled or deleted and no epoch began meanwhile.
 pub(super) fn scan(dir: &str, name: &str, may_change: bool) -> Scan {
-    let place = Path::new(dir).join(name);
-    scan_with(&place, name, may_change, || Listing::of(&place))
+    let folder_path = Path::new(dir).join(name);
+    scan_with(&folder_path, name, may_change, || Listing::of(&folder_path))
 }
 
 fn scan_with(
-    place: &Path,
+    folder_path: &Path,
     name: &str,
     may_change: bool,
     mut list: impl FnMut() -> io::Result<Listing>,
@@ -49,12 +49,12 @@ fn scan_with(
     let mut previous = Scan::default();
     for _ in 0..ATTEMPTS {
         let Ok(listing) = list() else { break };
-        let mut seen = Seen::default();
+        let mut seen = PartitionFiles::default();
         for (name, is_regular) in &listing.names {
             seen.add(name, *is_regular);
         }
         seen.has_unread_file = listing.has_unread_file;
-        seen.read_ends(place);
+        seen.read_ends(folder_path);
         let summary = seen.summary();
         // A batch that is being appended looks torn, so damage must be seen twice.
         let is_intact = summary
@@ -81,9 +81,9 @@ fn scan_with(
 }
 
 impl Listing {
-    fn of(place: &Path) -> io::Result<Self> {
+    fn of(folder_path: &Path) -> io::Result<Self> {
         let mut listing = Listing::default();
-        for entry in fs::read_dir(place)? {
+        for entry in fs::read_dir(folder_path)? {
             let entry = entry?;
             let mut kind = entry.file_type()?;
             if kind.is_symlink() {
@@ -108,7 +108,7 @@ impl Listing {
     }
 }
 
-/// A damaged file can hold blocks of a segment, so it is cut after its first zero byte. It stays damaged.
+/// A damaged file can hold blocks of a segment, so the text ends at its first zero byte, which still shows the damage.
 fn text(content: &[u8]) -> String {
     let text = String::from_utf8_lossy(content);
     text.split_inclusive('\0')
@@ -122,14 +122,14 @@ mod tests {
     use super::*;
 
     /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
-    fn write_segment(place: &Path, base: i64, size: usize) {
+    fn write_segment(folder_path: &Path, base: i64, size: usize) {
         let batch = |offset: i64| {
             let mut batch = raft_log::batch::BatchBuilder::data(offset, 0, 0);
             batch.append_value(&[0; 32]);
             batch.finish().bytes().to_vec()
         };
         let bytes: Vec<u8> = (base..base + 100).flat_map(batch).take(size).collect();
-        fs::write(place.join(format!("{base:020}.log")), bytes).unwrap();
+        fs::write(folder_path.join(format!("{base:020}.log")), bytes).unwrap();
     }
 
     /// The start, end and torn end of a log with the offsets 0 and 1, which `change` alters after each listing.
@@ -153,15 +153,16 @@ mod tests {
 
     #[test]
     fn an_append_in_progress_is_not_a_torn_batch() {
-        let completed =
-            scanned(|place, listing| write_segment(place, 0, if listing == 1 { 250 } else { 300 }));
+        let completed = scanned(|folder_path, listing| {
+            write_segment(folder_path, 0, if listing == 1 { 250 } else { 300 })
+        });
         assert_eq!(completed, Ok((0, 3, None)));
         assert_eq!(
-            scanned(|place, _| write_segment(place, 0, 250)),
+            scanned(|folder_path, _| write_segment(folder_path, 0, 250)),
             Ok((0, 2, Some(3)))
         );
         assert_eq!(
-            scanned(|place, listing| write_segment(place, 0, 250 + 100 * listing)),
+            scanned(|folder_path, listing| write_segment(folder_path, 0, 250 + 100 * listing)),
             Err(Unread::Unreadable)
         );
     }
@@ -169,13 +170,13 @@ mod tests {
     #[test]
     fn a_rolled_or_deleted_segment_is_read_again() {
         assert_eq!(
-            scanned(|place, _| write_segment(place, 2, 100)),
+            scanned(|folder_path, _| write_segment(folder_path, 2, 100)),
             Ok((0, 3, None))
         );
-        let after_retention = scanned(|place, listing| {
+        let after_retention = scanned(|folder_path, listing| {
             if listing == 1 {
-                write_segment(place, 2, 100);
-                fs::remove_file(place.join(format!("{:020}.log", 0))).unwrap();
+                write_segment(folder_path, 2, 100);
+                fs::remove_file(folder_path.join(format!("{:020}.log", 0))).unwrap();
             }
         });
         assert_eq!(after_retention, Ok((2, 3, None)));
@@ -184,9 +185,11 @@ mod tests {
     #[test]
     fn a_folder_that_vanishes_or_keeps_changing_is_unknown() {
         let changes: [fn(&Path, usize); 3] = [
-            |place, _| fs::remove_dir_all(place).unwrap(),
-            |place, listing| write_segment(place, 1 + listing as i64, 100),
-            |place, listing| fs::write(place.join(SMALL_FILES[0]), listing.to_string()).unwrap(),
+            |folder_path, _| fs::remove_dir_all(folder_path).unwrap(),
+            |folder_path, listing| write_segment(folder_path, 1 + listing as i64, 100),
+            |folder_path, listing| {
+                fs::write(folder_path.join(SMALL_FILES[0]), listing.to_string()).unwrap()
+            },
         ];
         assert_eq!(changes.map(scanned), [Err(Unread::Unreadable); 3]);
     }

@@ -11,12 +11,15 @@ use records::NodeId;
 use crate::limits::MAX_CONFIG_BYTES;
 
 /// The node's directories beside one of `dirs`, and its other disks with paths like `/disk2/kafka` for `/disk1/kafka`.
-pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
-    let known: Vec<Properties> = dirs.iter().filter_map(|dir| identity(dir)).collect();
+pub(super) fn find(dirs: &[String], node: NodeId) -> Vec<String> {
+    let known: Vec<Properties> = dirs
+        .iter()
+        .filter_map(|dir| read_meta_properties(dir))
+        .collect();
     let shares = |other: &Properties, key| known.iter().any(|own| own.get(key) == other.get(key));
-    let is_of_node = |other: &Properties| other.get("node.id") == Some(&node.to_string());
+    let has_node_id = |other: &Properties| other.get("node.id") == Some(&node.to_string());
     // With swapped disks on one machine, a neighbour is the directory of another server.
-    if !known.iter().all(is_of_node) {
+    if !known.iter().all(has_node_id) {
         return Vec::new();
     }
     let mut seen: Vec<_> = dirs.iter().flat_map(fs::canonicalize).collect();
@@ -28,9 +31,9 @@ pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
             .into_iter()
             .map(|disk| (path::join(&disk, name), false));
         for (candidate, is_sibling) in siblings.chain(disks) {
-            let is_own = identity(&candidate).is_some_and(|other| {
+            let is_own = read_meta_properties(&candidate).is_some_and(|other| {
                 // A backup has the directory id of its original.
-                is_of_node(&other)
+                has_node_id(&other)
                     && !shares(&other, "directory.id")
                     && (shares(&other, "cluster.id") || is_sibling && known.is_empty())
             });
@@ -46,7 +49,7 @@ pub(super) fn of(dirs: &[String], node: NodeId) -> Vec<String> {
     found
 }
 
-fn identity(dir: &str) -> Option<Properties> {
+fn read_meta_properties(dir: &str) -> Option<Properties> {
     let content = regular::read(
         &Path::new(dir).join(meta_properties::FILE_NAME),
         MAX_CONFIG_BYTES,

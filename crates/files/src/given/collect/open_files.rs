@@ -33,7 +33,7 @@ impl OpenFiles {
             if entry.kind != EntryKind::Directory {
                 let is_copied = ["meta.properties", "bootstrap.checkpoint"]
                     .iter()
-                    .any(|own| name.starts_with(own))
+                    .any(|prefix| name.starts_with(prefix))
                     || name == METADATA_LOG_DIR_NAME
                         && !matches!(entry.kind, EntryKind::File { .. })
                     || FileKind::of_name(name) == FileKind::Text;
@@ -130,12 +130,12 @@ pub(super) fn is_metadata_log(dir: &str, folder: &str) -> bool {
     if !world::is_metadata_log(folder) {
         return false;
     }
-    let place = Path::new(dir).join(folder);
-    let content =
-        regular::read(&place.join("partition.metadata"), MAX_CONFIG_BYTES).unwrap_or_default();
+    let folder_path = Path::new(dir).join(folder);
+    let content = regular::read(&folder_path.join("partition.metadata"), MAX_CONFIG_BYTES)
+        .unwrap_or_default();
     let content = String::from_utf8_lossy(&content);
     let id = content.split_once("topic_id:").map(|(_, id)| id.trim());
-    let mut files = place.read_dir().into_iter().flatten().flatten();
+    let mut files = folder_path.read_dir().into_iter().flatten().flatten();
     id.map_or(folder == METADATA_LOG_DIR_NAME, |id| {
         id == METADATA_TOPIC_ID
     }) || files.any(|file| {

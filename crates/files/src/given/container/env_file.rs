@@ -64,6 +64,7 @@ struct Parser<'a> {
     is_script: bool,
     /// A shell expands all words of an `export` before it assigns the first.
     pending: Vec<(String, String)>,
+    /// The first line that `docker run --env-file` would read differently.
     differs_in_docker: Option<usize>,
 }
 
@@ -75,7 +76,7 @@ enum Extent {
 }
 
 impl Parser<'_> {
-    /// The line is not quoted, because it may hold a secret.
+    /// The line is left out of the error, because it may hold a secret.
     fn error(&self, why: &str) -> Diagnosis {
         Diagnosis::new(format!("the environment file cannot be read: {why}"))
             .at(format!("{}:{}", self.file, self.line))
@@ -128,8 +129,8 @@ impl Parser<'_> {
         }
         let rest = rest.trim_start_matches(BLANKS);
         let Some(raw) = rest.strip_prefix(['=', ':']) else {
-            let is_alone = extent == Extent::Word || rest.is_empty() || rest.starts_with('\n');
-            if !is_alone || name.contains(char::is_lowercase) && extent == Extent::Word {
+            let is_bare_name = extent == Extent::Word || rest.is_empty() || rest.starts_with('\n');
+            if !is_bare_name || name.contains(char::is_lowercase) && extent == Extent::Word {
                 return Err(self.error("this is not an assignment"));
             }
             self.inherit(name)?;
@@ -179,7 +180,7 @@ impl Parser<'_> {
     ) -> Result<(String, &'t str), String> {
         let line_end = |from: usize| raw[from..].find('\n').map_or(raw.len(), |at| from + at);
         let mut end = line_end(0);
-        let own = |name: &str| {
+        let from_file = |name: &str| {
             self.into
                 .variables
                 .get(name)
@@ -187,7 +188,7 @@ impl Parser<'_> {
         };
         let mut interpolation = Interpolation {
             dialect: Dialect::Shell,
-            lookup: &|name| own(name).or_else(|| (self.outer)(name)),
+            lookup: &|name| from_file(name).or_else(|| (self.outer)(name)),
             unset,
         };
         let trimmed = raw.trim_start_matches(BLANKS);

@@ -95,7 +95,7 @@ impl Image {
         }
     }
 
-    /// The `VOLUME`s of its Dockerfile. Each hides that part of a mount above it.
+    /// The `VOLUME`s of its Dockerfile. Each one shadows that path in any mount of a parent directory.
     pub(crate) fn volumes(self) -> &'static [&'static str] {
         match self {
             Image::Apache => &[

@@ -47,15 +47,15 @@ impl Interpolation<'_> {
         }
         if let Some(inner) = text.strip_prefix('{') {
             let end = match self.dialect {
-                Dialect::Shell => closing(inner, '{', '}')?,
-                Dialect::Compose => closing_in_compose(inner)?,
+                Dialect::Shell => closing_bracket(inner, '{', '}')?,
+                Dialect::Compose => closing_brace_in_compose(inner)?,
             };
             into.push_str(&self.braced(&inner[..end])?);
             return Ok(&inner[end + 1..]);
         }
         if let Some(inner) = text.strip_prefix('(')
             && self.dialect == Dialect::Shell
-            && let Ok(end) = closing(inner, '(', ')')
+            && let Ok(end) = closing_bracket(inner, '(', ')')
         {
             self.unset.insert("the output of a command".to_owned());
             into.push_str("${command}");
@@ -130,7 +130,8 @@ pub(super) fn printable_names(
 fn name_in_secret(name: String, text: &str, place: &str) -> String {
     let inner = text.trim().trim_matches('"').strip_prefix("${");
     let is_whole = inner.is_some_and(|inner| {
-        closing(inner, '{', '}') == Ok(inner.len().saturating_sub(1)) && split_name(inner).0 == name
+        closing_bracket(inner, '{', '}') == Ok(inner.len().saturating_sub(1))
+            && split_name(inner).0 == name
     });
     // A name with spaces is already a description.
     if is_whole || name.contains(' ') {
@@ -149,7 +150,7 @@ fn split_name(text: &str) -> (&str, &str) {
 }
 
 /// The position of the bracket that closes the one before `text`.
-fn closing(text: &str, open: char, close: char) -> Result<usize, String> {
+fn closing_bracket(text: &str, open: char, close: char) -> Result<usize, String> {
     let mut depth = 1;
     for (at, ch) in text.char_indices() {
         depth = depth + usize::from(ch == open) - usize::from(ch == close);
@@ -167,7 +168,7 @@ fn closing(text: &str, open: char, close: char) -> Result<usize, String> {
 
 /// The end of a reference in Compose. It does not count the character after a `{`, and takes the last `}` of the line if the
 /// braces are not balanced.
-fn closing_in_compose(text: &str) -> Result<usize, String> {
+fn closing_brace_in_compose(text: &str) -> Result<usize, String> {
     let invalid = || {
         "a `${` does not begin a valid variable reference; write `$$` for a dollar sign".to_owned()
     };

@@ -27,10 +27,10 @@ pub(crate) struct Mounts(pub(crate) BTreeMap<String, Mount>);
 
 impl Mounts {
     /// The target of the innermost mount that contains a path of the container.
-    pub(crate) fn target(&self, inner: &str) -> Option<&String> {
-        let inner = path::without_dots(inner);
+    pub(crate) fn target(&self, container_path: &str) -> Option<&String> {
+        let container_path = path::without_dots(container_path);
         let contains = |target: &&String| {
-            inner
+            container_path
                 .strip_prefix(*target)
                 .is_some_and(|rest| rest.is_empty() || rest.starts_with('/'))
         };
@@ -38,9 +38,9 @@ impl Mounts {
     }
 
     /// Where a path of the container is stored.
-    pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
-        let target = self.target(inner)?;
-        let rest = &path::without_dots(inner)[target.len()..];
+    pub(crate) fn locate(&self, container_path: &str) -> Option<Mount> {
+        let target = self.target(container_path)?;
+        let rest = &path::without_dots(container_path)[target.len()..];
         Some(match &self.0[target] {
             Mount::Bind(source) => Mount::Bind(format!("{source}{rest}")),
             Mount::Volume { name, path } => Mount::Volume {

@@ -14,8 +14,8 @@ use super::bitnami;
 use super::image::Image;
 use super::interpolation::{Dialect, Interpolation};
 use super::service::{Service, Start};
-use crate::given::lines::Lines;
-use crate::given::setting::Setting;
+use crate::mounted_lines::lines::Lines;
+use crate::mounted_lines::setting::Setting;
 use terminal::Diagnosis;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
@@ -49,9 +49,9 @@ const CONFLUENT_LOCAL: [(&str, &str); 4] = [
 
 /// The properties with which Kafka starts.
 pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
-    let mut lines = match started_with(service) {
+    let mut lines = match custom_properties_file(service) {
         Some(file) => Lines::read(&file)?,
-        None => of_image(service, image)?,
+        None => generated_by_image(service, image)?,
     };
     for pair in service
         .words()
@@ -79,7 +79,7 @@ pub(crate) fn of_service(service: &Service, image: Image) -> Result<Lines, Diagn
 }
 
 /// The mounted file that a custom command passes to Kafka.
-fn started_with(service: &Service) -> Option<String> {
+fn custom_properties_file(service: &Service) -> Option<String> {
     let words = service.words();
     let start = words
         .windows(2)
@@ -87,21 +87,21 @@ fn started_with(service: &Service) -> Option<String> {
     service.on_host(start[1])
 }
 
-fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
+fn generated_by_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
     let mut lines = Lines::default();
-    let given = image
+    let mounted_lines = image
         .mounted_file()
-        .map(|file| mounted(service, file))
+        .map(|file| read_mounted(service, file))
         .transpose()?
         .flatten();
     match image {
         Image::Apache => {
-            lines = given.unwrap_or_default();
+            lines = mounted_lines.unwrap_or_default();
             add_variables(service, image, &mut lines);
             add_listeners(service, &mut lines);
             // Setting any property disables all defaults of the image.
             if lines.iter().next().is_none() && service.start(image) != Start::Custom {
-                match mounted(service, "/etc/kafka/docker/server.properties")? {
+                match read_mounted(service, "/etc/kafka/docker/server.properties")? {
                     Some(defaults) => lines = defaults,
                     None => add_single_node(&APACHE, &mut lines),
                 }
@@ -117,7 +117,7 @@ fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
             }
         }
         Image::Bitnami => {
-            if let Some(file) = given {
+            if let Some(file) = mounted_lines {
                 return Ok(file);
             }
             add_variables(service, image, &mut lines);
@@ -129,7 +129,7 @@ fn of_image(service: &Service, image: Image) -> Result<Lines, Diagnosis> {
 }
 
 /// An optional file of the image. If it, or its folder, is mounted from a place that is missing here, that is an error.
-fn mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
+fn read_mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
     let is_needed = |file: &String| {
         let mounts = &service.mounts.0;
         let lacks_folder =
@@ -143,8 +143,8 @@ fn mounted(service: &Service, inner: &str) -> Result<Option<Lines>, Diagnosis> {
         .transpose()
 }
 
-fn add_single_node(own: &[(&str, &str)], lines: &mut Lines) {
-    for (key, value) in SINGLE_NODE.iter().chain(own) {
+fn add_single_node(image_defaults: &[(&str, &str)], lines: &mut Lines) {
+    for (key, value) in SINGLE_NODE.iter().chain(image_defaults) {
         lines.default_to(key, value);
     }
 }

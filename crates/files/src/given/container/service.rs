@@ -87,21 +87,21 @@ impl Service {
                 && !word.contains(".properties")
         };
         // The command of the image is the last script. Its entry point, if it has one, is the first.
-        let own = match self.entrypoint {
+        let default_words = match self.entrypoint {
             Some(_) => scripts,
             None => &scripts[scripts.len().saturating_sub(1)..],
         };
-        let named: Vec<&str> = words
+        let invoked_scripts: Vec<&str> = words
             .iter()
             .copied()
             .filter(|word| is_script(word))
             .collect();
         if self.mounts.0.keys().any(|target| is_script(target)) {
             Start::Custom
-        } else if words.is_empty() && own.len() < 2 || words == own {
+        } else if words.is_empty() && default_words.len() < 2 || words == default_words {
             Start::Image
-        } else if !named.is_empty()
-            && (named == scripts || named == own)
+        } else if !invoked_scripts.is_empty()
+            && (invoked_scripts == scripts || invoked_scripts == default_words)
             && !words.iter().any(|word| word.contains("kafka-storage"))
         {
             Start::Wrapped
@@ -111,29 +111,29 @@ impl Service {
     }
 
     /// Resolves a container path against the working directory.
-    fn absolute(&self, inner: &str) -> String {
+    fn absolute(&self, guest_path: &str) -> String {
         match &self.working_dir {
-            _ if inner.starts_with('/') => inner.to_owned(),
-            dir => path::join(dir.as_deref().unwrap_or("/"), inner),
+            _ if guest_path.starts_with('/') => guest_path.to_owned(),
+            dir => path::join(dir.as_deref().unwrap_or("/"), guest_path),
         }
     }
 
     /// Where a path of the container is stored; `None` if no mount contains it.
-    pub(crate) fn locate(&self, inner: &str) -> Option<Mount> {
-        self.mounts.locate(&self.absolute(inner))
+    pub(crate) fn locate(&self, guest_path: &str) -> Option<Mount> {
+        self.mounts.locate(&self.absolute(guest_path))
     }
 
     /// The path on the host, if it is bind-mounted.
-    pub(crate) fn on_host(&self, inner: &str) -> Option<String> {
-        match self.locate(inner)? {
+    pub(crate) fn on_host(&self, guest_path: &str) -> Option<String> {
+        match self.locate(guest_path)? {
             Mount::Bind(path) => Some(path),
             _ => None,
         }
     }
 
     /// The target of the read-only mount that contains a path, or `/` for a read-only container.
-    pub(crate) fn read_only_at(&self, inner: &str) -> Option<&str> {
-        match self.mounts.target(&self.absolute(inner)) {
+    pub(crate) fn read_only_at(&self, guest_path: &str) -> Option<&str> {
+        match self.mounts.target(&self.absolute(guest_path)) {
             Some(target) => self.read_only.get(target).map(String::as_str),
             None => self.is_read_only.then_some("/"),
         }
@@ -152,7 +152,7 @@ impl Service {
     }
 
     /// Whether `host` is one of its names on a network that it shares with `client`.
-    pub(crate) fn is_reached(&self, client: &Service, host: &str) -> bool {
+    pub(crate) fn is_reachable_from(&self, client: &Service, host: &str) -> bool {
         let shared = self
             .networks
             .iter()

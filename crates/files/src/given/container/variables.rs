@@ -21,7 +21,7 @@ pub(crate) struct Variable {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Environment {
     pub(crate) variables: BTreeMap<String, Variable>,
-    /// References that stay in the values, because they have no value here.
+    /// The names of referenced variables that are not set. Their references stay unexpanded.
     pub(crate) unset: BTreeSet<String>,
     pub(crate) notes: Vec<String>,
     assigned_bytes: u64,

@@ -34,26 +34,26 @@ pub(super) fn read(
 ) -> Result<(), Diagnosis> {
     let (mut rest, mut line) = (text, 1);
     while !rest.is_empty() {
-        // The line is not quoted, because it may hold a secret.
+        // The line is left out of the error, because it may hold a secret.
         let error = |why: &str| {
             Diagnosis::new(format!("Compose cannot read the environment file: {why}"))
                 .at(format!("{file}:{line}"))
                 .expected("NAME=value, or a comment")
         };
         let (first, next) = rest.split_once('\n').unwrap_or((rest, ""));
-        let (name, written, after) = match format {
+        let (name, raw_value, after) = match format {
             _ if first.trim().is_empty() || first.trim_start().starts_with('#') => ("", None, next),
             Format::Dotenv => statement(rest.trim_start()).map_err(error)?,
             Format::Raw => raw_statement(first, next).map_err(error)?,
         };
-        let value = match written {
+        let value = match raw_value {
             Some(RawValue::Literal(value)) => Some(value),
             Some(RawValue::Template(template)) => {
-                let own = |name: &str| Some(into.variables.get(name)?.value.clone());
+                let from_file = |name: &str| Some(into.variables.get(name)?.value.clone());
                 let mut unset = BTreeSet::new();
                 let mut interpolation = Interpolation {
                     dialect: Dialect::Compose,
-                    lookup: &|name| outer(name).or_else(|| own(name)),
+                    lookup: &|name| outer(name).or_else(|| from_file(name)),
                     unset: &mut unset,
                 };
                 let value = interpolation.expand(&template).map_err(|why| error(&why))?;
@@ -101,7 +101,7 @@ fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
         return Ok((if rest.is_empty() { "" } else { name }, None, rest));
     };
     let value = value.trim_start_matches(is_blank);
-    let (written, rest) = if let Some(inner) = value.strip_prefix('\'') {
+    let (raw_value, rest) = if let Some(inner) = value.strip_prefix('\'') {
         let (inner, rest) = quoted(inner, '\'')?;
         (RawValue::Literal(inner), rest)
     } else if let Some(inner) = value.strip_prefix('"') {
@@ -112,7 +112,7 @@ fn statement(text: &str) -> Result<Statement<'_>, &'static str> {
         let line = line.split_once(" #").map_or(line, |(value, _)| value);
         (RawValue::Template(line.trim_end().to_owned()), rest)
     };
-    Ok((name, Some(written), rest))
+    Ok((name, Some(raw_value), rest))
 }
 
 /// The text up to the closing quote, and the text after it. Only an escaped quote loses its backslash.

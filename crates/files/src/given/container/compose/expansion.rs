@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use super::merge::replacing;
+use super::merge::with_override_history;
 use super::yaml::{Node, Tag, Value};
 use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::given::container::variables::Lookup;
@@ -66,7 +66,8 @@ impl<'a> Expansion<'a> {
         node.with(Value::Map(Rc::new(entries.collect())))
     }
 
-    /// Expands a node that is the value of `variable`, or else may be `NAME=value` or a command.
+    /// Expands the references in a node. `variable` is the environment variable that the node sets, if known; it decides whether
+    /// the text may be a secret.
     pub(super) fn node(&mut self, node: &Node, variable: Option<&str>) -> Node {
         self.bytes += (NODE_BYTES + variable.map_or(0, str::len)) as u64;
         if self.bytes > MAX_CONFIG_BYTES {
@@ -128,7 +129,7 @@ impl<'a> Expansion<'a> {
                     continue;
                 }
             };
-            let node = replacing(map.get(name), item.with(value));
+            let node = with_override_history(map.get(name), item.with(value));
             map.insert(name.into(), node);
         }
         let mut node = list.with(Value::Map(Rc::new(map)));

@@ -7,21 +7,21 @@ use super::yaml::{Node, Tag, Value};
 /// Maximum number of overridden values that are kept, so that a long list takes linear time. Longer histories are reported.
 pub(super) const MAX_HISTORY: usize = 64;
 
-/// Applies `over` to `base`. The tags of `over` stay, because they also apply to the files before this one.
-pub(super) fn merge(base: Option<&Node>, over: Node) -> Node {
+/// Applies `overlay` to `base`. The tags of `overlay` stay, because they also apply to the files before this one.
+pub(super) fn merge(base: Option<&Node>, overlay: Node) -> Node {
     match base.and_then(apply_tags) {
-        Some(base) => merged(&base, over, ""),
-        None => over,
+        Some(base) => merge_value(&base, overlay, ""),
+        None => overlay,
     }
 }
 
-fn merged(base: &Node, mut over: Node, key: &str) -> Node {
-    if over.tag != Tag::None || matches!(key, "command" | "entrypoint") {
-        return over;
+fn merge_value(base: &Node, mut overlay: Node, key: &str) -> Node {
+    if overlay.tag != Tag::None || matches!(key, "command" | "entrypoint") {
+        return overlay;
     }
     let is_environment = key == "environment";
-    over.is_list = is_environment;
-    over.value = match (&base.value, &over.value) {
+    overlay.is_list = is_environment;
+    overlay.value = match (&base.value, &overlay.value) {
         (_, Value::Null) if is_environment => base.value.clone(),
         (_, Value::Null) => return base.clone(),
         (Value::List(first), Value::List(second)) => {
@@ -33,17 +33,17 @@ fn merged(base: &Node, mut over: Node, key: &str) -> Node {
                 let node = match first.get(name) {
                     Some(_) if is_environment && base.is_list && node.tag == Tag::Reset => continue,
                     // A variable without a value replaces the inherited one too.
-                    inherited if is_environment => replacing(inherited, node.clone()),
-                    Some(inherited) => merged(inherited, node.clone(), name),
+                    inherited if is_environment => with_override_history(inherited, node.clone()),
+                    Some(inherited) => merge_value(inherited, node.clone(), name),
                     None => node.clone(),
                 };
                 map.insert(name.clone(), node);
             }
             Value::Map(Rc::new(map))
         }
-        _ => return over,
+        _ => return overlay,
     };
-    over
+    overlay
 }
 
 /// The value that Compose compares. It treats an unset reference as empty.
@@ -53,7 +53,7 @@ fn compared_value(node: &Node) -> Option<&str> {
 }
 
 /// Records in `node` the values that it overrides.
-pub(super) fn replacing(inherited: Option<&Node>, mut node: Node) -> Node {
+pub(super) fn with_override_history(inherited: Option<&Node>, mut node: Node) -> Node {
     if let Some(inherited) = inherited {
         let value = compared_value(inherited).map(Rc::from);
         node.replaced = [&inherited.replaced[..], &[value], &node.replaced].concat();

@@ -51,7 +51,7 @@ pub(super) struct Project<'a> {
     extended: RefCell<BTreeMap<String, Vec<Node>>>,
 }
 
-pub(super) fn text_of(file: &str) -> Result<String, Diagnosis> {
+pub(super) fn read_text(file: &str) -> Result<String, Diagnosis> {
     text_file::read(Path::new(file), MAX_CONFIG_BYTES).map_err(|why| {
         Diagnosis::new(format!(
             "cannot read a file that the Compose file needs: {why}"
@@ -95,13 +95,13 @@ impl<'a> Project<'a> {
         };
         let dot_env = path::join(dir, ".env");
         if Path::new(&dot_env).is_file() {
-            let text = text_of(&dot_env)?;
+            let text = read_text(&dot_env)?;
             dotenv::read(&dot_env, &text, Format::Dotenv, outer, &mut project.dot_env)?;
         }
         for other in project.override_files() {
             project
                 .documents
-                .extend(parse(&other, dir, &text_of(&other)?)?);
+                .extend(parse(&other, dir, &read_text(&other)?)?);
             project
                 .notes
                 .push(format!("{other} is merged into {file}, as Compose does"));
@@ -128,9 +128,9 @@ impl<'a> Project<'a> {
     /// The files that Compose merges into this one. Other files that look like overrides are reported.
     fn override_files(&mut self) -> Vec<String> {
         let (file, dir) = (self.file, path::parent(self.file));
-        let beside = |name: &str| Path::new(dir).join(name).to_string_lossy().into_owned();
+        let sibling = |name: &str| Path::new(dir).join(name).to_string_lossy().into_owned();
         let exists = |file: &String| Path::new(file).is_file();
-        let is_named = |other: &String| path::without_dots(other) == path::without_dots(file);
+        let is_main_file = |other: &String| path::without_dots(other) == path::without_dots(file);
         let settings = ["COMPOSE_ENV_FILES", "COMPOSE_DISABLE_ENV_FILE"].into_iter();
         let settings = settings.filter(|name| (self.outer)(name).is_some());
         self.unread.extend(settings.map(str::to_owned));
@@ -138,8 +138,8 @@ impl<'a> Project<'a> {
             let separator = self
                 .variable("COMPOSE_PATH_SEPARATOR")
                 .filter(|text| !text.is_empty());
-            let mut files = list.split(separator.as_deref().unwrap_or(":")).map(beside);
-            if files.next().as_ref().is_some_and(is_named) {
+            let mut files = list.split(separator.as_deref().unwrap_or(":")).map(sibling);
+            if files.next().as_ref().is_some_and(is_main_file) {
                 return files.collect();
             }
             self.unread.push("the files in COMPOSE_FILE".to_owned());
@@ -147,14 +147,14 @@ impl<'a> Project<'a> {
         }
         if MAIN_FILES
             .into_iter()
-            .map(beside)
+            .map(sibling)
             .find(exists)
             .as_ref()
-            .is_some_and(is_named)
+            .is_some_and(is_main_file)
         {
             return OVERRIDE_FILES
                 .into_iter()
-                .map(beside)
+                .map(sibling)
                 .filter(exists)
                 .take(1)
                 .collect();
@@ -168,23 +168,23 @@ impl<'a> Project<'a> {
     fn find_name(&self) -> Result<String, Diagnosis> {
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
-        let written = self
+        let declared = self
             .documents
             .iter()
             .rev()
             .find_map(|root| root.get("name"));
-        let written = written.map(|node| expansion.node(node, None));
+        let declared = declared.map(|node| expansion.node(node, None));
         expansion.result?;
         if let Some(name) = self.variable(PROJECT_NAME).filter(|name| !name.is_empty()) {
             return Ok(name);
         }
-        if written.as_ref().is_some_and(|node| !node.unset.is_empty()) {
+        if declared.as_ref().is_some_and(|node| !node.unset.is_empty()) {
             // References to the name then stay unresolved.
             return Ok(String::new());
         }
         let file = std::path::absolute(self.file).unwrap_or_default();
         let file = path::without_dots(&file.to_string_lossy());
-        let name = written
+        let name = declared
             .as_ref()
             .and_then(Node::text)
             .filter(|name| !name.is_empty());
@@ -218,7 +218,7 @@ impl<'a> Project<'a> {
                 // Compose refuses an invalid reference even where no service uses it.
                 expansion.node(node, None);
             } else if !matches!(key, "name" | "version") {
-                unread.push(node.as_part(key));
+                unread.push(node.describe_key(key));
             }
         }
         expansion.result?;
@@ -327,7 +327,7 @@ impl<'a> Project<'a> {
             dir: path::parent(file).to_owned(),
             is_extended: true,
         };
-        let documents = yaml::parse(&Rc::new(origin), &text_of(file)?)?;
+        let documents = yaml::parse(&Rc::new(origin), &read_text(file)?)?;
         let lookup = &|name: &str| self.variable(name);
         let mut expansion = Expansion::new(lookup);
         for root in &documents {
@@ -338,12 +338,12 @@ impl<'a> Project<'a> {
 
     /// Resolves a host path that appears in `node`.
     pub(super) fn path(&self, node: &Node, named: &str) -> String {
-        let whole = match (named.strip_prefix('~'), (self.outer)("HOME")) {
+        let full_path = match (named.strip_prefix('~'), (self.outer)("HOME")) {
             (Some(rest), Some(home)) => path::join(&home, rest),
             _ if named.starts_with('/') => named.to_owned(),
             _ => path::join(&node.origin.dir, named),
         };
-        Some(path::without_dots(&whole))
+        Some(path::without_dots(&full_path))
             .filter(|clean| !clean.is_empty())
             .unwrap_or_else(|| ".".to_owned())
     }

@@ -9,7 +9,7 @@ use super::command_line;
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
 use super::merge::is_restored;
-use super::project::{Project, text_of};
+use super::project::{Project, read_text};
 use super::yaml::{Node, Value};
 use crate::given::container::mounts::Mount;
 use crate::given::container::service::Service;
@@ -57,7 +57,8 @@ pub(super) fn read(project: &Project, name: &str) -> (Service, Result<(), Diagno
 pub(super) struct Reader<'a> {
     pub(super) project: &'a Project<'a>,
     pub(super) service: Service,
-    /// The mounts that were written for each target, with their key and the spelling of the target.
+    /// The mounts declared for each target path: the Compose key with the target as written, the mount, and whether it is
+    /// read-only.
     pub(super) targets: BTreeMap<String, Vec<(String, Mount, bool)>>,
     expansion: Expansion<'a>,
 }
@@ -68,7 +69,7 @@ impl Reader<'_> {
     }
 
     pub(super) fn report(&mut self, key: &str, node: &Node) {
-        self.service.unread.push(node.as_part(key));
+        self.service.unread.push(node.describe_key(key));
     }
 
     /// Returns the text of a scalar, and adds its unset variables to those of the service.
@@ -179,16 +180,17 @@ impl Reader<'_> {
 
     /// Without `COMPOSE_PROFILES`, the profile is probably chosen on the command line.
     fn profiles(&mut self, node: &Node) {
-        let own: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
-        let is_own = |name: &str| name == "*" || own.iter().any(|profile| profile == name);
+        let profiles: Vec<String> = node.items().iter().map(|item| self.text(item)).collect();
+        let has_profile =
+            |name: &str| name == "*" || profiles.iter().any(|profile| profile == name);
         match self
             .project
             .variable("COMPOSE_PROFILES")
             .filter(|list| !list.is_empty())
         {
-            _ if own.is_empty() => {}
+            _ if profiles.is_empty() => {}
             Some(active) => {
-                self.service.is_disabled = !active.split(',').map(str::trim).any(is_own);
+                self.service.is_disabled = !active.split(',').map(str::trim).any(has_profile);
             }
             None => self.report("profiles", node),
         }
@@ -307,10 +309,10 @@ impl Reader<'_> {
         }
         let mut from_files = Environment::default();
         for (file, format) in self.env_files(definition) {
-            let own =
+            let from_service =
                 |name: &str| Some(self.service.environment.variables.get(name)?.value.clone());
-            let lookup = &|name: &str| self.project.variable(name).or_else(|| own(name));
-            let read = text_of(&file)
+            let lookup = &|name: &str| self.project.variable(name).or_else(|| from_service(name));
+            let read = read_text(&file)
                 .and_then(|text| dotenv::read(&file, &text, format, lookup, &mut from_files));
             match read {
                 // Compose does not open the files of a service outside the active profiles.

@@ -12,7 +12,7 @@ use crate::given::container::service::Service;
 /// Placeholder for the parent directory of the project.
 const ROOT: &str = "/ROOT";
 /// The environment variable that selects another file of recorded output.
-const ANSWERS: &str = "KRAFTSIM_COMPOSE_ANSWERS";
+const RECORDING_VARIABLE: &str = "KRAFTSIM_COMPOSE_ANSWERS";
 
 #[derive(Deserialize)]
 struct Case {
@@ -38,7 +38,7 @@ enum Agreement {
 }
 
 /// A service in the form that `tests/compose-sweep` records.
-fn described(service: &Service) -> Value {
+fn to_json(service: &Service) -> Value {
     let variables = service.environment.variables.iter();
     let variables: BTreeMap<_, _> = variables
         .map(|(name, variable)| (name, &variable.value))
@@ -119,7 +119,7 @@ fn compare(case: &Case) -> Result<Agreement, String> {
     let mut agreement = Agreement::Equal;
     for service in &ours {
         let name = service.name.as_ref().unwrap();
-        let text = described(service).to_string().replace(root, ROOT);
+        let text = to_json(service).to_string().replace(root, ROOT);
         for (key, ours) in serde_json::from_str::<BTreeMap<String, Value>>(&text).unwrap() {
             let theirs = &theirs[name][&key];
             if ours == *theirs {
@@ -144,7 +144,7 @@ fn projects_are_read_as_compose_reads_them() {
         env!("CARGO_MANIFEST_DIR"),
         "/../../tests/fixtures/compose-sweep.jsonl"
     );
-    let file = std::env::var(ANSWERS).unwrap_or_else(|_| sample.to_owned());
+    let file = std::env::var(RECORDING_VARIABLE).unwrap_or_else(|_| sample.to_owned());
     let (mut counts, mut differences) = (BTreeMap::<_, usize>::new(), Vec::new());
     for line in fs::read_to_string(file).unwrap().lines() {
         let case: Case = serde_json::from_str(line).unwrap();

@@ -56,18 +56,20 @@ fn short_syntax(text: &str) -> Option<MountSpec> {
 }
 
 impl Reader<'_> {
-    fn mount(&mut self, key: &str, written: &str, mount: Mount, is_read_only: bool) {
-        let target = path::without_dots(written);
-        // Only an entry of the same key and a clean target replaces another. Compose refuses the rest, or chooses by their
-        // files. It also drops an entry that repeats an overridden one.
+    fn mount(&mut self, key: &str, raw_target: &str, mount: Mount, is_read_only: bool) {
+        let target = path::without_dots(raw_target);
+        // A mount overrides another only if both use the same key and a normalized target. Otherwise Compose rejects them or
+        // picks by file. It also drops a mount that repeats an overridden one.
         let clean = format!("{key} {target}");
-        let entry = (format!("{key} {written}"), mount.clone(), is_read_only);
-        let all = self.targets.entry(target.clone()).or_default();
-        let is_restored =
-            all.len() == MAX_HISTORY || all.last() != Some(&entry) && all.contains(&entry);
-        all.truncate(MAX_HISTORY - 1);
-        all.push(entry);
-        if is_restored || all.len() > 1 && all.iter().any(|(spelling, ..)| *spelling != clean) {
+        let entry = (format!("{key} {raw_target}"), mount.clone(), is_read_only);
+        let history = self.targets.entry(target.clone()).or_default();
+        let is_restored = history.len() == MAX_HISTORY
+            || history.last() != Some(&entry) && history.contains(&entry);
+        history.truncate(MAX_HISTORY - 1);
+        history.push(entry);
+        if is_restored
+            || history.len() > 1 && history.iter().any(|(spelling, ..)| *spelling != clean)
+        {
             let part = format!("which of several mounts is at {target}");
             self.service.unread.push(part);
         }
@@ -79,7 +81,7 @@ impl Reader<'_> {
     }
 
     pub(super) fn volume(&mut self, node: &Node) {
-        let written = match self.field(node, "target") {
+        let spec = match self.field(node, "target") {
             Some(target) => Some(MountSpec {
                 kind: self.field(node, "type").unwrap_or_default(),
                 source: self
@@ -90,10 +92,10 @@ impl Reader<'_> {
             }),
             None => short_syntax(&self.text(node)),
         };
-        let Some(written) = written else {
+        let Some(spec) = spec else {
             return self.fail(node, "a volume must be [SOURCE:]TARGET[:OPTIONS]");
         };
-        let mount = match (written.kind.as_str(), written.source) {
+        let mount = match (spec.kind.as_str(), spec.source) {
             ("tmpfs", _) => Mount::Tmpfs,
             ("bind", Some(source)) if has_drive(&source) => Mount::Bind(source),
             ("bind", Some(source)) => Mount::Bind(self.project.path(node, &source)),
@@ -105,10 +107,10 @@ impl Reader<'_> {
             }
         };
         // Docker refuses a relative target.
-        if !written.target.starts_with('/') {
+        if !spec.target.starts_with('/') {
             self.report("volumes", node);
         }
-        self.mount("volumes", &written.target, mount, written.is_read_only);
+        self.mount("volumes", &spec.target, mount, spec.is_read_only);
     }
 
     fn named_volume(&mut self, key: &str, node: &Node) -> Mount {

@@ -77,7 +77,7 @@ impl Node {
     }
 
     /// Describes the key of this node for a report. A key that is not spelt like those of Compose may be a misplaced secret.
-    pub(super) fn as_part(&self, key: &str) -> String {
+    pub(super) fn describe_key(&self, key: &str) -> String {
         if key
             .bytes()
             .all(|byte| byte.is_ascii_lowercase() || b"_.".contains(&byte))
@@ -266,12 +266,12 @@ impl Loader<'_> {
                 EventData::SequenceEnd | EventData::MappingEnd | EventData::StreamEnd => break,
                 _ => continue,
             };
-            let below = match &value {
+            let child_height = match &value {
                 Value::List(items) => items.iter().map(|node| node.height).max(),
                 Value::Map(map) => map.values().map(|node| node.height).max(),
                 Value::Null | Value::Text(_) => None,
             };
-            let height = below.map_or(0, |below| below + 1);
+            let height = child_height.map_or(0, |child_height| child_height + 1);
             self.check_depth(line, height)?;
             let node = Node {
                 origin: self.origin.clone(),
