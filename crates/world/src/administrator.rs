@@ -3,7 +3,7 @@ use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, Upd
 use raft::message::{Request, Response};
 use records::NodeId;
 
-/// The sender id of an administrator's requests. No machine has this id, and cuts do not affect it.
+/// The sender id of an administrator's requests. No machine has this id, and network partitions do not affect it.
 pub const ADMINISTRATOR: NodeId = NodeId(-1);
 
 /// A request of an administrator.
@@ -38,9 +38,9 @@ pub enum AdminResponse {
 pub(super) struct Administrator {
     pub(super) asked: u32,
     pub(super) answered: u32,
-    /// The requests of brokers without a machine. They are numbered from [`FIRST_OF_BROKERS`], and do not count as outstanding.
-    pub(super) of_brokers: u32,
+    /// The requests of brokers without a machine. They are numbered from [`FIRST_BROKER_REQUEST`], and do not count as outstanding.
+    pub(super) broker_requests: u32,
     pub(super) answers: Vec<(u32, AdminResponse)>,
 }
 
-pub(super) const FIRST_OF_BROKERS: u32 = 1 << 30;
+pub(super) const FIRST_BROKER_REQUEST: u32 = 1 << 30;

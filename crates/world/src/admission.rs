@@ -28,10 +28,10 @@ impl World {
             .map(|machine| (machine.config().server(), machine.rules()));
         let loaded = self
             .machines()
-            .find_map(|machine| Loaded::of(machine.process()?));
+            .find_map(|machine| LoadedImage::of(machine.process()?));
         let mut problems = preflight::problems_with(
             &nodes.collect::<Vec<_>>(),
-            loaded.as_ref().map(Loaded::as_dyn),
+            loaded.as_ref().map(LoadedImage::as_dyn),
         );
         problems.retain(|problem| {
             !matches!(problem.cause, Cause::VoterSetsDiffer { .. }) || self.static_voters_differ()
@@ -69,8 +69,8 @@ impl World {
             Destination::Address { address, .. } => Some(address.port),
             _ => sender.quorum_voter(direction.to).map(|voter| voter.port),
         };
-        let loaded = Loaded::of(receiver);
-        let metadata = loaded.as_ref().map(Loaded::as_dyn);
+        let loaded = LoadedImage::of(receiver);
+        let metadata = loaded.as_ref().map(LoadedImage::as_dyn);
         // Raft treats a denial as fatal, and retries after all other errors in the same way
         // (`4.0:raft/…/KafkaRaftClient.java`, `handleTopLevelError`).
         Some(
@@ -83,12 +83,12 @@ impl World {
 }
 
 /// The image of a node whose loader has published it.
-struct Loaded<'a>(&'a MetadataImage);
+struct LoadedImage<'a>(&'a MetadataImage);
 
-impl<'a> Loaded<'a> {
+impl<'a> LoadedImage<'a> {
     fn of(node: NodeView<'a>) -> Option<Self> {
         let loader = node.loader().filter(|loader| !loader.is_catching_up)?;
-        Some(Loaded(loader.image))
+        Some(LoadedImage(loader.image))
     }
 
     fn as_dyn(&self) -> &dyn LoadedMetadata {
@@ -96,7 +96,7 @@ impl<'a> Loaded<'a> {
     }
 }
 
-impl LoadedMetadata for Loaded<'_> {
+impl LoadedMetadata for LoadedImage<'_> {
     fn has_scram_credential(&self, mechanism: i8, user: &str) -> bool {
         self.0.scram().has(mechanism, user)
     }
@@ -112,7 +112,7 @@ fn cluster_action<'a>(
     principal: &str,
 ) -> AclMatch {
     let mut result = AclMatch::NoAcls;
-    for acl in acls.filter(|acl| is_of_cluster(acl)) {
+    for acl in acls.filter(|acl| is_cluster_acl(acl)) {
         let applies = [principal, "User:*"].contains(&acl.principal.as_str())
             && [ALL_OPERATIONS, CLUSTER_ACTION].contains(&acl.operation);
         if applies && acl.permission_type == ALLOW {
@@ -126,7 +126,7 @@ fn cluster_action<'a>(
     result
 }
 
-fn is_of_cluster(acl: &AccessControlEntryRecord) -> bool {
+fn is_cluster_acl(acl: &AccessControlEntryRecord) -> bool {
     let name = acl.resource_name.as_str();
     acl.resource_type == CLUSTER
         && match acl.pattern_type {
@@ -139,12 +139,16 @@ fn is_of_cluster(acl: &AccessControlEntryRecord) -> bool {
 mod tests {
     use super::*;
 
+    const TOPIC: i8 = 2;
+    const LITERAL: i8 = 3;
+    const DENY: i8 = 2;
+
     #[test]
-    fn a_denial_wins_and_any_acl_of_the_cluster_ends_the_default() {
+    fn deny_wins_and_any_cluster_acl_disables_the_default() {
         let acl = |resource_type, principal: &str, permission_type| AccessControlEntryRecord {
             resource_type,
             resource_name: "*".to_owned(),
-            pattern_type: 3,
+            pattern_type: LITERAL,
             principal: principal.to_owned(),
             host: "*".to_owned(),
             operation: ALL_OPERATIONS,
@@ -152,10 +156,10 @@ mod tests {
             ..Default::default()
         };
         let acls = [
-            acl(2, "User:a", ALLOW),
+            acl(TOPIC, "User:a", ALLOW),
             acl(CLUSTER, "User:b", ALLOW),
             acl(CLUSTER, "User:*", ALLOW),
-            acl(CLUSTER, "User:a", 2),
+            acl(CLUSTER, "User:a", DENY),
         ];
         assert_eq!(
             [1, 2, 3, 4].map(|count| cluster_action(acls[..count].iter(), "User:a")),

@@ -34,16 +34,16 @@ const NEVER: Alarm = Alarm {
 pub(super) struct Due {
     pub(super) at: Time,
     pub(super) tie: u32,
-    place: usize,
+    slot: usize,
 }
 
 impl Due {
     pub(super) fn machine(self) -> u16 {
-        u16::try_from(self.place / THREADS).expect("a world has fewer than 2^16 machines")
+        u16::try_from(self.slot / THREADS).expect("a world has fewer than 2^16 machines")
     }
 
     pub(super) fn thread(self) -> Thread {
-        Thread::ALL[self.place % THREADS]
+        Thread::ALL[self.slot % THREADS]
     }
 }
 
@@ -53,7 +53,7 @@ impl Alarms {
     }
 
     /// Removes the alarms of an ended process, because they do not apply to the next one.
-    pub(super) fn forget(&mut self, machine: u16) {
+    pub(super) fn clear(&mut self, machine: u16) {
         let first = usize::from(machine) * THREADS;
         self.all[first..first + THREADS].fill(NEVER);
     }
@@ -62,12 +62,12 @@ impl Alarms {
         let mut next = Due {
             at: Time::MAX,
             tie: 0,
-            place: 0,
+            slot: 0,
         };
-        for (place, alarm) in self.all.iter().enumerate() {
+        for (slot, alarm) in self.all.iter().enumerate() {
             if alarm.at < next.at || alarm.at == next.at && alarm.tie < next.tie {
                 let Alarm { at, tie, .. } = *alarm;
-                next = Due { at, tie, place };
+                next = Due { at, tie, slot };
             }
         }
         (next.at < Time::MAX).then_some(next)
@@ -80,14 +80,14 @@ impl Alarms {
             .iter()
             .enumerate()
             .filter(|(_, alarm)| alarm.at < Time::MAX);
-        alarms.map(|(place, &Alarm { at, tie, .. })| Due { at, tie, place })
+        alarms.map(|(slot, &Alarm { at, tie, .. })| Due { at, tie, slot })
     }
 
     pub(super) fn take(&mut self, due: Due) {
-        self.all[due.place].at = Time::MAX;
+        self.all[due.slot].at = Time::MAX;
     }
 
-    /// A thread has work at `at`, but not while it is busy. `tie` is drawn if this changes the alarm.
+    /// Sets a thread's alarm to `at`, or to the end of its busy period if that is later. Calls `tie` only if the alarm changes.
     pub(super) fn set(
         &mut self,
         machine: u16,
@@ -95,31 +95,31 @@ impl Alarms {
         at: Time,
         tie: impl FnOnce() -> u32,
     ) {
-        let alarm = self.of(machine, thread);
+        let alarm = self.alarm_mut(machine, thread);
         let at = at.max(alarm.busy_until);
         if alarm.at != at {
             (alarm.at, alarm.tie) = (at, tie());
         }
     }
 
-    pub(super) fn busy(&mut self, machine: u16, thread: Thread, until: Time) {
-        self.of(machine, thread).busy_until = until;
+    pub(super) fn set_busy(&mut self, machine: u16, thread: Thread, until: Time) {
+        self.alarm_mut(machine, thread).busy_until = until;
     }
 
     pub(super) fn is_busy(&self, machine: u16, thread: Thread, now: Time) -> bool {
-        self.all[place(machine, thread)].busy_until > now
+        self.all[slot(machine, thread)].busy_until > now
     }
 
-    /// The thread is busy for longer.
+    /// Extends the thread's busy period.
     pub(super) fn delay(&mut self, machine: u16, thread: Thread, by: Time) {
-        self.of(machine, thread).busy_until += by;
+        self.alarm_mut(machine, thread).busy_until += by;
     }
 
-    fn of(&mut self, machine: u16, thread: Thread) -> &mut Alarm {
-        &mut self.all[place(machine, thread)]
+    fn alarm_mut(&mut self, machine: u16, thread: Thread) -> &mut Alarm {
+        &mut self.all[slot(machine, thread)]
     }
 }
 
-fn place(machine: u16, thread: Thread) -> usize {
+fn slot(machine: u16, thread: Thread) -> usize {
     usize::from(machine) * THREADS + thread as usize
 }

@@ -4,8 +4,8 @@ use node::{Destination, Payload, RequestId};
 use records::NodeId;
 
 use super::World;
-use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_OF_BROKERS};
-use super::pending_message::{Carried, Envelope};
+use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_BROKER_REQUEST};
+use super::pending_message::{Delivery, Envelope};
 use protocol::delivery::Wire;
 use protocol::transit;
 use quorum_controller::ControllerRequest;
@@ -13,9 +13,9 @@ use quorum_controller::ControllerRequest;
 /// Sends requests like the tools of an administrator.
 impl World {
     /// Sends a request to a node, with tools of the same release. Returns its number, which the response also has.
-    pub fn ask(&mut self, to: NodeId, question: AdminRequest) -> u32 {
+    pub fn ask(&mut self, to: NodeId, admin_request: AdminRequest) -> u32 {
         self.administrator.asked += 1;
-        self.send_numbered(to, question, self.administrator.asked)
+        self.send_numbered(to, admin_request, self.administrator.asked)
     }
 
     /// The number that [`Self::ask`] returns next.
@@ -25,16 +25,16 @@ impl World {
 
     /// Like [`Self::ask`], for a broker without a machine. Its requests do not count as [unanswered](Self::unanswered).
     pub fn ask_as_broker(&mut self, to: NodeId, request: ControllerRequest) -> u32 {
-        self.administrator.of_brokers += 1;
+        self.administrator.broker_requests += 1;
         self.send_numbered(
             to,
             AdminRequest::Controller(request),
-            FIRST_OF_BROKERS + self.administrator.of_brokers,
+            FIRST_BROKER_REQUEST + self.administrator.broker_requests,
         )
     }
 
-    fn send_numbered(&mut self, to: NodeId, question: AdminRequest, number: u32) -> u32 {
-        let payload = match question {
+    fn send_numbered(&mut self, to: NodeId, admin_request: AdminRequest, number: u32) -> u32 {
+        let payload = match admin_request {
             AdminRequest::Raft(request) => Payload::RaftRequest {
                 correlation_id: number.cast_signed(),
                 request,
@@ -46,7 +46,7 @@ impl World {
                 request: Box::new(request),
             },
         };
-        self.note("ask", to);
+        self.hash_event("ask", to);
         if let Some(rules) = self.machine(to).map(|machine| machine.rules.clone()) {
             self.send(ADMINISTRATOR, rules, Destination::Node(to), payload);
         }
@@ -63,8 +63,7 @@ impl World {
         self.administrator.asked - self.administrator.answered
     }
 
-    /// A response reaches the administrator.
-    pub(super) fn answer_arrives(&mut self, message: u32) {
+    pub(super) fn receive_admin_response(&mut self, message: u32) {
         let Envelope {
             direction,
             connection,
@@ -75,18 +74,18 @@ impl World {
         if !self.in_flight.close(connection) {
             return;
         }
-        self.note("answer", direction.from);
+        self.hash_event("answer", direction.from);
         let answer = match content {
-            Carried::Failed(request, _) => Some((number_of(request), AdminResponse::Disconnected)),
-            Carried::Message(payload) => {
+            Delivery::Failed(request, _) => Some((number_of(request), AdminResponse::Disconnected)),
+            Delivery::Message(payload) => {
                 payload.digest(&mut self.digest);
                 let rules = &*sender;
-                let carried = match self.wire {
+                let decoded = match self.wire {
                     Wire::Off => Ok(payload),
                     Wire::On => transit::through_bytes(payload, rules, rules),
                 };
-                match carried {
-                    Ok(payload) => answer_of(payload),
+                match decoded {
+                    Ok(payload) => to_admin_response(payload),
                     Err(fault) => {
                         self.wire_faults.push(fault.to_string());
                         return;
@@ -97,13 +96,13 @@ impl World {
         self.administrator.answered += u32::from(
             answer
                 .as_ref()
-                .is_none_or(|(number, _)| *number < FIRST_OF_BROKERS),
+                .is_none_or(|(number, _)| *number < FIRST_BROKER_REQUEST),
         );
         self.administrator.answers.extend(answer);
     }
 }
 
-fn answer_of(payload: Payload) -> Option<(u32, AdminResponse)> {
+fn to_admin_response(payload: Payload) -> Option<(u32, AdminResponse)> {
     match payload {
         Payload::RaftResponse {
             correlation_id,

@@ -58,41 +58,24 @@ impl World {
                 let mut events: Vec<_> = seeded.events().collect();
                 events.sort_by_key(|scheduled| scheduled.number);
                 let events = events.into_iter().map(|scheduled| {
-                    (
-                        scheduled.tie,
-                        EnabledEvent {
-                            choice: Choice::of(scheduled),
-                            at: scheduled.at,
-                            node: scheduled.event.machine().map_or(ADMINISTRATOR, id),
-                        },
-                    )
+                    let (choice, at) = (Choice::of(scheduled), scheduled.at);
+                    let node = scheduled.event.machine().map_or(ADMINISTRATOR, id);
+                    (scheduled.tie, EnabledEvent { choice, at, node })
                 });
                 events.collect()
             }
             Scheduler::Manual(manual) => {
                 let messages = manual.pending.iter().filter_map(|(number, message)| {
-                    Some((
-                        0,
-                        EnabledEvent {
-                            choice: Choice::Deliver(*number),
-                            at: self.now,
-                            node: message.to?,
-                        },
-                    ))
+                    let (choice, at, node) = (Choice::Deliver(*number), self.now, message.to?);
+                    Some((0, EnabledEvent { choice, at, node }))
                 });
                 messages.collect()
             }
         };
         all.extend(self.alarms.due().map(|due| {
             let node = id(due.machine());
-            (
-                due.tie,
-                EnabledEvent {
-                    choice: Choice::Run(node, due.thread()),
-                    at: due.at,
-                    node,
-                },
-            )
+            let (choice, at) = (Choice::Run(node, due.thread()), due.at);
+            (due.tie, EnabledEvent { choice, at, node })
         }));
         all.sort_by_key(|(tie, event)| (event.at, *tie));
         all.into_iter().map(|(_, event)| event).collect()
@@ -101,7 +84,7 @@ impl World {
     /// Lets one of the [enabled](Self::enabled) events happen, and returns the new time. The clock advances to the event, and
     /// never goes back: the events that it has overtaken happen late.
     pub fn apply(&mut self, choice: Choice) -> Result<Time, NotEnabled> {
-        let refused = NotEnabled(choice);
+        let not_enabled = NotEnabled(choice);
         match (choice, &mut self.scheduler) {
             (Choice::Run(node, thread), _) => {
                 let machine = self.by_id.get(&node).copied();
@@ -109,13 +92,13 @@ impl World {
                     .alarms
                     .due()
                     .find(|due| Some(due.machine()) == machine && due.thread() == thread);
-                self.run_due(due.ok_or(refused)?);
+                self.run_due(due.ok_or(not_enabled)?);
             }
             (Choice::Deliver(number) | Choice::Timer(number), Scheduler::Seeded(seeded)) => {
                 if !seeded.events().any(|event| Choice::of(event) == choice) {
-                    return Err(refused);
+                    return Err(not_enabled);
                 }
-                let event = seeded.take(number).ok_or(refused)?;
+                let event = seeded.take(number).ok_or(not_enabled)?;
                 self.run_scheduled(event);
             }
             (Choice::Deliver(number), Scheduler::Manual(manual)) => {
@@ -123,14 +106,14 @@ impl World {
                     .pending
                     .iter()
                     .position(|(pending, _)| *pending == number);
-                let (_, message) = manual.pending.remove(at.ok_or(refused)?);
+                let (_, message) = manual.pending.remove(at.ok_or(not_enabled)?);
                 self.begin(
                     self.now,
                     message.to.and_then(|to| self.by_id.get(&to).copied()),
                 );
                 self.deliver(message);
             }
-            (Choice::Timer(_), Scheduler::Manual(_)) => return Err(refused),
+            (Choice::Timer(_), Scheduler::Manual(_)) => return Err(not_enabled),
         }
         Ok(self.now)
     }

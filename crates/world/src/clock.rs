@@ -1,5 +1,3 @@
-use std::sync::Arc;
-
 use determinism::Time;
 use node::Process as _;
 use raft::WallClock;
@@ -23,21 +21,20 @@ impl World {
     }
 
     fn change_clock(&mut self, id: NodeId, change: impl FnOnce(WallClock, Time) -> WallClock) {
-        let Some(at) = self.by_id.get(&id).copied() else {
+        let now = self.now;
+        let Some(machine) = self.machine_mut(id) else {
             return;
         };
-        let now = self.now;
-        let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         let before = machine.wall_clock;
         machine.wall_clock = change(before, now);
-        let back = before.millis(now) - machine.wall_clock.millis(now);
-        if back > 0 {
+        let jump_back_ms = before.millis(now) - machine.wall_clock.millis(now);
+        if jump_back_ms > 0 {
             let behind = machine.clock_behind_until.max(now);
-            machine.clock_behind_until = behind + Time::from_millis(back.unsigned_abs());
+            machine.clock_behind_until = behind + Time::from_millis(jump_back_ms.unsigned_abs());
         }
         if let ProcessState::Up(node) | ProcessState::Paused(node) = &mut machine.process {
             node.set_clock(now, machine.wall_clock);
         }
-        self.note("clock", id);
+        self.hash_event("clock", id);
     }
 }

@@ -9,12 +9,12 @@ pub(super) enum Event {
     Arrive { machine: u16, message: u32 },
     /// A message reaches the administrator.
     Answer { message: u32 },
-    /// A process with a fatal fault has ended.
-    Halt { machine: u16, ticket: u32 },
-    /// A clean stop has taken too long.
-    StopLimit { machine: u16, ticket: u32 },
-    /// A paused process continues.
-    Resume { machine: u16, ticket: u32 },
+    /// A process with a fatal fault exits. Ignored unless `generation` still equals `Machine::starts`.
+    Halt { machine: u16, generation: u32 },
+    /// A clean shutdown times out. Ignored unless `generation` still equals `Machine::starts`.
+    StopLimit { machine: u16, generation: u32 },
+    /// A paused process resumes. Ignored unless `generation` still equals `Machine::pause_generation`.
+    Resume { machine: u16, generation: u32 },
 }
 
 impl Event {

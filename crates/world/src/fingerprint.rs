@@ -1,4 +1,4 @@
-//! Identifies the state of a world. The patterns name every field, so a new field does not compile until it has its place here.
+//! Identifies the state of a world. The patterns name every field, so a new field does not compile until it is listed here.
 
 use determinism::Fingerprint;
 
@@ -52,7 +52,7 @@ impl Machine {
             process,
             halting,
             stopped_threads,
-            ticket,
+            pause_generation,
             starts,
             found_unsynced_log,
             lost_unsynced_log,
@@ -64,7 +64,7 @@ impl Machine {
             resumed_at,
             fetches,
             // Derived from the configuration, or held by the process too.
-            read_again: _,
+            reparsed_config: _,
             partition_dir: _,
             started: _,
             // For an exited process, only the exit reason matters.
@@ -82,7 +82,7 @@ impl Machine {
             self.exit_reason(),
             halting,
             stopped_threads,
-            ticket,
+            pause_generation,
             starts,
         ));
         into.add(&(

@@ -48,7 +48,10 @@ impl InFlight {
     }
 
     /// The connections on which requests of raft wait in this direction.
-    pub(super) fn of_raft(&self, direction: Direction) -> impl Iterator<Item = Connection> {
+    pub(super) fn raft_connections(
+        &self,
+        direction: Direction,
+    ) -> impl Iterator<Item = Connection> {
         self.waiting
             .iter()
             .filter_map(move |(connection, waiting)| {
@@ -72,14 +75,14 @@ impl InFlight {
 
     /// The process of `node` has ended. Its own requests are removed. Returns the requests that it had received, with
     /// their senders.
-    pub(super) fn end_of(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
+    pub(super) fn on_process_exit(&mut self, node: NodeId) -> Vec<(NodeId, RequestId, Connection)> {
         self.waiting
             .retain(|_, waiting| waiting.direction.from != node);
-        let asked = self
+        let received = self
             .waiting
             .iter()
             .filter(|(_, waiting)| waiting.direction.to == node);
-        asked
+        received
             .map(|(connection, waiting)| (waiting.direction.from, waiting.request, *connection))
             .collect()
     }

@@ -11,7 +11,7 @@ use raft_log::log::METADATA_LOG_DIR_NAME;
 use crate::disk::SimDisk;
 
 /// The maximum size in bytes of a copied file that no controller uses.
-const MAX_BYTES_OF_OTHERS: u64 = 1 << 20;
+const MAX_UNRELATED_FILE_BYTES: u64 = 1 << 20;
 
 /// A real node's configuration, and a copy of the files that a controller reads.
 #[derive(Clone, Debug)]
@@ -71,12 +71,12 @@ pub fn load(
     for found in directories {
         match found.reading {
             Ok(reading) => loaded.copy(&found.dir, &found.place, reading, &folders),
-            Err(error) => loaded.failed(found.place, error),
+            Err(error) => loaded.record_error(found.place, error),
         }
     }
     for folder in folders {
         if let Err(error) = loaded.disk.create_dir_all(&folder) {
-            loaded.failed(folder, error);
+            loaded.record_error(folder, error);
         }
     }
     loaded.disk.settle();
@@ -86,10 +86,10 @@ pub fn load(
 impl LoadedNode {
     fn copy(&mut self, dir: &str, place: &str, reading: Reading, folders: &BTreeSet<String>) {
         let below = reading.directories().iter();
-        let made = below.map(|below| path::join(dir, below));
-        for dir in std::iter::once(dir.to_owned()).chain(made) {
+        let subdirectories = below.map(|below| path::join(dir, below));
+        for dir in std::iter::once(dir.to_owned()).chain(subdirectories) {
             if let Err(error) = self.disk.create_dir_all(&dir) {
-                return self.failed(place.to_owned(), error);
+                return self.record_error(place.to_owned(), error);
             }
         }
         let (files, not_read) = reading.parts();
@@ -129,7 +129,7 @@ impl LoadedNode {
             }));
     }
 
-    fn failed(&mut self, place: String, error: DiskError) {
+    fn record_error(&mut self, place: String, error: DiskError) {
         match error {
             DiskError::NotFound { .. } => self.missing.push(place),
             DiskError::Failed { reason, .. } => self.not_read.push(NotRead {
@@ -164,7 +164,7 @@ fn want_of_other_folder(found: &Candidate) -> Want {
     match (found.path.split_once('/'), found.kind) {
         (None, _) => Want::Whole,
         (Some((_, "partition.metadata" | "leader-epoch-checkpoint")), EntryKind::File { size })
-            if size <= MAX_BYTES_OF_OTHERS =>
+            if size <= MAX_UNRELATED_FILE_BYTES =>
         {
             Want::File
         }
@@ -200,7 +200,9 @@ fn want(dir: &str, found: &Candidate, notes: &mut Vec<String>) -> Want {
         // A server looks at every file of the metadata log's directory, whatever its name
         // (4.4:storage/src/main/java/org/apache/kafka/storage/internals/log/LogLoader.java).
         (FileKind::Unknown, EntryKind::File { .. }) if in_partition => Want::File,
-        (FileKind::Unknown, EntryKind::File { size }) if size <= MAX_BYTES_OF_OTHERS => Want::Whole,
+        (FileKind::Unknown, EntryKind::File { size }) if size <= MAX_UNRELATED_FILE_BYTES => {
+            Want::Whole
+        }
         (FileKind::Unknown, EntryKind::File { .. }) => {
             left_out("left out, since no controller reads it".to_owned())
         }

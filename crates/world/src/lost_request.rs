@@ -5,14 +5,14 @@ use raft::message::Errors;
 
 use super::World;
 use super::network_client::Timeouts;
-use super::pending_message::{Carried, Envelope};
+use super::pending_message::{Delivery, Envelope};
 use crate::Direction;
 
 impl World {
     /// Makes the network client fail every lost raft request. By default it fails only auto-join requests, where the error makes the node
     /// try another peer; the others are left to raft's own timeout.
     pub fn fail_all_lost_requests(&mut self) {
-        self.clients.covers_all = true;
+        self.clients.fails_all_requests = true;
     }
 
     /// Schedules the error that the sender of a lost request gets from its own network client.
@@ -45,7 +45,7 @@ impl World {
             connection,
             sender,
             version: None,
-            content: Carried::Failed(request, Errors::BROKER_NOT_AVAILABLE),
+            content: Delivery::Failed(request, Errors::BROKER_NOT_AVAILABLE),
         };
         self.schedule_arrival(at, envelope);
     }

@@ -19,13 +19,11 @@ pub const EPOCH_MS: i64 = 1_735_689_600_000;
 /// Why a machine has no running process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Down {
-    /// No process was started yet.
     NeverStarted,
     /// The last process refused to start.
     Refused(StartRefusal),
     /// The last process ended by itself, or completed its clean stop.
     Ended(Ended),
-    /// The last process was killed.
     Killed,
 }
 
@@ -85,11 +83,10 @@ impl ProcessState {
 pub struct Machine {
     pub(super) id: NodeId,
     pub(super) config: Arc<NodeConfig>,
-    /// The same configuration as another release has read it.
-    pub(super) read_again: Option<Arc<NodeConfig>>,
+    /// `config`, parsed again for the release in `rules`.
+    pub(super) reparsed_config: Option<Arc<NodeConfig>>,
     /// What the last process was started with. A scenario can change `config` and `rules` while it runs.
     pub(super) started: (Arc<NodeConfig>, Arc<Rules>),
-    /// The directory of the metadata partition.
     pub(super) partition_dir: Arc<str>,
     pub(super) rules: Arc<Rules>,
     pub(super) disk: SimDisk,
@@ -102,7 +99,8 @@ pub struct Machine {
     pub(super) halting: Option<Ended>,
     /// Threads with a fatal fault.
     pub(super) stopped_threads: [bool; Thread::ALL.len()],
-    pub(super) ticket: u32,
+    /// Incremented by every pause and resume, to invalidate scheduled resumes.
+    pub(super) pause_generation: u32,
     pub(super) starts: u32,
     /// Whether the last process found a segment that was not durable.
     pub(super) found_unsynced_log: bool,
@@ -147,7 +145,7 @@ impl Machine {
     }
 
     /// The simple class name of the Java exception that Kafka logs as the root cause when it exits by itself or does not
-    /// start. `None` also if Kafka throws nothing, or if the fault stands for several exceptions.
+    /// start. `None` also if Kafka throws nothing, or if it could throw one of several exceptions.
     pub fn exit_exception(&self) -> Option<&'static str> {
         match self.down()? {
             Down::Refused(refusal) => self
@@ -160,21 +158,25 @@ impl Machine {
 
     /// The configuration for the next process. Each release reads it only once. If it refuses, the process says why.
     pub(super) fn config_for_start(&mut self) -> Arc<NodeConfig> {
-        let fits = |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
+        let matches_release =
+            |config: &&Arc<NodeConfig>| config.server().release == self.rules.release;
         if let Some(read) = [&self.config]
             .into_iter()
-            .chain(&self.read_again)
-            .find(fits)
+            .chain(&self.reparsed_config)
+            .find(matches_release)
         {
             return read.clone();
         }
-        self.read_again = self.config.read_by(&self.rules).ok().map(Arc::new);
-        self.read_again.as_ref().unwrap_or(&self.config).clone()
+        self.reparsed_config = self.config.read_by(&self.rules).ok().map(Arc::new);
+        self.reparsed_config
+            .as_ref()
+            .unwrap_or(&self.config)
+            .clone()
     }
 
     pub(super) fn new(id: NodeId, config: Arc<NodeConfig>, rules: Arc<Rules>) -> Self {
         Machine {
-            read_again: None,
+            reparsed_config: None,
             started: (config.clone(), rules.clone()),
             id,
             partition_dir: partition_dir(&config),
@@ -188,7 +190,7 @@ impl Machine {
             lost_unsynced_log: false,
             halting: None,
             stopped_threads: [false; Thread::ALL.len()],
-            ticket: 0,
+            pause_generation: 0,
             starts: 0,
             parked: Vec::new(),
             wall_clock: WallClock::starting_at(EPOCH_MS),
@@ -215,10 +217,10 @@ impl Machine {
     pub(super) fn set_config(&mut self, config: Arc<NodeConfig>) {
         self.partition_dir = partition_dir(&config);
         self.config = config;
-        self.read_again = None;
+        self.reparsed_config = None;
     }
 
-    /// The metadata log directory, which contains the legacy file and `meta.properties`.
+    /// The metadata log directory, which contains `bootstrap.checkpoint` and `meta.properties`.
     pub fn metadata_dir(&self) -> &str {
         &self.config.server().metadata_log_dir
     }
@@ -265,7 +267,7 @@ impl Machine {
             .or_else(|| self.last.as_ref().map(AnyNode::view))
     }
 
-    /// The internals of the running process; `None` also if it is Kafka's own classes. Prefer [`Self::process`], which is
+    /// The internals of the running process; `None` also if it runs real Kafka classes. Prefer [`Self::process`], which is
     /// `None` only if the node is down.
     pub fn node(&self) -> Option<&Node> {
         self.process()?.model()
@@ -276,7 +278,6 @@ impl Machine {
         self.last_process()?.model()
     }
 
-    /// Whether the process is paused.
     pub fn is_paused(&self) -> bool {
         matches!(self.process, ProcessState::Paused(_))
     }
@@ -327,7 +328,7 @@ impl Machine {
         &self.epoch_responses
     }
 
-    pub(super) fn note_epoch_response(&mut self, replica: NodeId, now: Time) {
+    pub(super) fn record_epoch_response(&mut self, replica: NodeId, now: Time) {
         self.epoch_responses.retain(|(known, _)| *known != replica);
         self.epoch_responses.push((replica, now));
     }
@@ -338,7 +339,7 @@ impl Machine {
         self.lost_unsynced_log
     }
 
-    pub(super) fn note_fetch(&mut self, replica: NodeId, now: Time) {
+    pub(super) fn record_fetch(&mut self, replica: NodeId, now: Time) {
         let mut fetches = self.fetches.iter_mut();
         match fetches.find(|(known, _)| *known == replica) {
             Some((_, at)) => *at = now,
@@ -351,8 +352,7 @@ impl Machine {
         self.starts
     }
 
-    /// Clears the faults of the previous process.
-    pub(super) fn forget_faults(&mut self) {
+    pub(super) fn clear_faults(&mut self) {
         self.halting = None;
         self.stopped_threads = [false; Thread::ALL.len()];
     }

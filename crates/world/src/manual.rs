@@ -10,7 +10,7 @@ use releases::Rules;
 
 use super::World;
 use super::machine::ProcessState;
-use super::pending_message::{Carried, Envelope, PendingMessage};
+use super::pending_message::{Delivery, Envelope, PendingMessage};
 use super::scheduler::{Manual, Scheduler};
 use crate::Direction;
 use crate::SimDisk;
@@ -28,8 +28,8 @@ impl World {
     }
 
     /// Starts a process with these parts.
-    pub fn start_manually(&mut self, id: NodeId, parts: Parts, chance: NodeRng) {
-        self.start_with(id, |_| (parts, chance));
+    pub fn start_manually(&mut self, id: NodeId, parts: Parts, rng: NodeRng) {
+        self.start_with(id, |_| (parts, rng));
     }
 
     /// Sets the clock. The new time can be earlier than the old one.
@@ -46,13 +46,13 @@ impl World {
         &mut self,
         id: NodeId,
         thread: Thread,
-        watcher: &mut impl RaftObserver,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
         let Some(at) = self.by_id.get(&id).copied() else {
             return Ok(());
         };
         let _scope = self.scope(at);
-        self.run(at, thread, watcher)
+        self.run(at, thread, observer)
     }
 
     /// Calls a function with a running process and its disk. `None` if there is no running process.
@@ -68,9 +68,9 @@ impl World {
         let ProcessState::Up(node) = &mut machine.process else {
             return None;
         };
-        let answer = act(node.model_mut()?, self.now, &mut machine.disk);
-        self.after(at);
-        Some(answer)
+        let result = act(node.model_mut()?, self.now, &mut machine.disk);
+        self.flush_machine(at);
+        Some(result)
     }
 
     /// Takes the messages that wait, in order. They are no longer among the [enabled](Self::enabled) events.
@@ -98,7 +98,7 @@ impl World {
         if pending.payload.answers().is_some() && !self.is_awaited(&pending) {
             return false;
         }
-        self.hand_over(
+        self.enqueue_message(
             at,
             Envelope {
                 direction: Direction {
@@ -108,10 +108,10 @@ impl World {
                 connection: pending.connection,
                 sender: pending.sender,
                 version: pending.version,
-                content: Carried::Message(pending.payload),
+                content: Delivery::Message(pending.payload),
             },
         );
-        self.after(at);
+        self.flush_machine(at);
         true
     }
 

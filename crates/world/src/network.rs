@@ -41,15 +41,15 @@ pub struct MessageRule {
 }
 
 impl MessageRule {
-    fn concerns(&self, direction: Direction, kinds: &[&str]) -> bool {
+    fn matches(&self, direction: Direction, kinds: &[&str]) -> bool {
         self.count > 0
-            && self.direction.is_none_or(|of| of == direction)
-            && self.kind.is_none_or(|of| kinds.contains(&of))
+            && self.direction.is_none_or(|wanted| wanted == direction)
+            && self.kind.is_none_or(|wanted| kinds.contains(&wanted))
     }
 
     /// Counts this message, and returns whether the rule applies to it.
-    fn takes(&mut self, direction: Direction, kinds: &[&str]) -> bool {
-        if !self.concerns(direction, kinds) {
+    fn count_and_apply(&mut self, direction: Direction, kinds: &[&str]) -> bool {
+        if !self.matches(direction, kinds) {
             return false;
         }
         if self.after > 0 {
@@ -123,14 +123,13 @@ pub enum Fate {
 pub struct Network {
     default_delay: Time,
     links: BTreeMap<Direction, Link>,
-    /// Each with its index in `has_applied`.
+    /// The active rules, each with its index in `has_applied`.
     rules: Vec<(MessageRule, Statistics<usize>)>,
     /// For each rule that was ever added: whether it has lost or delayed a message.
     has_applied: Statistics<Vec<bool>>,
     /// The random numbers for additional delays, and the maximum of these delays.
-    spread: Option<(Rng, Time)>,
-    /// The injected DNS faults.
-    names: BTreeMap<Direction, Resolved>,
+    jitter: Option<(Rng, Time)>,
+    dns_overrides: BTreeMap<Direction, Resolved>,
     /// The kinds of lost messages.
     lost: BTreeSet<&'static str>,
 }
@@ -152,15 +151,15 @@ impl Network {
             links: BTreeMap::new(),
             rules: Vec::new(),
             has_applied: Statistics::default(),
-            spread: None,
-            names: BTreeMap::new(),
+            jitter: None,
+            dns_overrides: BTreeMap::new(),
             lost: BTreeSet::new(),
         }
     }
 
-    /// Adds a random delay of at most `most` to every message from now on.
-    pub fn spread_delays(&mut self, rng: Rng, most: Time) {
-        self.spread = Some((rng, most));
+    /// Adds a random delay of at most `max_jitter` to every message from now on.
+    pub fn spread_delays(&mut self, rng: Rng, max_jitter: Time) {
+        self.jitter = Some((rng, max_jitter));
     }
 
     /// The delay of all links without their own delay.
@@ -199,21 +198,21 @@ impl Network {
             self.mend(direction);
         }
         self.rules.clear();
-        self.names.clear();
+        self.dns_overrides.clear();
     }
 
     /// Overrides how `from` resolves the host name of `to`. `None` removes the override.
     pub fn resolve(&mut self, direction: Direction, to: Option<Resolved>) {
         match to {
-            Some(wrong) => self.names.insert(direction, wrong),
-            None => self.names.remove(&direction),
+            Some(overridden) => self.dns_overrides.insert(direction, overridden),
+            None => self.dns_overrides.remove(&direction),
         };
     }
 
     /// Where a request in this direction goes.
     pub fn resolved(&self, direction: Direction) -> Resolved {
-        let wrong = self.names.get(&direction).copied();
-        wrong.unwrap_or(Resolved::Machine(direction.to))
+        let overridden = self.dns_overrides.get(&direction).copied();
+        overridden.unwrap_or(Resolved::Machine(direction.to))
     }
 
     /// Opens one direction of a link, and resets its delay and its limit.
@@ -279,7 +278,7 @@ impl Network {
     /// Whether [`Self::heal`] would change nothing.
     pub fn is_whole(&self) -> bool {
         self.rules.is_empty()
-            && self.names.is_empty()
+            && self.dns_overrides.is_empty()
             && !self
                 .links
                 .keys()
@@ -288,7 +287,7 @@ impl Network {
 
     /// Like [`Self::resolved`], for a request that is sent.
     pub(crate) fn look_up(&mut self, direction: Direction) -> Resolved {
-        if self.names.contains_key(&direction) {
+        if self.dns_overrides.contains_key(&direction) {
             self.link(direction).traffic.0.misdirected += 1;
         }
         self.resolved(direction)
@@ -303,14 +302,14 @@ impl Network {
         kinds: &[&'static str],
         size: u64,
     ) -> Fate {
-        let spread = match &mut self.spread {
-            Some((rng, most)) => Time::from_micros(rng.below(most.as_micros() + 1)),
+        let jitter = match &mut self.jitter {
+            Some((rng, max_jitter)) => Time::from_micros(rng.below(max_jitter.as_micros() + 1)),
             None => Time::ZERO,
         };
         // Every rule counts every matching message, even if another rule loses it.
         let (mut dropped, mut late, mut stranded) = (false, Time::ZERO, None);
         for (rule, number) in &mut self.rules {
-            if rule.takes(direction, kinds) {
+            if rule.count_and_apply(direction, kinds) {
                 self.has_applied.0[number.0] = true;
                 match rule.fate {
                     MessageFate::Dropped => dropped = true,
@@ -333,7 +332,7 @@ impl Network {
         if let Some(by) = stranded {
             return Fate::Stranded(now + link.delay + by);
         }
-        let arrival = link.sent_at(now, size) + link.delay + spread + late;
+        let arrival = link.sent_at(now, size) + link.delay + jitter + late;
         let arrival = arrival.max(link.last_arrival + Time::from_micros(1));
         link.last_arrival = arrival.min(now + MAX_HOLD);
         Fate::Arrives(arrival)
@@ -351,7 +350,7 @@ impl Network {
         let sent_at = link.map_or(now, |mut link| link.sent_at(now, size));
         let mut latency = sent_at.since(now) + self.delay(direction);
         let rules = self.rules.iter().map(|(rule, _)| rule);
-        for rule in rules.filter(|rule| rule.after == 0 && rule.concerns(direction, kinds)) {
+        for rule in rules.filter(|rule| rule.after == 0 && rule.matches(direction, kinds)) {
             match rule.fate {
                 MessageFate::Delayed(by) => latency += by,
                 MessageFate::Dropped | MessageFate::Stranded(_) => return None,
@@ -449,7 +448,7 @@ mod tests {
     }
 
     #[test]
-    fn a_narrow_link_transports_one_message_after_the_other() {
+    fn a_bandwidth_limit_queues_messages() {
         let mut network = Network::new(Time::from_millis(1));
         network.limit(ONE_TO_TWO, 1_000);
         let arrivals = [500, 100, 0].map(|size| network.send(Time::ZERO, ONE_TO_TWO, &["a"], size));

@@ -20,11 +20,11 @@ const RECONNECT_BACKOFF_MS: (u64, u64) = (50, 500);
 /// The client's thread notices a timeout after raft's own timer for the same request.
 const CLIENT_LAG: Time = Time::from_millis(1);
 
-/// The connections of raft clients that lost a message since they last got one through.
+/// The reconnect state of each raft connection that has lost a message since its last successful delivery.
 #[derive(Clone, Debug, Default)]
 pub(super) struct NetworkClients {
     /// Whether all requests of raft are covered, and not only those of auto-join.
-    pub(super) covers_all: bool,
+    pub(super) fails_all_requests: bool,
     broken: BTreeMap<Direction, Attempt>,
 }
 
@@ -74,7 +74,7 @@ impl NetworkClients {
         let Payload::RaftRequest { request, .. } = payload else {
             return false;
         };
-        self.covers_all
+        self.fails_all_requests
             || matches!(
                 request,
                 Request::AddRaftVoter(_) | Request::RemoveRaftVoter(_)

@@ -16,11 +16,11 @@ pub(super) struct Envelope {
     pub(super) sender: Arc<Rules>,
     /// The version of a request, if it is fixed.
     pub(super) version: Option<i16>,
-    pub(super) content: Carried,
+    pub(super) content: Delivery,
 }
 
 #[derive(Clone, Debug)]
-pub(super) enum Carried {
+pub(super) enum Delivery {
     Message(Payload),
     /// The request with this number lost its connection, or was rejected.
     Failed(RequestId, Errors),

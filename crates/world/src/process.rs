@@ -11,14 +11,14 @@ use std::sync::Arc;
 use super::World;
 use super::event::Event;
 use super::machine::{Down, ProcessState};
-use super::pending_message::{Carried, Envelope};
+use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Order, Scheduler};
 use crate::{Direction, LinkState};
 
 /// The usual limit for a clean stop. After that, the process is killed.
 pub const STOP_LIMIT: Time = Time::from_secs(30);
 
-/// Changes of processes from outside.
+/// Starting, stopping, pausing and crashing processes.
 impl World {
     /// Starts a process. If it refuses to start, this is a state of the machine, not an error: see
     /// [`super::Machine::down`].
@@ -27,7 +27,11 @@ impl World {
         self.start_with(id, |rng| (parts, NodeRng::from_rng(rng)));
     }
 
-    pub(super) fn start_with(&mut self, id: NodeId, made_of: impl FnOnce(Rng) -> (Parts, NodeRng)) {
+    pub(super) fn start_with(
+        &mut self,
+        id: NodeId,
+        make_parts: impl FnOnce(Rng) -> (Parts, NodeRng),
+    ) {
         let Some(at) = self.by_id.get(&id).copied() else {
             return;
         };
@@ -47,7 +51,7 @@ impl World {
             .files_in(machine.partition_dir())
             .any(|file| file.name.strip_suffix(".log").is_some() && !file.is_kept());
         machine.found_unsynced_log = is_unsynced;
-        let (parts, chance) = made_of(root.fork(&format!("node {id} start {}", machine.starts)));
+        let (parts, chance) = make_parts(root.fork(&format!("node {id} start {}", machine.starts)));
         let start = NodeStart {
             config: machine.config_for_start(),
             rules: machine.rules.clone(),
@@ -80,13 +84,13 @@ impl World {
                 reason,
             })),
         };
-        machine.forget_faults();
+        machine.clear_faults();
         self.lag = machine.disk.take_lag();
-        self.alarms.forget(at);
-        self.alarms.busy(at, Thread::Raft, now + self.lag);
+        self.alarms.clear(at);
+        self.alarms.set_busy(at, Thread::Raft, now + self.lag);
         drop(scope);
-        self.note("start", id);
-        self.after(at);
+        self.hash_event("start", id);
+        self.flush_machine(at);
     }
 
     /// Kills the process (`kill -9`). All written data stays.
@@ -94,7 +98,7 @@ impl World {
         self.end(id, Down::Killed);
     }
 
-    /// Simulates a power loss. Only synced data stays, and, if there is a draw, a part of the other data.
+    /// Simulates a power loss. Only synced data survives, unless `torn` gives a seed that selects part of the unsynced data.
     pub fn power_loss(&mut self, id: NodeId, torn: Option<u64>) {
         self.end(id, Down::Killed);
         if let Some(machine) = self.machine_mut(id) {
@@ -116,7 +120,7 @@ impl World {
         self.stop_within(id, STOP_LIMIT);
     }
 
-    /// The same with another limit.
+    /// Like [`Self::stop`], but kills the process after `limit`.
     pub fn stop_within(&mut self, id: NodeId, limit: Time) {
         let Some(at) = self.by_id.get(&id).copied() else {
             return;
@@ -125,47 +129,47 @@ impl World {
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         if let Some(process) = machine.process.running() {
             process.begin_stop(now);
-            let ticket = machine.starts;
+            let generation = machine.starts;
             let kill = Event::StopLimit {
                 machine: at,
-                ticket,
+                generation,
             };
             self.scheduler.schedule(now + limit, Order::Last, kill);
         }
-        self.note("stop", id);
-        self.after(at);
+        self.hash_event("stop", id);
+        self.flush_machine(at);
     }
 
     /// Pauses the threads of the process. Messages wait for it.
     pub fn pause(&mut self, id: NodeId) {
         if let Some(machine) = self.machine_mut(id) {
-            machine.ticket += 1;
+            machine.pause_generation += 1;
             let down = ProcessState::Down(Down::NeverStarted);
             machine.process = match std::mem::replace(&mut machine.process, down) {
                 ProcessState::Up(node) => ProcessState::Paused(node),
                 other => other,
             };
         }
-        self.note("pause", id);
+        self.hash_event("pause", id);
     }
 
-    /// Continues the process after the time `after`.
+    /// Resumes the process after the time `after`.
     pub fn resume_after(&mut self, id: NodeId, after: Time) {
         let Some(at) = self.by_id.get(&id).copied() else {
             return;
         };
-        let ticket = self.machines[usize::from(at)].ticket;
+        let generation = self.machines[usize::from(at)].pause_generation;
         self.scheduler.schedule(
             self.now + after,
             Order::Random,
             Event::Resume {
                 machine: at,
-                ticket,
+                generation,
             },
         );
     }
 
-    /// Continues the process.
+    /// Resumes the process.
     pub fn resume(&mut self, id: NodeId) {
         let Some(at) = self.by_id.get(&id).copied() else {
             return;
@@ -183,7 +187,7 @@ impl World {
             }
             other => other,
         };
-        machine.ticket += 1;
+        machine.pause_generation += 1;
         for message in std::mem::take(&mut machine.parked) {
             self.scheduler.schedule(
                 now,
@@ -194,8 +198,8 @@ impl World {
                 },
             );
         }
-        self.note("resume", id);
-        self.after(at);
+        self.hash_event("resume", id);
+        self.flush_machine(at);
     }
 
     pub(super) fn end(&mut self, id: NodeId, why: Down) {
@@ -204,7 +208,7 @@ impl World {
         };
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         machine.halting = None;
-        self.alarms.forget(at);
+        self.alarms.clear(at);
         if let ProcessState::Up(node) | ProcessState::Paused(node) =
             std::mem::replace(&mut machine.process, ProcessState::Down(why))
         {
@@ -214,13 +218,13 @@ impl World {
             self.messages.remove(message);
         }
         self.clients.process_ended(id);
-        self.note("end", id);
+        self.hash_event("end", id);
         self.connections_lost(id);
     }
 
     /// Notifies every node that waits for a response from `id` that the connection was lost.
     fn connections_lost(&mut self, id: NodeId) {
-        let lost = self.in_flight.end_of(id);
+        let lost = self.in_flight.on_process_exit(id);
         if let Scheduler::Manual(_) = self.scheduler {
             return; // The caller decides what happens to them.
         }
@@ -238,7 +242,7 @@ impl World {
                 self.notify_disconnected(to, from, request, connection);
             }
         }
-        self.note("break", first);
+        self.hash_event("break", first);
     }
 
     /// Whether a request between two machines waits for its response.
@@ -274,7 +278,7 @@ impl World {
         if let Some(machine) = self.machine(direction.from) {
             let sender = machine.rules.clone();
             let at = self.now + self.network.delay(direction);
-            let content = Carried::Failed(request, error);
+            let content = Delivery::Failed(request, error);
             let envelope = Envelope {
                 direction,
                 connection,

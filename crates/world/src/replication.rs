@@ -4,7 +4,7 @@ use determinism::Time;
 use node::{Destination, NodeView, Thread};
 
 use super::World;
-use super::pending_message::Carried;
+use super::pending_message::Delivery;
 use crate::{Direction, Resolved};
 
 /// About the size of a fetch request, and of a response with one small batch.
@@ -18,32 +18,32 @@ impl World {
     /// Whether a fetch that the follower sends now would return records before it times out.
     pub fn can_fetch(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
-        let (there, back) = (Direction { from, to }, Direction { from: to, to: from });
+        let (to_leader, to_follower) = (Direction { from, to }, Direction { from: to, to: from });
         let latency = |direction, kinds: &[&str]| {
             self.network
                 .latency(self.now, direction, kinds, FETCH_BYTES)
         };
-        let request = latency(there, &["fetch-request"]);
-        let response = latency(back, &["fetch-response", "data-fetch-response"]);
+        let request = latency(to_leader, &["fetch-request"]);
+        let response = latency(to_follower, &["fetch-response", "data-fetch-response"]);
         let quorum = &follower.config().server().quorum;
         let timeout = millis(quorum.request_timeout_ms.min(quorum.fetch_timeout_ms));
         request
             .zip(response)
             .is_some_and(|(request, response)| request + response < timeout)
-            && self.network.resolved(there) == Resolved::Machine(to)
-            && self.rejection(there, &Destination::Node(to)).is_none()
+            && self.network.resolved(to_leader) == Resolved::Machine(to)
+            && self.rejection(to_leader, &Destination::Node(to)).is_none()
     }
 
     /// Whether a fetch of the follower is under way, or it is about to send the next one. After a lost message, a follower waits for
     /// its timeout, even if the link works again.
     pub fn is_fetching(&self, follower: NodeView<'_>, leader: NodeView<'_>) -> bool {
         let (from, to) = (follower.id(), leader.id());
-        let is_doomed = |connection| {
+        let is_failing = |connection| {
             self.messages.iter().any(|message| {
-                message.connection == connection && !matches!(message.content, Carried::Message(_))
+                message.connection == connection && !matches!(message.content, Delivery::Message(_))
             })
         };
-        let mut open = self.in_flight.of_raft(Direction { from, to });
+        let mut open = self.in_flight.raft_connections(Direction { from, to });
         // The raft thread also has work when a timeout ends, and then the last fetch is older.
         let timeout = millis(follower.config().server().quorum.fetch_timeout_ms);
         let last = self
@@ -51,7 +51,7 @@ impl World {
             .and_then(|leader| leader.last_fetch_of(from));
         let is_busy = self.machine(from).is_some_and(|own| own.is_busy(self.now));
         last.is_some_and(|at| self.now.since(at) < timeout)
-            && (open.any(|connection| !is_doomed(connection))
+            && (open.any(|connection| !is_failing(connection))
                 || is_busy
                 || follower.next_at(Thread::Raft) <= self.now)
     }

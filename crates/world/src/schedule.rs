@@ -12,7 +12,7 @@ use super::World;
 use super::alarms::Due;
 use super::event::{Event, Scheduled};
 use super::machine::{Down, Machine, ProcessState};
-use super::pending_message::{Carried, Envelope};
+use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Next, Order, Scheduler};
 use super::trace::TraceEvent;
 use protocol::delivery::Wire;
@@ -30,9 +30,9 @@ const MAX_HALT_MICROS: u64 = 64_000;
 const HALT_DELAYS: u64 = 24;
 
 /// The time and the node. They are converted to text only if tracing is enabled.
-struct Moment(Time, NodeId);
+struct SpanLabel(Time, NodeId);
 
-impl fmt::Display for Moment {
+impl fmt::Display for SpanLabel {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let micros = self.0.as_micros();
         let (seconds, micros) = (micros / 1_000_000, micros % 1_000_000);
@@ -102,22 +102,35 @@ impl World {
     fn handle(&mut self, event: Event) {
         match event {
             Event::Arrive { machine, message } => self.arrive(machine, message),
-            Event::Answer { message } => self.answer_arrives(message),
-            Event::Halt { machine, ticket } => {
+            Event::Answer { message } => self.receive_admin_response(message),
+            Event::Halt {
+                machine,
+                generation,
+            } => {
                 let halting = &self.machines[usize::from(machine)];
-                if let Some(why) = halting.halting.clone().filter(|_| halting.starts == ticket) {
+                if let Some(why) = halting
+                    .halting
+                    .clone()
+                    .filter(|_| halting.starts == generation)
+                {
                     self.end(halting.id, Down::Ended(why));
                 }
             }
-            Event::StopLimit { machine, ticket } => {
+            Event::StopLimit {
+                machine,
+                generation,
+            } => {
                 let stopping = &self.machines[usize::from(machine)];
-                if stopping.starts == ticket && stopping.process().is_some() {
+                if stopping.starts == generation && stopping.process().is_some() {
                     self.crash(stopping.id);
                 }
             }
-            Event::Resume { machine, ticket } => {
+            Event::Resume {
+                machine,
+                generation,
+            } => {
                 let paused = &self.machines[usize::from(machine)];
-                if paused.ticket == ticket && paused.is_paused() {
+                if paused.pause_generation == generation && paused.is_paused() {
                     self.resume(paused.id);
                 }
             }
@@ -131,7 +144,7 @@ impl World {
         if LevelFilter::current() == LevelFilter::OFF {
             return None;
         }
-        let message = Moment(self.now, self.machines[usize::from(at)].id);
+        let message = SpanLabel(self.now, self.machines[usize::from(at)].id);
         let span = tracing::error_span!(target: SCOPE_TARGET, "at", %message);
         Some(span.entered())
     }
@@ -169,7 +182,7 @@ impl World {
     fn wake(&mut self, at: u16, thread: Thread) {
         let machine = &self.machines[usize::from(at)];
         if matches!(machine.process, ProcessState::Up(_)) {
-            self.alarms.busy(at, thread, self.now + EVENT_COST);
+            self.alarms.set_busy(at, thread, self.now + EVENT_COST);
             self.touched_thread = Some(thread);
             // If the process has ended, this was already handled.
             let _ = self.run(at, thread, &mut ());
@@ -181,7 +194,7 @@ impl World {
         &mut self,
         at: u16,
         thread: Thread,
-        watcher: &mut impl RaftObserver,
+        observer: &mut impl RaftObserver,
     ) -> Result<(), Ended> {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
@@ -192,7 +205,7 @@ impl World {
             .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | thread as u64);
         let id = machine.id;
         let disk = &mut machine.disk;
-        let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, watcher);
+        let outcome = process.run(thread, self.scheduler.raft_event(), now, disk, observer);
         let stopped = process.lifecycle() == Lifecycle::Stopped;
         self.lag = machine.disk.take_lag();
         if self.lag > Time::ZERO {
@@ -204,7 +217,7 @@ impl World {
                     node.digest(&mut self.digest);
                 }
                 self.alarms.delay(at, thread, self.lag);
-                self.after(at);
+                self.flush_machine(at);
                 if stopped {
                     self.end(id, Down::Ended(Ended::Stopped));
                 }
@@ -237,13 +250,13 @@ impl World {
         machine.stopped_threads[thread as usize] = true;
         if machine.halting.is_none() {
             machine.halting = Some(why);
-            let ticket = machine.starts;
-            let stream = format!("node {} halt {ticket}", machine.id);
+            let generation = machine.starts;
+            let stream = format!("node {} halt {generation}", machine.id);
             let halvings = self.root.fork(&stream).below(HALT_DELAYS);
             let delay = Time::from_micros(MAX_HALT_MICROS >> halvings);
             let halt = Event::Halt {
                 machine: at,
-                ticket,
+                generation,
             };
             let order = if delay == Time::ZERO {
                 Order::First
@@ -252,7 +265,7 @@ impl World {
             };
             self.scheduler.schedule(self.now + delay, order, halt);
         }
-        self.after(at);
+        self.flush_machine(at);
     }
 
     fn arrive(&mut self, at: u16, message: u32) {
@@ -263,11 +276,11 @@ impl World {
             return;
         }
         let envelope = self.messages.remove(message);
-        self.hand_over(at, envelope);
+        self.enqueue_message(at, envelope);
         if self.raft_can_receive(at) {
             self.wake(at, Thread::Raft);
         } else {
-            self.after(at);
+            self.flush_machine(at);
         }
     }
 
@@ -283,7 +296,7 @@ impl World {
     }
 
     /// Puts a message into the queues of its receiver.
-    pub(super) fn hand_over(&mut self, at: u16, envelope: Envelope) {
+    pub(super) fn enqueue_message(&mut self, at: u16, envelope: Envelope) {
         let Envelope {
             direction,
             connection,
@@ -294,7 +307,7 @@ impl World {
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
         let ProcessState::Up(node) = &mut machine.process else {
-            if let Carried::Message(payload) = content
+            if let Delivery::Message(payload) = content
                 && let Some(request) = payload.request_id()
             {
                 self.notify_disconnected(direction.to, direction.from, request, connection);
@@ -302,9 +315,9 @@ impl World {
             return;
         };
         match content {
-            Carried::Message(payload) => {
+            Delivery::Message(payload) => {
                 if payload.answers().is_some() && !self.in_flight.close(connection) {
-                    return; // The process that asked is gone; another may have its place.
+                    return; // The requesting process has exited, and its successor must not see this.
                 }
                 let (from, kind) = (direction.from, payload.kind());
                 self.trace
@@ -312,11 +325,11 @@ impl World {
                 self.digest
                     .write_u64(now.as_micros() << 16 | u64::from(at) << 4 | 0xf);
                 payload.digest(&mut self.digest);
-                let carried = match self.wire {
+                let decoded = match self.wire {
                     Wire::Off => Ok(payload),
                     Wire::On => transit::through_bytes(payload, &sender, node.view().rules()),
                 };
-                let payload = match carried {
+                let payload = match decoded {
                     Ok(payload) => payload,
                     Err(fault) => {
                         self.wire_faults.push(fault.to_string());
@@ -324,9 +337,9 @@ impl World {
                     }
                 };
                 if is_fetch(&payload) {
-                    machine.note_fetch(direction.from, now);
+                    machine.record_fetch(direction.from, now);
                 } else if is_epoch_response(&payload) {
-                    machine.note_epoch_response(direction.from, now);
+                    machine.record_epoch_response(direction.from, now);
                 }
                 let Some(process) = machine.process.running() else {
                     return;
@@ -338,7 +351,7 @@ impl World {
                 };
                 process.deliver(now, sender, payload);
             }
-            Carried::Failed(request, error) => {
+            Delivery::Failed(request, error) => {
                 if self.in_flight.close(connection)
                     && let Some(process) = machine.process.running()
                 {
@@ -349,7 +362,7 @@ impl World {
     }
 
     /// After a machine changed: sends its messages and schedules its threads.
-    pub(super) fn after(&mut self, at: u16) {
+    pub(super) fn flush_machine(&mut self, at: u16) {
         self.trace_disk(at);
         self.send_all(at);
         self.wake_all(at, self.now);

@@ -24,7 +24,7 @@ pub(crate) struct Seeded {
     scheduled: u64,
 }
 
-/// Like a driver of Kafka's own classes: messages wait for the caller, and there is neither a network nor a timer.
+/// As in the Java test driver: messages wait for the caller, and there is neither a network nor a timer.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Manual {
     /// The pending messages, each with its sequence number.
@@ -112,7 +112,7 @@ impl Scheduler {
         seeded.scheduled += 1;
     }
 
-    /// The granularity of the raft thread's events. Drivers of Kafka's classes step whole poll iterations.
+    /// The granularity of the raft thread's events. The Java test driver steps whole poll iterations.
     pub(crate) fn raft_event(&self) -> RaftEvent {
         match self {
             Scheduler::Seeded(_) => RaftEvent::BetweenWaits,

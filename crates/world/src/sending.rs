@@ -8,7 +8,7 @@ use releases::Rules;
 
 use super::event::Event;
 use super::machine::Machine;
-use super::pending_message::{Carried, Envelope};
+use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Order, Scheduler};
 use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
@@ -107,7 +107,7 @@ impl World {
             _ => return,
         };
         if let Fate::Arrives(at) | Fate::Stranded(at) = fate {
-            let content = Carried::Message(payload);
+            let content = Delivery::Message(payload);
             let envelope = Envelope {
                 direction,
                 connection,
@@ -121,15 +121,15 @@ impl World {
 
     fn fate(&mut self, direction: Direction, sender: &Rules, payload: &Payload) -> Fate {
         let size = self.size_on(direction, sender, payload);
-        let leaves = self.now + self.lag;
+        let sent_at = self.now + self.lag;
         match payload.narrower_kind() {
             Some(narrower) => {
                 let kinds = [payload.kind(), narrower];
-                self.network.send(leaves, direction, &kinds, size)
+                self.network.send(sent_at, direction, &kinds, size)
             }
             None => self
                 .network
-                .send(leaves, direction, &[payload.kind()], size),
+                .send(sent_at, direction, &[payload.kind()], size),
         }
     }
 
@@ -166,10 +166,10 @@ impl World {
     /// The machine at an address. If no configuration contains this address, the result is the expected node, if it
     /// listens on this port at all. Otherwise it is the only node that listens on this port of all its addresses.
     fn at_address(&self, address: &Address, expected: Option<NodeId>) -> Option<NodeId> {
-        let reached = |how: Reach| {
+        let reached = |reach: Reach| {
             self.machines
                 .iter()
-                .filter(move |machine| machine.reached_at(address) == how)
+                .filter(move |machine| machine.reached_at(address) == reach)
                 .map(|machine| machine.id)
         };
         let mut exact = reached(Reach::Exact);
@@ -192,9 +192,11 @@ impl World {
                     .unwrap_or(first),
             );
         }
-        let meant = expected.and_then(|id| self.machine(id));
-        if let Some(meant) = meant.filter(|meant| meant.reached_at(address) != Reach::No) {
-            return Some(meant.id);
+        let intended = expected.and_then(|id| self.machine(id));
+        if let Some(intended) =
+            intended.filter(|intended| intended.reached_at(address) != Reach::No)
+        {
+            return Some(intended.id);
         }
         let mut listening = reached(Reach::AnyHostAtPort);
         listening.next().filter(|_| listening.next().is_none())

@@ -9,7 +9,6 @@ use records::NodeId;
 /// They are recorded only on request: see [`Detail`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum TraceEvent {
-    /// A message was sent to a node.
     Sent {
         to: NodeId,
         /// The kind of message, by its name in scenarios.
@@ -17,13 +16,10 @@ pub enum TraceEvent {
         /// When it reaches the node, if a process runs there then.
         arrives: Time,
     },
-    /// A message was lost.
     Lost {
-        /// The receiver that did not get the message.
         to: NodeId,
         kind: &'static str,
     },
-    /// A message arrived at the node.
     Arrived {
         from: NodeId,
         /// The kind of message, by its name in scenarios.
@@ -63,13 +59,13 @@ impl Detail {
 #[derive(Clone, Debug, Default)]
 pub(super) struct TraceBuffer {
     pub(super) detail: Detail,
-    pub(super) kept: Vec<(Time, NodeId, TraceEvent)>,
+    pub(super) events: Vec<(Time, NodeId, TraceEvent)>,
 }
 
 impl TraceBuffer {
     pub(super) fn message(&mut self, now: Time, node: NodeId, trace_event: TraceEvent) {
         if self.detail.messages {
-            self.kept.push((now, node, trace_event));
+            self.events.push((now, node, trace_event));
         }
     }
 }

@@ -173,12 +173,12 @@ impl World {
 
     /// Whether there are recorded events.
     pub fn has_trace(&self) -> bool {
-        !self.trace.kept.is_empty()
+        !self.trace.events.is_empty()
     }
 
     /// The recorded events since the last call, in order.
     pub fn take_trace(&mut self) -> Vec<(Time, NodeId, TraceEvent)> {
-        std::mem::take(&mut self.trace.kept)
+        std::mem::take(&mut self.trace.events)
     }
 
     /// Collects the recorded operations of a machine's disk.
@@ -188,10 +188,10 @@ impl World {
         }
         let now = self.now;
         let machine = Arc::make_mut(&mut self.machines[usize::from(at)]);
-        let (id, kept) = (machine.id, machine.disk.take_kept());
-        let trace = kept.into_iter();
+        let (id, operations) = (machine.id, machine.disk.take_kept());
+        let trace = operations.into_iter();
         let trace = trace.map(|(operation, path)| (now, id, TraceEvent::Disk { operation, path }));
-        self.trace.kept.extend(trace);
+        self.trace.events.extend(trace);
     }
 
     /// Messages that could not be encoded or decoded, with the reasons. The list must be empty.
@@ -245,7 +245,7 @@ impl World {
         Some(Arc::make_mut(&mut self.machines[usize::from(*at)]))
     }
 
-    pub(super) fn note(&mut self, what: &str, id: NodeId) {
+    pub(super) fn hash_event(&mut self, what: &str, id: NodeId) {
         self.digest.write_u64(self.now.as_micros());
         self.digest.write_bytes(what.as_bytes());
         self.digest.write_i64(i64::from(id.0));

@@ -16,15 +16,15 @@ pub(super) struct Changes {
 #[derive(Clone, Debug)]
 pub(super) struct Change {
     pub(super) path: Arc<str>,
-    /// The number of operations after the last change.
+    /// The disk's operation count after the last change to this path.
     last: u64,
-    /// The same for the last change other than an append or a sync.
-    pub(super) last_other: u64,
+    /// Like `last`, but ignoring appends and syncs.
+    pub(super) last_non_append: u64,
 }
 
 impl Changes {
     /// Records that the latest operation changed the current or the durable state of a path.
-    pub(super) fn note(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
+    pub(super) fn record(&mut self, path: &Arc<str>, operations: u64, is_append: bool) {
         if self
             .recent
             .back()
@@ -38,19 +38,19 @@ impl Changes {
             self.recent.push_back(Change {
                 path: path.clone(),
                 last: 0,
-                last_other: 0,
+                last_non_append: 0,
             });
         }
         if let Some(change) = self.recent.back_mut() {
             change.last = operations;
             if !is_append {
-                change.last_other = operations;
+                change.last_non_append = operations;
             }
         }
     }
 
     /// Records an untracked change, which makes the list incomplete up to this operation.
-    pub(super) fn interrupt(&mut self, operations: u64) {
+    pub(super) fn invalidate(&mut self, operations: u64) {
         self.from = operations + 1;
     }
 

@@ -22,8 +22,11 @@ pub(super) struct File {
 pub(super) enum Durable {
     /// The first bytes of the current content, because data was only appended since the last sync.
     Prefix(u64),
-    /// A separate content, because the file was truncated to `cut` bytes since the last sync.
-    Other { kept: FileContent, cut: u64 },
+    /// The content at the last sync. The file has since been truncated to `min_size` bytes.
+    Truncated {
+        old_content: FileContent,
+        min_size: u64,
+    },
 }
 
 impl Default for Durable {
@@ -36,12 +39,12 @@ impl File {
     pub(super) fn fingerprint_durable(&self, into: &mut determinism::Fingerprint) {
         match &self.durable {
             Durable::Prefix(synced) => into.add(synced),
-            Durable::Other { cut, .. } => into.add(&(cut, self.durable())),
+            Durable::Truncated { min_size, .. } => into.add(&(min_size, self.durable())),
         }
     }
 
     /// A file whose content is completely durable.
-    pub(super) fn at_rest(bytes: Bytes) -> Self {
+    pub(super) fn new_durable(bytes: Bytes) -> Self {
         let durable = Durable::Prefix(bytes.len() as u64);
         File {
             written: FileContent::of(bytes),
@@ -55,24 +58,27 @@ impl File {
         if let Durable::Prefix(synced) = self.durable
             && size < synced
         {
-            let mut kept = self.written.clone();
-            kept.truncate(synced);
-            self.durable = Durable::Other { kept, cut: size };
-        } else if let Durable::Other { cut, .. } = &mut self.durable {
-            *cut = size.min(*cut);
+            let mut old_content = self.written.clone();
+            old_content.truncate(synced);
+            self.durable = Durable::Truncated {
+                old_content,
+                min_size: size,
+            };
+        } else if let Durable::Truncated { min_size, .. } = &mut self.durable {
+            *min_size = size.min(*min_size);
         }
         self.written.truncate(size);
     }
 
     /// Whether the file was truncated since the last sync.
-    pub(super) fn is_cut(&self) -> bool {
-        matches!(self.durable, Durable::Other { .. })
+    pub(super) fn is_truncated(&self) -> bool {
+        matches!(self.durable, Durable::Truncated { .. })
     }
 
-    /// A truncation is durable now.
+    /// Makes a pending truncation durable.
     pub(super) fn sync_size(&mut self) {
-        if let Durable::Other { cut, .. } = self.durable {
-            self.durable = Durable::Prefix(cut);
+        if let Durable::Truncated { min_size, .. } = self.durable {
+            self.durable = Durable::Prefix(min_size);
         }
     }
 
@@ -84,7 +90,7 @@ impl File {
     pub(super) fn durable(&self) -> Bytes {
         match &self.durable {
             Durable::Prefix(synced) => self.written.read_at(0, *synced),
-            Durable::Other { kept, .. } => kept.read_at(0, u64::MAX),
+            Durable::Truncated { old_content, .. } => old_content.read_at(0, u64::MAX),
         }
     }
 
@@ -92,23 +98,24 @@ impl File {
     pub(super) fn is_durable(&self) -> bool {
         match &self.durable {
             Durable::Prefix(synced) => *synced == self.written.size(),
-            Durable::Other { kept, .. } => kept.starts_with(&self.written),
+            Durable::Truncated { old_content, .. } => old_content.starts_with(&self.written),
         }
     }
 
     /// Discards unsynced data. In a torn power loss a random part survives: a prefix of the appended bytes, or a truncation with
     /// everything appended after it. File system metadata is written in order, so a truncation survives only if all directory changes do.
-    pub(super) fn lose_unsynced(&mut self, draws: Option<&mut Rng>, has_all_names: bool) {
+    pub(super) fn lose_unsynced(&mut self, draws: Option<&mut Rng>, all_names_survive: bool) {
         match (std::mem::take(&mut self.durable), draws) {
             (Durable::Prefix(synced), None) => self.written.truncate(synced),
             (Durable::Prefix(synced), Some(draws)) => {
                 let appended = self.written.size() - synced;
                 self.written.truncate(synced + draws.below(appended + 1));
             }
-            (Durable::Other { kept, .. }, draws) => {
-                let was_cut = has_all_names && draws.is_some_and(|draws| draws.chance(1, 2));
-                if !was_cut {
-                    self.written = kept;
+            (Durable::Truncated { old_content, .. }, draws) => {
+                let truncation_survives =
+                    all_names_survive && draws.is_some_and(|draws| draws.chance(1, 2));
+                if !truncation_survives {
+                    self.written = old_content;
                 }
             }
         }

@@ -18,7 +18,7 @@ impl SimDisk {
             crash_at_operation,
             state,
             ignores_sync,
-            flips,
+            pending_flip,
             disk_state,
             lag,
             // Indexes and caches of the above, and statistics.
@@ -27,7 +27,7 @@ impl SimDisk {
             shared: _,
             next_file: _,
             changes: _,
-            happened: _,
+            fired_faults: _,
             hindered: _,
             wasted_flips: _,
             operations,
@@ -60,7 +60,7 @@ impl SimDisk {
         }
         for (id, file) in order.iter().filter_map(|id| Some((id, files.get(id)?))) {
             into.add_bytes(&file.written.read_at(0, u64::MAX));
-            into.add(&(file.mode, file.is_cut() && truncated.contains(id)));
+            into.add(&(file.mode, file.is_truncated() && truncated.contains(id)));
             file.fingerprint_durable(into);
         }
         let crash_in = crash_at_operation.map(|number| number.wrapping_sub(*operations));
@@ -70,7 +70,7 @@ impl SimDisk {
             crash_in,
             state,
             ignores_sync,
-            flips,
+            pending_flip,
             disk_state,
             lag,
         ));

@@ -28,7 +28,7 @@ impl SimDisk {
         self.check_names(operation, path, None)
     }
 
-    /// The same for a file that can have two names: a fault at a rename can mean the old name or the new one.
+    /// Like `check`. For a rename, `old` is the source path, and a fault can match either name.
     pub(super) fn check_names(
         &mut self,
         operation: Operation,
@@ -58,7 +58,7 @@ impl SimDisk {
             if let Some(reason) = refusal(self.disk_state, operation) {
                 self.errors += 1;
                 self.hindered += 1;
-                self.note_fault(reason, operation);
+                self.record_fault(reason, operation);
                 return Err(failed(operation, path, reason));
             }
         }
@@ -76,7 +76,7 @@ impl SimDisk {
 
     /// Applies a pending bit flip to the result of a read.
     pub(super) fn apply_flip(&mut self, bytes: Bytes) -> Bytes {
-        let Some(bit) = self.flips.take() else {
+        let Some(bit) = self.pending_flip.take() else {
             return bytes;
         };
         // A running node has its log in memory, and reads one byte only to see whether that fails.
@@ -112,7 +112,7 @@ impl SimDisk {
             effect,
             FaultEffect::Crash | FaultEffect::PowerLoss(_)
         ));
-        self.note_fault(effect.name(), operation);
+        self.record_fault(effect.name(), operation);
         match effect {
             FaultEffect::Crash => {
                 self.state = Power::Crashed;
@@ -128,14 +128,10 @@ impl SimDisk {
                 Ok(())
             }
             FaultEffect::FlipBit(bit) => {
-                self.flips = Some(bit);
+                self.pending_flip = Some(bit);
                 Ok(())
             }
-            FaultEffect::Fail(reason) => Err(DiskError::Failed {
-                operation,
-                path: path.to_owned(),
-                reason,
-            }),
+            FaultEffect::Fail(reason) => Err(failed(operation, path, &reason)),
         }
     }
 }

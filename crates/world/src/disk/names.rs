@@ -55,7 +55,7 @@ pub(super) fn below<'a>(
 }
 
 /// The direct entries of a directory. `prefix` is its path with a `/` at the end.
-pub(super) fn direct<'a>(
+pub(super) fn children<'a>(
     names: &'a OrdMap<Arc<str>, Name>,
     prefix: &'a str,
 ) -> impl Iterator<Item = (&'a Arc<str>, &'a Name)> {

@@ -5,7 +5,7 @@ use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, SharedFiles, Vi
 
 use super::file::{File, Mode};
 use super::injection::NO_SPACE;
-use super::names::{Name, below, direct, is_root, key, prefix_of};
+use super::names::{Name, below, children, is_root, key, prefix_of};
 use super::sim_disk::{SimDisk, failed};
 use disk::DiskState;
 
@@ -15,7 +15,7 @@ impl Disk for SimDisk {
         self.check(Operation::List, dir)?;
         self.directory(Operation::List, dir)?;
         let prefix = prefix_of(dir);
-        let entries = direct(&self.names, &prefix).map(|(path, name)| Entry {
+        let entries = children(&self.names, &prefix).map(|(path, name)| Entry {
             name: path[prefix.len()..].to_owned(),
             kind: match name {
                 Name::Directory => EntryKind::Directory,
@@ -46,7 +46,7 @@ impl Disk for SimDisk {
         let path = &*key(path);
         self.check(Operation::Create, path)?;
         if is_root(path) || self.names.contains_key(path) {
-            let id = self.writable(Operation::Create, path)?;
+            let id = self.writable_file(Operation::Create, path)?;
             self.truncate_file(id, 0);
             return Ok(());
         }
@@ -61,10 +61,10 @@ impl Disk for SimDisk {
     fn append(&mut self, path: &str, bytes: &Bytes) -> Result<()> {
         let path = &*key(path);
         self.check(Operation::Append, path)?;
-        let id = self.writable(Operation::Append, path)?;
+        let id = self.writable_file(Operation::Append, path)?;
         if self.disk_state() == DiskState::Full {
-            let fits = bytes.slice(..bytes.len() / 2);
-            self.file_mut(id).written.append(fits);
+            let partial = bytes.slice(..bytes.len() / 2);
+            self.file_mut(id).written.append(partial);
             self.content_changed(id, false);
             self.errors += 1;
             self.hindered += 1;
@@ -78,9 +78,9 @@ impl Disk for SimDisk {
 
     fn sync(&mut self, path: &str) -> Result<()> {
         let path = &*key(path);
-        let works = self.check_sync(Operation::Sync, path)?;
-        let id = self.existing(Operation::Sync, path)?;
-        if works {
+        let takes_effect = self.check_sync(Operation::Sync, path)?;
+        let id = self.existing_file(Operation::Sync, path)?;
+        if takes_effect {
             self.file_mut(id).sync();
             self.content_changed(id, true);
             self.sync_sizes();
@@ -116,9 +116,9 @@ impl Disk for SimDisk {
 
     fn sync_dir(&mut self, dir: &str) -> Result<()> {
         let dir = &*key(dir);
-        let works = self.check_sync(Operation::SyncDirectory, dir)?;
+        let takes_effect = self.check_sync(Operation::SyncDirectory, dir)?;
         self.directory(Operation::SyncDirectory, dir)?;
-        if !works {
+        if !takes_effect {
             return Ok(());
         }
         self.names_synced(dir);
@@ -130,7 +130,7 @@ impl Disk for SimDisk {
     fn truncate(&mut self, path: &str, size: u64) -> Result<()> {
         let path = &*key(path);
         self.check(Operation::Truncate, path)?;
-        let id = self.writable(Operation::Truncate, path)?;
+        let id = self.writable_file(Operation::Truncate, path)?;
         if size > self.file_mut(id).written.size() {
             return Err(failed(
                 Operation::Truncate,
@@ -145,7 +145,7 @@ impl Disk for SimDisk {
     fn remove(&mut self, path: &str) -> Result<()> {
         let path = &*key(path);
         self.check(Operation::Remove, path)?;
-        self.existing(Operation::Remove, path)?;
+        self.existing_file(Operation::Remove, path)?;
         self.unlink(path);
         self.names_changed(vec![(path.into(), None)]);
         self.drop_unnamed_files();
@@ -157,11 +157,11 @@ impl Disk for SimDisk {
         self.check(Operation::Remove, dir)?;
         self.directory(Operation::Remove, dir)?;
         let prefix = prefix_of(dir);
-        let gone: Vec<Arc<str>> = below(&self.names, &prefix)
+        let removed: Vec<Arc<str>> = below(&self.names, &prefix)
             .map(|(path, _)| path.clone())
             .collect();
-        let gone = gone.into_iter().chain([Arc::from(dir)]);
-        let change: Vec<(Arc<str>, Option<Name>)> = gone.map(|path| (path, None)).collect();
+        let removed = removed.into_iter().chain([Arc::from(dir)]);
+        let change: Vec<(Arc<str>, Option<Name>)> = removed.map(|path| (path, None)).collect();
         for (path, _) in &change {
             self.unlink(path);
         }
@@ -173,7 +173,7 @@ impl Disk for SimDisk {
     fn read(&mut self, path: &str) -> Result<Bytes> {
         let path = &*key(path);
         self.check(Operation::Read, path)?;
-        let id = self.existing(Operation::Read, path)?;
+        let id = self.existing_file(Operation::Read, path)?;
         let bytes = self.read_file(id);
         Ok(self.apply_flip(bytes))
     }
@@ -181,8 +181,8 @@ impl Disk for SimDisk {
     fn read_extents(&mut self, path: &str) -> Result<Vec<Bytes>> {
         let path = &*key(path);
         self.check(Operation::Read, path)?;
-        let id = self.existing(Operation::Read, path)?;
-        if self.flips.is_some() {
+        let id = self.existing_file(Operation::Read, path)?;
+        if self.pending_flip.is_some() {
             let bytes = self.read_file(id);
             return Ok(vec![self.apply_flip(bytes)]);
         }
@@ -197,7 +197,7 @@ impl Disk for SimDisk {
     fn read_at(&mut self, path: &str, at: u64, length: u64) -> Result<Bytes> {
         let path = &*key(path);
         self.check(Operation::Read, path)?;
-        let id = self.existing(Operation::Read, path)?;
+        let id = self.existing_file(Operation::Read, path)?;
         let bytes = self.file_mut(id).written.read_at(at, length);
         Ok(self.apply_flip(bytes))
     }
@@ -224,7 +224,7 @@ impl Disk for SimDisk {
     fn set_read_only(&mut self, path: &str) -> Result<()> {
         let path = &*key(path);
         self.check(Operation::SetReadOnly, path)?;
-        let id = self.existing(Operation::SetReadOnly, path)?;
+        let id = self.existing_file(Operation::SetReadOnly, path)?;
         self.file_mut(id).mode = Mode::ReadOnly;
         Ok(())
     }

@@ -36,7 +36,7 @@ pub struct SimDisk {
     pub(super) changed_paths: Vec<Arc<str>>,
     pub(super) next_file: FileId,
     pub(super) faults: Vec<DiskFault>,
-    pub(super) happened: Vec<(&'static str, Operation)>,
+    pub(super) fired_faults: Vec<(&'static str, Operation)>,
     pub(super) errors: u64,
     /// The number of operations that `disk_state` has delayed or refused.
     pub(super) hindered: u64,
@@ -53,7 +53,7 @@ pub struct SimDisk {
     /// Whether the current sync does nothing.
     pub(super) ignores_sync: bool,
     /// The bit that the current read flips.
-    pub(super) flips: Option<u64>,
+    pub(super) pending_flip: Option<u64>,
     pub(super) disk_state: DiskState,
     /// How long the operations since the last call of `take_lag` took.
     pub(super) lag: Time,
@@ -92,7 +92,7 @@ impl SimDisk {
         &self.faults
     }
 
-    /// How many flips since the last call have hit an empty file, or a probe whether a file is readable.
+    /// The number of injected bit flips since the last call that had no effect, because they hit a read of at most one byte.
     pub fn take_wasted_flips(&mut self) -> u64 {
         std::mem::take(&mut self.wasted_flips)
     }
@@ -104,7 +104,7 @@ impl SimDisk {
 
     /// The kinds of faults that have changed the result of an operation, each with this operation.
     pub fn faults_that_happened(&self) -> &[(&'static str, Operation)] {
-        &self.happened
+        &self.fired_faults
     }
 
     /// How many operations have failed or given a wrong result. Crashes do not count.
@@ -112,9 +112,9 @@ impl SimDisk {
         self.errors
     }
 
-    pub(super) fn note_fault(&mut self, kind: &'static str, operation: Operation) {
-        if !self.happened.contains(&(kind, operation)) {
-            self.happened.push((kind, operation));
+    pub(super) fn record_fault(&mut self, kind: &'static str, operation: Operation) {
+        if !self.fired_faults.contains(&(kind, operation)) {
+            self.fired_faults.push((kind, operation));
         }
     }
 
@@ -157,7 +157,7 @@ impl SimDisk {
         self.kept.as_mut().map(std::mem::take).unwrap_or_default()
     }
 
-    /// Crashes at the changing operation with this number. The numbers begin at 0 and count all such operations of
+    /// Crashes at the mutating operation with this number. The numbers begin at 0 and count all such operations of
     /// the disk.
     pub fn crash_at_operation(&mut self, number: u64) {
         self.crash_at_operation = Some(number);
@@ -174,19 +174,19 @@ impl SimDisk {
     }
 
     /// Simulates a power loss during which the disk had already written a part of the other data. `draw` decides which
-    /// part: for each file any number of the appended bytes, and of the changed names the first ones.
+    /// part: for each file any number of the appended bytes, and a prefix of the directory changes.
     pub fn torn_power_loss(&mut self, draw: u64) {
         self.lose_unsynced(Some(Rng::from_seed(draw)));
     }
 
     pub(super) fn lose_unsynced(&mut self, mut draws: Option<Rng>) {
-        self.changes.interrupt(self.operations);
+        self.changes.invalidate(self.operations);
         let changes = std::mem::take(&mut self.unsynced_names);
-        let mut has_all_names = changes.is_empty();
+        let mut all_names_survive = changes.is_empty();
         if let Some(draws) = &mut draws {
             let written = draws.below(changes.len() as u64 + 1) as usize;
-            has_all_names = written == changes.len();
-            self.keep_names(changes.into_iter().take(written));
+            all_names_survive = written == changes.len();
+            self.persist_names(changes.into_iter().take(written));
         }
         self.names = self.durable_names.clone();
         self.changed_paths.clear();
@@ -194,14 +194,14 @@ impl SimDisk {
         self.drop_unnamed_files();
         for id in self.file_ids() {
             self.file_mut(id)
-                .lose_unsynced(draws.as_mut(), has_all_names);
+                .lose_unsynced(draws.as_mut(), all_names_survive);
         }
     }
 
     /// Records a change of names, which is not durable yet.
     pub(super) fn names_changed(&mut self, change: NameChange) {
         for (path, _) in &change {
-            self.changes.note(path, self.operations, false);
+            self.changes.record(path, self.operations, false);
         }
         self.changed_paths
             .extend(change.iter().map(|(path, _)| path.clone()));
@@ -214,7 +214,7 @@ impl SimDisk {
             .changed_paths
             .extract_if(.., |path| paths::parent(path) == dir)
         {
-            self.changes.note(&path, self.operations, false);
+            self.changes.record(&path, self.operations, false);
             if let Some(name) = self.names.get(&path) {
                 self.durable_names.insert(path, *name);
             } else if self.durable_names.remove(&path) == Some(Name::Directory) {
@@ -233,19 +233,19 @@ impl SimDisk {
     /// Something was synced, so all earlier truncations are durable. A file system with a journal writes names and sizes in order, so the
     /// changes of names before a durable truncation are durable, too.
     pub(super) fn sync_sizes(&mut self) {
-        let mut cut = std::mem::take(&mut self.truncated);
-        cut.retain(|id| self.files.get(id).is_some_and(File::is_cut));
-        if !cut.is_empty() {
-            self.changes.interrupt(self.operations);
+        let mut pending = std::mem::take(&mut self.truncated);
+        pending.retain(|id| self.files.get(id).is_some_and(File::is_truncated));
+        if !pending.is_empty() {
+            self.changes.invalidate(self.operations);
             let changes = std::mem::take(&mut self.unsynced_names);
-            self.keep_names(changes);
-            for id in cut {
+            self.persist_names(changes);
+            for id in pending {
                 self.file_mut(id).sync_size();
             }
         }
     }
 
-    fn keep_names(&mut self, changes: impl IntoIterator<Item = NameChange>) {
+    fn persist_names(&mut self, changes: impl IntoIterator<Item = NameChange>) {
         for (path, name) in changes.into_iter().flatten() {
             // Its directory may have been removed and created again, and only the removal is among the changes.
             let dir = paths::parent(&path);
@@ -261,7 +261,7 @@ impl SimDisk {
 
     /// Makes all written data durable. This is used after loading files from outside.
     pub fn settle(&mut self) {
-        self.changes.interrupt(self.operations);
+        self.changes.invalidate(self.operations);
         self.durable_names = self.names.clone();
         self.unsynced_names.clear();
         self.changed_paths.clear();
@@ -269,7 +269,7 @@ impl SimDisk {
         let unsynced = self
             .files
             .iter()
-            .filter(|(_, file)| file.is_cut() || !file.is_durable());
+            .filter(|(_, file)| file.is_truncated() || !file.is_durable());
         let unsynced: Vec<FileId> = unsynced.map(|(id, _)| *id).collect();
         for id in unsynced {
             self.file_mut(id).sync();
@@ -279,13 +279,13 @@ impl SimDisk {
     /// Creates a durable file with its directories. This is for preparing a simulation, not for processes. A segment or a
     /// checkpoint becomes a [shared file](SharedFiles): all clones of the disk together check and decode it once.
     pub fn put(&mut self, path: &str, bytes: Bytes) {
-        self.changes.interrupt(self.operations);
+        self.changes.invalidate(self.operations);
         let path = &*key(path);
         self.make_directories(paths::parent(path));
         if is_shareable(path) {
             self.shared.insert(&bytes);
         }
-        let id = self.new_file(File::at_rest(bytes));
+        let id = self.new_file(File::new_durable(bytes));
         let path: Arc<str> = path.into();
         self.link(&path, id);
         self.durable_names.insert(path, Name::File(id));
@@ -379,7 +379,7 @@ impl SimDisk {
     pub(super) fn content_changed(&mut self, id: FileId, is_append: bool) {
         // A power loss can bring an earlier name back.
         for path in self.files.get(&id).iter().flat_map(|file| &file.paths) {
-            self.changes.note(path, self.operations, is_append);
+            self.changes.record(path, self.operations, is_append);
         }
     }
 
@@ -392,20 +392,17 @@ impl SimDisk {
         }
     }
 
-    pub(super) fn existing(&mut self, operation: Operation, path: &str) -> Result<FileId> {
+    pub(super) fn existing_file(&mut self, operation: Operation, path: &str) -> Result<FileId> {
         match self.names.get(path) {
             Some(Name::File(id)) => Ok(*id),
             Some(Name::Directory) => Err(failed(operation, path, "is a directory")),
             None if is_root(path) => Err(failed(operation, path, "is a directory")),
-            None => Err(DiskError::NotFound {
-                operation,
-                path: path.to_owned(),
-            }),
+            None => Err(not_found(operation, path)),
         }
     }
 
-    pub(super) fn writable(&mut self, operation: Operation, path: &str) -> Result<FileId> {
-        let id = self.existing(operation, path)?;
+    pub(super) fn writable_file(&mut self, operation: Operation, path: &str) -> Result<FileId> {
+        let id = self.existing_file(operation, path)?;
         match self.file_mut(id).mode {
             Mode::Writable => Ok(id),
             Mode::ReadOnly => Err(failed(operation, path, "permission denied")),
@@ -417,12 +414,14 @@ impl SimDisk {
             Some(Name::Directory) => Ok(()),
             Some(Name::File(_)) => Err(failed(operation, path, "not a directory")),
             None if is_root(path) => Ok(()),
-            None => Err(DiskError::NotFound {
-                operation,
-                path: path.to_owned(),
-            }),
+            None => Err(not_found(operation, path)),
         }
     }
+}
+
+fn not_found(operation: Operation, path: &str) -> DiskError {
+    let path = path.to_owned();
+    DiskError::NotFound { operation, path }
 }
 
 pub(super) fn failed(operation: Operation, path: &str, reason: &str) -> DiskError {

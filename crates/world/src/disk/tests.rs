@@ -184,7 +184,7 @@ fn one_read_returns_a_wrong_bit() {
 
 #[test]
 fn a_fault_at_a_rename_can_use_either_name() {
-    for (name, strikes) in [("a.part", true), ("a", true), ("b", false)] {
+    for (name, fires) in [("a.part", true), ("a", true), ("b", false)] {
         let mut d = disk();
         d.create("/d/a.part").unwrap();
         d.arm(DiskFault {
@@ -193,10 +193,10 @@ fn a_fault_at_a_rename_can_use_either_name() {
             after: 0,
             effect: FaultEffect::Crash,
         });
-        assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), strikes, "{name}");
+        assert_eq!(d.rename("/d/a.part", "/d/a").is_err(), fires, "{name}");
         assert_eq!(
             d.faults_that_happened() == [("crash", Operation::Rename)],
-            strikes
+            fires
         );
     }
 }
@@ -225,7 +225,7 @@ fn appends_do_not_hide_other_changes() {
 }
 
 #[test]
-fn a_directory_that_is_durably_removed_takes_its_files_along() {
+fn durably_removing_a_directory_removes_its_files() {
     let mut d = disk();
     d.put("/d/a/b", Bytes::from_static(b"one"));
     d.remove_dir("/d/a").unwrap();

@@ -21,7 +21,6 @@ pub struct FileView<'a> {
 }
 
 impl FileView<'_> {
-    /// The size in bytes.
     pub fn size(&self) -> u64 {
         let file = self.disk.files.get(&self.id);
         file.map_or(0, |file| file.written.size())
@@ -39,7 +38,6 @@ impl FileView<'_> {
         file.map_or_else(Vec::new, |file| file.written.extents_at(at, u64::MAX))
     }
 
-    /// The whole path.
     pub fn path(&self) -> &str {
         self.path
     }
@@ -113,7 +111,7 @@ impl SimDisk {
         let mut changes = self.changes.since(since)?.peekable();
         changes.peek()?;
         changes
-            .all(|change| change.last_other <= since && *change.path == *path)
+            .all(|change| change.last_non_append <= since && *change.path == *path)
             .then(|| self.file(path))?
     }
 
