@@ -14,8 +14,8 @@ use super::bitnami;
 use super::image::Image;
 use super::interpolation::{Dialect, Interpolation};
 use super::service::{Service, Start};
-use crate::mounted_lines::lines::Lines;
-use crate::mounted_lines::setting::Setting;
+use crate::given::lines::Lines;
+use crate::given::setting::Setting;
 use terminal::Diagnosis;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
