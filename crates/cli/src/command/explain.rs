@@ -290,20 +290,15 @@ fn print_release(release: Release, console: &mut Console) -> io::Result<()> {
         writeln!(console.out)?;
         print_line(console, Tone::Strong, "known bugs")?;
         for bug in bugs {
-            let name = console.paint(Tone::Strong, &row.full_name());
-            writeln!(console.out, "{name}: {}", row.question)?;
+            writeln!(console.out, "  {}: {}", bug.id, bug.summary)?;
         }
     }
     Ok(())
 }
 
 fn print_rule(row: &RuleRow, console: &mut Console) -> io::Result<()> {
-    writeln!(
-        console.out,
-        "{}: {}",
-        console.paint(Tone::Strong, &row.full_name()),
-        row.question
-    )?;
+    let name = console.paint(Tone::Strong, &row.full_name());
+    writeln!(console.out, "{name}: {}", row.question)?;
     for behaviour in row.behaviours {
         let release_names = join_releases(&releases_with(row, behaviour));
         writeln!(console.out, "  {} ({release_names})", behaviour.name)?;

@@ -36,7 +36,7 @@ use self::typed_step::TypedStep;
 use super::outcomes;
 use crate::builds::Builds;
 use crate::output::print_line;
-use files::cluster::{Subject, no_such_node};
+use files::given::{Subject, no_such_node};
 use files::json;
 use files::json::Secrets;
 use files::new_folder::{check_different, check_new_file, check_new_folder};

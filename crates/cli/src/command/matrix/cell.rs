@@ -10,7 +10,7 @@ use releases::Release;
 use scenario::action::QuorumKind;
 
 use super::prepared::Prepared;
-use files::cluster::node_files;
+use files::given::node_files;
 
 /// A cell of the matrix. `T` is the type of its rows.
 pub(super) struct Cell<T> {

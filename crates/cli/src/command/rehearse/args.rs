@@ -10,7 +10,7 @@ use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
 use campaign::jobs::MAX_JOBS;
-use files::cluster::NodesArgs;
+use files::given::NodesArgs;
 use rehearse::diagnose::Assumption;
 use rehearse::verdict;
 

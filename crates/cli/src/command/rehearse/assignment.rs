@@ -6,7 +6,7 @@ use std::str::FromStr;
 use records::NodeId;
 use releases::Release;
 
-use files::cluster::no_such_node;
+use files::given::no_such_node;
 use terminal::Diagnosis;
 
 /// One release for all nodes, or for one.

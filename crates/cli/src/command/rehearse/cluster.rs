@@ -1,8 +1,8 @@
 //! Builds the inputs of a verdict from the arguments and the user's files.
 
-use files::cluster::node_files::NodeFile;
-use files::cluster::{EntryPointExit, Moment, NotChecked, Subject};
 use files::collect::Unread;
+use files::given::node_files::NodeFile;
+use files::given::{EntryPointExit, Moment, NotChecked, Subject};
 use rehearse::UnreadFolder;
 use rehearse::diagnose::Cause;
 use rehearse::verdict::{EarlyExit, Inputs, NodeInput};

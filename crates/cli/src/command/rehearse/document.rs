@@ -17,8 +17,8 @@ use super::descriptions;
 use super::runner::Runs;
 use crate::builds::{Builds, JarsCaveats};
 use crate::output::{node_numbers, strings};
-use files::cluster::node_files::{indexed_log, list, shown_batches};
-use files::cluster::subject::Subject;
+use files::given::node_files::{indexed_log, list, shown_batches};
+use files::given::subject::Subject;
 use files::json;
 use files::json::Secrets;
 

@@ -17,7 +17,7 @@ use crate::command::run;
 use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
-use files::cluster::DataLocation;
+use files::given::DataLocation;
 use files::json::Secrets;
 use files::loader::Loader;
 use files::new_folder::{Access, NewFolder, WriteError};

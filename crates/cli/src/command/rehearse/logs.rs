@@ -6,8 +6,8 @@ use engine::describe;
 use engine::observer::LogBatches;
 use rehearse::PhaseOutcome;
 
-use files::cluster::node_files::{indexed_log, shown_batches};
-use files::cluster::subject::Subject;
+use files::given::node_files::{indexed_log, shown_batches};
+use files::given::subject::Subject;
 use terminal::Console;
 
 /// A node's log at the end of a phase, and what it was before.

@@ -9,8 +9,8 @@ use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
 
 use super::{logs, tool_outputs};
-use files::cluster::node_files::{NodeFile, files};
-use files::cluster::subject::Subject;
+use files::given::node_files::{NodeFile, files};
+use files::given::subject::Subject;
 use terminal::Console;
 use terminal::console::Tone;
 

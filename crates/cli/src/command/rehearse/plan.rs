@@ -16,8 +16,8 @@ use scenario::{Spanned, feature_level};
 use super::args::CopiesArgs;
 use super::assignment::assign;
 use super::typed_step::{TypedRollOrder, TypedStep};
-use files::cluster::no_such_node;
-use files::cluster::{Image, Subject};
+use files::given::no_such_node;
+use files::given::{Image, Subject};
 use terminal::Diagnosis;
 
 /// The largest number of nodes for which every roll order is tried.

@@ -11,8 +11,8 @@ use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, Timings};
 use super::cluster::LoadedCluster;
 use super::descriptions;
 use super::runner::Runs;
-use files::cluster::node_files::NodeFile;
-use files::cluster::subject::Subject;
+use files::given::node_files::NodeFile;
+use files::given::subject::Subject;
 use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
 use terminal::console::Tone;
 

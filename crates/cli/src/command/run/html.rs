@@ -119,7 +119,7 @@ fn write(out: &mut impl Write, reports: &[RunReport], options: &PageOptions<'_>)
 
 #[cfg(test)]
 mod tests {
-    use super::repeated;
+    use super::repeat_command;
 
     #[test]
     fn the_repeat_command_omits_output_options() {

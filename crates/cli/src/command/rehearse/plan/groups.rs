@@ -1,7 +1,7 @@
 //! The steps that stop, start, restart or roll a group of nodes.
 
 use config::ProcessRole;
-use files::cluster::Subject;
+use files::given::Subject;
 use records::NodeId;
 use rehearse::{Inventory, NodeChanges, RollOrder, StartOrder, Step};
 use releases::Release;
