@@ -9,10 +9,11 @@ use crate::config::ZkMigrationConfig;
 
 /// The cluster never used `ZooKeeper`, or its state is not decided yet.
 const NONE: i8 = 0;
-/// The cluster waits for the data of `ZooKeeper`.
-pub(crate) const PRE_MIGRATION: i8 = 1;
+/// The cluster waits for the data of `ZooKeeper`. The numbers are not in the order of the states
+/// (`3.9:metadata/…/migration/ZkMigrationState.java`).
+pub(crate) const PRE_MIGRATION: i8 = 2;
 /// Both `ZooKeeper` and the log are written.
-const MIGRATION: i8 = 2;
+const MIGRATION: i8 = 1;
 /// The migration is complete.
 const POST_MIGRATION: i8 = 3;
 

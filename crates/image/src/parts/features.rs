@@ -38,7 +38,7 @@ impl FeaturesImage {
             .map(|(name, level)| (name.as_str(), *level))
     }
 
-    /// The state of the migration in 3.9. 0: none; 1: pre-migration; 2: migration; 3: post-migration.
+    /// The state of the migration in 3.9. 0: none; 1: migration; 2: pre-migration; 3: post-migration.
     pub fn zk_migration_state(&self) -> i8 {
         self.zk_migration_state
     }

@@ -245,7 +245,7 @@ fn the_migration_from_zookeeper_in_3_9() {
     let env_at = |level: i16| TestEnv::with(&rules, config.clone(), vec![version(level)]);
     let mut env = env_at(21);
     env.lead(1).unwrap();
-    assert_eq!(env.controller.image().features().zk_migration_state(), 1);
+    assert_eq!(env.controller.image().features().zk_migration_state(), 2);
     assert!(env.message().contains("pre-migration mode"));
     assert!(
         matches!(
@@ -282,11 +282,11 @@ fn the_migration_from_zookeeper_in_3_9() {
         )
     };
     let mut env = env_at(21);
-    env.raft.replicate(1, &[version(21), state(2)]);
+    env.raft.replicate(1, &[version(21), state(1)]);
     env.lead(2).unwrap();
     assert_eq!(env.raft.names().len(), 2, "stays in migration");
     let mut env = TestEnv::new(Release::V3_9_2, vec![version(21)]);
-    env.raft.replicate(1, &[version(21), state(2)]);
+    env.raft.replicate(1, &[version(21), state(1)]);
     env.lead(2).unwrap();
     assert_eq!(
         env.controller.image().features().zk_migration_state(),

@@ -50,7 +50,7 @@ message! {
 
     /// The state of a migration from `ZooKeeper`.
     pub struct ZkMigrationStateRecord {
-        /// 0: none; 1: pre-migration; 2: migration; 3: post-migration.
+        /// 0: none; 1: migration; 2: pre-migration; 3: post-migration.
         zk_migration_state: i8 = "zkMigrationState", since 0;
     }
 
