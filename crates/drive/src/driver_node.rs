@@ -94,6 +94,7 @@ impl DriverNode {
     pub(crate) fn start_process(&mut self) {
         *self = DriverNode {
             starts: self.starts + 1,
+            replaced_directories: self.replaced_directories,
             prescribed: std::mem::take(&mut self.prescribed),
             outcomes: std::mem::take(&mut self.outcomes),
             draws: std::mem::take(&mut self.draws),
@@ -313,4 +314,14 @@ fn fault_call(fault: &FatalFault, fatal: bool) -> Call {
         message: "the controller".to_owned(),
         cause: fault.to_string(),
     }
+}
+
+#[test]
+fn a_restart_keeps_the_count_from_which_directory_ids_are_derived() {
+    let mut node = DriverNode {
+        replaced_directories: 1,
+        ..DriverNode::default()
+    };
+    node.start_process();
+    assert_eq!(node.replaced_directories, 1);
 }
