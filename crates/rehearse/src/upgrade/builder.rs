@@ -74,6 +74,8 @@ impl Path {
                     Step::AddVoter(id)
                     | Step::RemoveVoter(id)
                     | Step::Kill(id)
+                    | Step::Stop(id)
+                    | Step::Start(id, _)
                     | Step::Reformat(id),
                 ) => vec![*id],
                 Some(Step::Roll(_, RollOrder::Given(ids))) => ids.clone(),

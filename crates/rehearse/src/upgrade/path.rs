@@ -78,7 +78,7 @@ impl Path {
             Step::Restart(changes, _) | Step::Roll(changes, _) => {
                 changes.releases.values().copied().collect()
             }
-            Step::RollBrokers(release) => vec![*release],
+            Step::RollBrokers(release) | Step::Start(_, release) => vec![*release],
             _ => Vec::new(),
         });
         changed.chain([self.tool, self.start.release]).collect()

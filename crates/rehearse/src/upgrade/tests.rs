@@ -81,3 +81,15 @@ fn a_known_bug_is_reported_as_the_cause() {
 }
 
 const SEED_OF_KAFKA_20839: u64 = 633;
+
+#[test]
+fn a_start_needs_a_known_node_and_adds_its_release() {
+    use releases::Release::{V4_3_1, V4_4_0};
+    let path = |id| {
+        Path::builder(V4_3_1)
+            .step(Step::Start(records::NodeId(id), V4_4_0))
+            .build()
+    };
+    assert!(matches!(path(9), Err(super::PathError::UnknownNode { .. })));
+    assert!(path(1).is_ok_and(|path| path.releases().contains(&V4_4_0)));
+}
