@@ -166,8 +166,9 @@ impl Scenario {
         let mut out = String::with_capacity(text.len());
         let mut copied = 0;
         for statement in self.all_statements() {
+            let command = &statement.command.value;
             let Command::Action(Action::Disk(DiskAction::Load { path, .. })) =
-                &statement.command.value
+                command.deferred().unwrap_or(command)
             else {
                 continue;
             };
@@ -286,4 +287,16 @@ fn print(f: &mut fmt::Formatter<'_>, lines: &[ScenarioLine], depth: usize) -> fm
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn the_path_of_a_scheduled_load_is_rewritten() {
+        let text = "controllers 1\nat 1s load 1 from old\n";
+        let rewritten = crate::parse(text)
+            .unwrap()
+            .with_paths(text, |_| "new".to_owned());
+        assert_eq!(rewritten, text.replace("old", "new"));
+    }
 }
