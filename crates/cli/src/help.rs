@@ -114,9 +114,12 @@ pub(crate) fn all_flag() -> Arg {
 /// Groups long lists of options, and hides the commands that this build cannot run. Those are still parsed,
 /// so that they can report what is missing.
 pub(crate) fn for_this_build(root: Command) -> Command {
-    root.mut_subcommand(PLAYGROUND, |command| command.hide(!viewer::has_simulator()))
-        .mut_subcommand("explore", sections::explore)
-        .mut_subcommand("rehearse", sections::rehearse)
+    root.mut_subcommands(|command| match command.get_name() {
+        PLAYGROUND => command.hide(!viewer::has_simulator()),
+        "explore" => sections::explore(command),
+        "rehearse" => sections::rehearse(command),
+        _ => command,
+    })
 }
 
 /// A copy without the hidden commands. `clap_complete` would complete them, and clap cannot remove a subcommand.
