@@ -38,13 +38,13 @@ const PROFILES: [&str; 15] = [
     "limits",
 ];
 
-const WITH_BROKERS: &str = "brokers";
+const BROKERS_PROFILE: &str = "brokers";
 
 /// Commands that end a fault or start a process. A run without them fails for other reasons.
-const NO_FAULTS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
+const RECOVERY_COMMANDS: [&str; 5] = ["start", "resume", "mend", "heal", "disarm"];
 
 /// The first seeds of two ranges are this far apart.
-const BETWEEN_RANGES: u64 = 100_000;
+const SEED_RANGE_STRIDE: u64 = 100_000;
 
 /// A bug in a release. All other known bugs that random runs can trigger are removed, so that none of them is the reason for a failure.
 #[derive(Clone, Copy, Debug)]
@@ -68,7 +68,7 @@ pub struct Hit {
 impl Hit {
     /// Number of seeds of this profile in its range, up to this one.
     pub fn seeds(&self) -> u64 {
-        self.seed % BETWEEN_RANGES
+        self.seed % SEED_RANGE_STRIDE
     }
 }
 
@@ -93,14 +93,14 @@ pub struct Search {
 pub type Searches = BTreeMap<String, Search>;
 
 impl Bug {
-    /// A seed without any known bug, except `injected`.
+    /// Runs a seed with no known bug except `injected`.
     pub fn run(self, profile: &str, seed: u64, injected: Option<&str>) -> SeedOutcome {
         self.exploration(profile, injected).seed(seed)
     }
 
     /// The releases of its runs in a profile. Only a broker of an older release can lack a feature.
     pub fn releases(self, profile: &str) -> Vec<Release> {
-        let older = (profile == WITH_BROKERS).then_some(Release::V4_3_1);
+        let older = (profile == BROKERS_PROFILE).then_some(Release::V4_3_1);
         older.into_iter().chain([self.release]).collect()
     }
 
@@ -162,14 +162,14 @@ impl Bug {
     /// Only one profile can show a mutant of brokers.
     fn profiles(self) -> &'static [&'static str] {
         match Mutant::named(self.id).map(Mutant::damage) {
-            Some(Damage::Brokers) => &[WITH_BROKERS],
+            Some(Damage::Brokers) => &[BROKERS_PROFILE],
             _ => &PROFILES,
         }
     }
 
     /// The hits among `limit` runs. The next run is of the profile that had the fewest events so far.
     fn hits(self, profiles: &[&str], range: usize, limit: u64) -> impl Iterator<Item = Hit> {
-        let before = range as u64 * BETWEEN_RANGES;
+        let before = range as u64 * SEED_RANGE_STRIDE;
         let mut profiles: Vec<_> = profiles
             .iter()
             .map(|name| (0, *name, before, Duration::ZERO))
@@ -181,9 +181,9 @@ impl Bug {
             let outcome = self.run(profile, *seed, Some(self.id));
             *time += began.elapsed();
             *events += outcome.events;
-            let counts = !self.violated(&outcome).is_empty()
+            let is_hit = !self.violated(&outcome).is_empty()
                 && self.run(profile, *seed, None).violations.is_empty();
-            counts.then(|| Hit {
+            is_hit.then(|| Hit {
                 profile: (*profile).to_owned(),
                 seed: *seed,
                 invariants: self.violated(&outcome),
@@ -194,11 +194,11 @@ impl Bug {
 
     /// Searches one profile in all ranges: the given one, or else the first one that finds the bug.
     pub fn search(self, profile: Option<&str>, ranges: usize, limit: u64) -> Search {
-        let first_of = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
-        let first = profile.and_then(|name| first_of(&[name], 0));
+        let first_hit = |profiles: &[&str], range| self.hits(profiles, range, limit).next();
+        let first = profile.and_then(|name| first_hit(&[name], 0));
         let mut hits = Vec::new();
-        if let Some(first) = first.or_else(|| first_of(self.profiles(), 0)) {
-            hits.extend((1..ranges).filter_map(|range| first_of(&[&first.profile], range)));
+        if let Some(first) = first.or_else(|| first_hit(self.profiles(), 0)) {
+            hits.extend((1..ranges).filter_map(|range| first_hit(&[&first.profile], range)));
             hits.push(first);
         }
         hits.sort_by_key(|hit| (hit.seeds(), hit.seed));
@@ -228,7 +228,8 @@ impl Bug {
     }
 }
 
-/// Known bugs test the other invariants. These report most mutants too, and would hide that a check of all scenarios has stopped working.
+/// Whether violating this invariant counts as detecting a mutant. LIVE-3, LIVE-4 and the strict properties do not:
+/// they fire for most mutants, and would mask a broken basic check.
 pub fn is_tested_by_mutants(id: &str) -> bool {
     !["LIVE-3", "LIVE-4"].contains(&id)
         && StrictProperty::all().all(|property| property.definition().0 != id)
@@ -237,7 +238,9 @@ pub fn is_tested_by_mutants(id: &str) -> bool {
 /// The command that a line of a run performs at a certain time, without its arguments.
 fn timed_verb(line: &str) -> Option<&str> {
     let mut words = line.strip_prefix("at ")?.split(' ').skip(1);
-    words.next().filter(|verb| !NO_FAULTS.contains(verb))
+    words
+        .next()
+        .filter(|verb| !RECOVERY_COMMANDS.contains(verb))
 }
 
 /// The commands without which the run of a seed violates nothing. With `candidates`, only those are tried.
@@ -245,7 +248,7 @@ fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeS
     let text = outcome.scenario().to_string();
     let mut verbs: BTreeSet<&str> = text.lines().filter_map(timed_verb).collect();
     verbs.retain(|verb| candidates.is_none_or(|candidates| candidates.contains(*verb)));
-    let holds_without = |verb: &&str| {
+    let passes_without = |verb: &&str| {
         let rest = text.lines().filter(|line| timed_verb(line) != Some(*verb));
         let rest: String = rest.flat_map(|line| [line, "\n"]).collect();
         let scenario = parse(&rest).expect("the run of a seed is a scenario");
@@ -253,7 +256,7 @@ fn needs(outcome: &SeedOutcome, candidates: Option<&BTreeSet<String>>) -> BTreeS
         let outcome = run(&scenario, &Options::default(), &mut load);
         outcome.is_ok_and(|outcome| outcome.violations.is_empty())
     };
-    let needed = verbs.into_iter().filter(holds_without);
+    let needed = verbs.into_iter().filter(passes_without);
     needed.map(str::to_owned).collect()
 }
 

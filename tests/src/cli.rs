@@ -8,7 +8,7 @@ use kraftsim::{Console, Style};
 
 use tempfile::TempDir;
 
-use crate::agree::{UnpackedCell, cells_in, node_folders, point_at};
+use crate::agree::{UnpackedCell, cells_in, node_folders, relocate_config};
 use crate::kafka_files::in_archive;
 use crate::repository::{golden, root};
 
@@ -18,7 +18,7 @@ pub struct Work {
 }
 
 /// Unpacks a cell of `tests/golden`.
-pub fn golden_work(id: &str) -> Work {
+pub fn unpack_golden(id: &str) -> Work {
     let cells = cells_in(&golden().join(id)).expect("the repository carries its cells");
     let cell = cells
         .first()
@@ -32,12 +32,12 @@ pub fn golden_work(id: &str) -> Work {
 
 /// Unpacks the controllers of a cluster history, as they were saved with this label, to a temporary folder. Returns the folder and the
 /// paths of the configurations.
-pub fn lived_work(cell: &str, label: &str) -> (TempDir, Vec<String>) {
-    saved_work(&root().join("tests/lived").join(cell), label)
+pub fn unpack_history(cell: &str, label: &str) -> (TempDir, Vec<String>) {
+    unpack_saved(&root().join("tests/lived").join(cell), label)
 }
 
-/// Like [`lived_work`], for a cluster history in any folder.
-pub fn saved_work(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
+/// Like [`unpack_history`], for a cluster history in any folder.
+pub fn unpack_saved(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
     let archive = cell.join("controllers.tar.xz");
     let work = tempfile::tempdir().expect("a temporary folder");
     for (name, content) in in_archive(&archive) {
@@ -50,7 +50,7 @@ pub fn saved_work(cell: &Path, label: &str) -> (TempDir, Vec<String>) {
     }
     let nodes = node_folders(work.path()).into_iter();
     let configs = nodes.map(|(_, node)| {
-        point_at(&node, work.path()).expect("a cell's configuration can be written")
+        relocate_config(&node, work.path()).expect("a cell's configuration can be written")
     });
     let configs = configs.collect();
     (work, configs)
@@ -68,7 +68,7 @@ impl Work {
             .parent()
             .expect("a node's folder lies in a phase's")
             .to_path_buf();
-        point_at(&folder, &base).expect("a cell's configuration can be written")
+        relocate_config(&folder, &base).expect("a cell's configuration can be written")
     }
 
     /// Writes a file in the folder, and returns its path.
@@ -98,6 +98,11 @@ pub fn ask<A: AsRef<str>>(args: &[A]) -> Answer {
         out: text(&out),
         err: text(&err),
     }
+}
+
+/// Runs a command line whose arguments are separated by single spaces.
+pub fn run_line(line: &str) -> Answer {
+    ask(&line.split(' ').collect::<Vec<_>>())
 }
 
 /// Several command lines with their output and their exit status.

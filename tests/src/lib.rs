@@ -7,7 +7,7 @@
 //! (judges the cells), [`lived`] (judges the cluster histories), [`cli`] (command lines and their output), [`kafka_files`] (the files
 //! of real Kafka), [`readers`] (the readers of files), [`hostile`] (unusual inputs), [`museum`] (Kafka's known bugs and their
 //! scenarios), [`mutants`] (injected bugs that random runs must find), [`bug_search`] (searches both kinds of bugs), [`schedules`]
-//! (comparison with Kafka's own classes, step by step), [`upgrade_paths`] (random upgrades of real servers, compared with rehearsals),
+//! (comparison with real Kafka classes, step by step), [`upgrade_paths`] (random upgrades of real servers, compared with rehearsals),
 //! [`tier`] (the length of tests), [`xtask`] (the tools).
 #![allow(
     clippy::float_arithmetic,

@@ -19,13 +19,13 @@ const HEADING: &str = "## Injectable bugs\n";
 const TABLE_HEAD: &str = "\n| bug | defect | releases | scenario | seeds until `explore` finds it |\n\
                           |---|---|---|---|---|\n";
 
-/// The bug in the newest release from 3.9.1 on that has it, or else added to 4.4.0. Older ones lack what most profiles do.
-pub fn in_a_release(bug: &KnownBug) -> Bug {
+/// The bug in the newest release from 3.9.1 on that has it, or else added to 4.4.0. Older releases cannot run most profiles.
+pub fn search_target(bug: &KnownBug) -> Bug {
     let newest = bug
         .affects
         .iter()
         .rfind(|release| (Release::V3_9_1..=Release::V4_4_0).contains(*release))
-        // The fetches of its releases cannot carry the fix.
+        // The fix needs a Fetch version that the affected releases lack.
         .filter(|_| bug.id != "KAFKA-14145");
     Bug {
         id: bug.id,

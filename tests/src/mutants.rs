@@ -23,7 +23,7 @@ pub fn searched() -> Vec<Mutant> {
 }
 
 /// The mutant in the release in which it is searched.
-pub fn planted(mutant: Mutant) -> Bug {
+pub fn injected(mutant: Mutant) -> Bug {
     Bug {
         id: mutant.name(),
         release: Release::V4_4_0,
@@ -37,7 +37,7 @@ pub fn caught_only_by<'a>(invariant: &str, searches: &'a Searches) -> Option<(Mu
         .find_map(|mutant| Some((*mutant, searches.get(mutant.name())?.alone.get(invariant)?)))
 }
 
-/// Searches such a run for each invariant that has none, in `limit` runs of each of these mutants that violates it.
+/// For each invariant without a run that violates only it, searches `limit` runs of each mutant that violates it.
 pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
     for (id, ..) in Invariants::catalogue()
         .into_iter()
@@ -48,7 +48,7 @@ pub fn search_alone(searches: &mut Searches, mutants: &[Mutant], limit: u64) {
                 && let Some(search) = searches.get_mut(mutant.name())
                 && let Some(median) = &search.median
                 && median.invariants.iter().any(|invariant| invariant == id)
-                && let Some(hit) = planted(*mutant).alone(id, limit)
+                && let Some(hit) = injected(*mutant).alone(id, limit)
             {
                 search.alone.insert(id.to_owned(), hit);
             }
@@ -73,7 +73,7 @@ machine. *Ranges* counts the ranges with a detection. *Requires* lists the fault
 fails. The tests repeat the run of each row, so they fail if a change hides a mutant.
 ";
 
-const ALONE: &str = "
+const SINGLE_VIOLATIONS_HEAD: &str = "
 ## Runs that violate a single invariant
 
 Each run below violates exactly one invariant, which shows that this invariant is not redundant. Other runs with the same mutant can
@@ -105,7 +105,7 @@ pub fn page(searches: &Searches) -> String {
         let title = damage.title();
         write!(page, "\n## {title}\n{TABLE_HEAD}{rows}").expect("text takes any writing");
     }
-    page.push_str(ALONE);
+    page.push_str(SINGLE_VIOLATIONS_HEAD);
     for (id, ..) in Invariants::catalogue()
         .into_iter()
         .filter(|(id, ..)| is_tested_by_mutants(id))

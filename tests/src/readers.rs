@@ -22,7 +22,7 @@ pub type Reader = (&'static str, fn(&Bytes) -> Vec<Corrupt>);
 pub const FILE: &str = "f";
 
 /// Readers of files with record batches.
-pub const OF_BATCHES: &[Reader] = &[
+pub const BATCH_READERS: &[Reader] = &[
     ("batches", batches),
     ("batches whatever their checksum", unchecked_batches),
     ("checkpoint", checkpoint),
@@ -31,39 +31,29 @@ pub const OF_BATCHES: &[Reader] = &[
 ];
 
 /// Readers of text files.
-pub const OF_TEXT: &[Reader] = &[
+pub const TEXT_READERS: &[Reader] = &[
     ("quorum-state", |bytes| {
-        QuorumStateFile::parse(FILE, bytes)
-            .err()
-            .into_iter()
-            .collect()
+        errors(QuorumStateFile::parse(FILE, bytes))
     }),
     ("leader-epoch-checkpoint", |bytes| {
-        leader_epochs::parse(FILE, bytes)
-            .err()
-            .into_iter()
-            .collect()
+        errors(leader_epochs::parse(FILE, bytes))
     }),
     ("partition.metadata", |bytes| {
-        PartitionMetadata::parse(FILE, bytes)
-            .err()
-            .into_iter()
-            .collect()
+        errors(PartitionMetadata::parse(FILE, bytes))
     }),
     ("meta.properties", |bytes| {
-        MetaProperties::parse(FILE, bytes)
-            .err()
-            .into_iter()
-            .collect()
+        errors(MetaProperties::parse(FILE, bytes))
     }),
-    ("properties", |bytes| {
-        Properties::parse(FILE, bytes).err().into_iter().collect()
-    }),
+    ("properties", |bytes| errors(Properties::parse(FILE, bytes))),
 ];
+
+fn errors<T>(parsed: Result<T, Corrupt>) -> Vec<Corrupt> {
+    parsed.err().into_iter().collect()
+}
 
 /// The reader with this name.
 pub fn named(name: &str) -> Reader {
-    let mut all = OF_BATCHES.iter().chain(OF_TEXT);
+    let mut all = BATCH_READERS.iter().chain(TEXT_READERS);
     *all.find(|reader| reader.0 == name)
         .expect("a reader has that name")
 }

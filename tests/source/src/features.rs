@@ -14,12 +14,12 @@ fn resolved(selection: &str) -> BTreeSet<String> {
 }
 
 /// What a selection compiles with other features than `cargo test --workspace`.
-fn compiled_again(selections: &[String]) -> Vec<String> {
+fn rebuilt_packages(selections: &[String]) -> Vec<String> {
     let all = resolved("--workspace");
     let differences = |selection: &String| -> Vec<String> {
-        let own = resolved(selection);
-        let again = own.difference(&all);
-        again
+        let selected = resolved(selection);
+        let rebuilt = selected.difference(&all);
+        rebuilt
             .map(|package| format!("{selection}: {package}"))
             .collect()
     };
@@ -35,19 +35,19 @@ fn running_and_testing_enable_the_same_features() {
         .map(|package| format!("-p {}", package.full_name))
         .collect();
     selections.extend(["-p kraftsim-tests", "--workspace --edges no-dev"].map(str::to_owned));
-    let again = compiled_again(&selections);
+    let rebuilt = rebuilt_packages(&selections);
     assert!(
-        again.is_empty(),
+        rebuilt.is_empty(),
         "add the features of `cargo tree --workspace --format {{p}}[{{f}}]` to tests/features/Cargo.toml:\n{}",
-        again.join("\n")
+        rebuilt.join("\n")
     );
 }
 
 #[test]
 fn other_features_are_noticed() {
-    let again = compiled_again(&["-p kraftsim-raft --edges no-dev".to_owned()]);
+    let rebuilt = rebuilt_packages(&["-p kraftsim-raft --edges no-dev".to_owned()]);
     assert!(
-        again
+        rebuilt
             .iter()
             .any(|package| package.contains("kraftsim-releases"))
     );

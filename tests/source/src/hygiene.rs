@@ -8,20 +8,20 @@ use syn::visit::Visit;
 
 use crate::workspace::{files, read, root};
 
-const MAX_FILE: usize = 500;
-const MAX_FUNCTION: usize = 80;
+const MAX_FILE_LINES: usize = 500;
+const MAX_FUNCTION_LINES: usize = 80;
 /// A table of test cases can be longer, because it is read line by line.
-const MAX_TEST: usize = 120;
+const MAX_TEST_LINES: usize = 120;
 
 fn sources() -> Vec<(String, String)> {
     let root = root();
     files(&root, &[".rs"])
         .iter()
-        .map(|path| (name_in(&root, path), read(path)))
+        .map(|path| (relative_path(&root, path), read(path)))
         .collect()
 }
 
-fn name_in(root: &Path, path: &Path) -> String {
+fn relative_path(root: &Path, path: &Path) -> String {
     path.strip_prefix(root)
         .expect("a file below the root")
         .display()
@@ -32,9 +32,9 @@ fn is_test(name: &str) -> bool {
     name.contains("tests/") || name.ends_with("/tests.rs")
 }
 
-/// Functions with more than `longest` lines. A function begins at `fn` and ends at the closing brace with the same
+/// The first line and the length of each function over `max_lines`. A function ends at the closing brace with its
 /// indentation.
-fn long_functions(text: &str, longest: usize) -> Vec<(usize, usize)> {
+fn long_functions(text: &str, max_lines: usize) -> Vec<(usize, usize)> {
     let lines: Vec<&str> = text.lines().collect();
     let mut long = Vec::new();
     for (at, line) in lines.iter().enumerate() {
@@ -58,7 +58,7 @@ fn long_functions(text: &str, longest: usize) -> Vec<(usize, usize)> {
             .iter()
             .position(|line| **line == end)
             .map_or(0, |last| last + 1);
-        if length > longest {
+        if length > max_lines {
             long.push((at + 1, length));
         }
     }
@@ -70,7 +70,7 @@ fn files_are_short_enough_to_read() {
     let mut long = Vec::new();
     for (name, text) in sources() {
         let lines = text.lines().count();
-        if lines > MAX_FILE {
+        if lines > MAX_FILE_LINES {
             long.push(format!("{name}: {lines} lines"));
         }
     }
@@ -81,18 +81,18 @@ fn files_are_short_enough_to_read() {
 fn functions_are_short_enough_to_read() {
     let mut long = Vec::new();
     for (name, text) in sources() {
-        let longest = if is_test(&name) {
-            MAX_TEST
+        let max_lines = if is_test(&name) {
+            MAX_TEST_LINES
         } else {
-            MAX_FUNCTION
+            MAX_FUNCTION_LINES
         };
-        for (line, length) in long_functions(&text, longest) {
+        for (line, length) in long_functions(&text, max_lines) {
             long.push(format!("{name}:{line}: {length} lines"));
         }
     }
     assert!(
         long.is_empty(),
-        "over {MAX_FUNCTION} lines:\n{}",
+        "over {MAX_FUNCTION_LINES} lines:\n{}",
         long.join("\n")
     );
 }
@@ -143,14 +143,14 @@ fn no_machine_and_no_registry_is_named() {
     {
         for (at, line) in read(path).lines().enumerate() {
             if let Some(word) = forbidden.iter().find(|word| line.contains(word.as_str())) {
-                found.push(format!("{}:{}: {word}", name_in(&root, path), at + 1));
+                found.push(format!("{}:{}: {word}", relative_path(&root, path), at + 1));
             }
         }
     }
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 
-/// Only `releases` distinguishes releases (and `records`, which defines the lines). No other crate may have a `match`
+/// Only `releases` distinguishes releases (and `records`, which defines release lines). No other crate may have a `match`
 /// with a release.
 #[test]
 fn no_match_over_releases_elsewhere() {
@@ -196,14 +196,13 @@ fn no_match_over_releases_elsewhere() {
 }
 
 /// Only these crates can read clocks and the environment, and can use threads.
-const EDGE: [&str; 8] = [
+const IO_CRATES: [&str; 8] = [
     "terminal", "files", "campaign", "live", "jvm", "tui", "cli", "kraftsim",
 ];
 
-/// Every crate must begin with a description. The core crates must share the file that forbids sources of differences
-/// between runs.
+/// The core crates must share the `clippy.toml` that forbids nondeterminism.
 #[test]
-fn every_crate_has_its_first_page_and_its_lints() {
+fn every_crate_has_docs_and_the_right_lints() {
     let crates = root().join("crates");
     let lints = read(&crates.join("clippy.toml"));
     for forbidden in ["HashMap", "SystemTime::now", "thread::spawn", "env::var"] {
@@ -223,10 +222,10 @@ fn every_crate_has_its_first_page_and_its_lints() {
             "{}: lib.rs opens with what the crate is",
             folder.display()
         );
-        let is_edge = EDGE.iter().any(|edge| folder.ends_with(edge));
+        let does_io = IO_CRATES.iter().any(|name| folder.ends_with(name));
         assert_eq!(
             folder.join("clippy.toml").is_file(),
-            is_edge,
+            does_io,
             "{}: a crate of the core has no lints of its own",
             folder.display()
         );
@@ -292,13 +291,13 @@ fn public_types_and_functions_with_arguments_are_documented() {
     let sample =
         "#[derive(Debug)] pub struct A; impl A { pub const fn b(_: u8) {} pub fn c(&self) {} }";
     assert_eq!(Undocumented::of(sample), ["A", "b"]);
-    let mut bare = Vec::new();
+    let mut undocumented = Vec::new();
     for (name, text) in sources().iter().filter(|(name, _)| !is_test(name)) {
-        bare.extend(
+        undocumented.extend(
             Undocumented::of(text)
                 .iter()
                 .map(|item| format!("{name}: {item}")),
         );
     }
-    assert!(bare.is_empty(), "{bare:#?}");
+    assert!(undocumented.is_empty(), "{undocumented:#?}");
 }

@@ -79,7 +79,7 @@ const FORBIDDEN: &[(&str, &str)] = &[
 ];
 
 /// Libraries that only the outer crates may use, with these crates.
-const EDGE: &[(&str, &[&str])] = &[
+const RESTRICTED_LIBRARIES: &[(&str, &[&str])] = &[
     ("kafka-protocol", &[]),
     ("clap", &["files", "cli"]),
     ("comfy-table", &["cli"]),
@@ -145,13 +145,13 @@ fn a_forbidden_dependency_is_noticed() {
 }
 
 #[test]
-fn the_edge_stays_at_the_edge() {
+fn only_listed_crates_use_restricted_libraries() {
     for package in packages() {
-        for (library, edge) in EDGE {
+        for (library, users) in RESTRICTED_LIBRARIES {
             let uses = package.uses.contains(*library);
             assert!(
-                !uses || edge.contains(&package.name.as_str()),
-                "{} uses {library}, which only {edge:?} may know",
+                !uses || users.contains(&package.name.as_str()),
+                "{} uses {library}, which only {users:?} may know",
                 package.name
             );
         }

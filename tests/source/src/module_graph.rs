@@ -78,8 +78,8 @@ impl ModuleGraph {
             for at in graph.uses.keys() {
                 let reached = graph.reached_from(at);
                 if reached.contains(at) {
-                    let back = |other: &&Module| graph.reached_from(other).contains(at);
-                    cycles.insert(reached.iter().filter(back).map(name).collect());
+                    let reaches_back = |other: &&Module| graph.reached_from(other).contains(at);
+                    cycles.insert(reached.iter().filter(reaches_back).map(name).collect());
                 }
             }
         }
@@ -194,21 +194,21 @@ impl Reader<'_> {
         Some(base)
     }
 
-    fn walk(&mut self, tree: &UseTree, before: &mut Vec<String>, is_re_exported: bool) {
+    fn walk(&mut self, tree: &UseTree, prefix: &mut Vec<String>, is_re_exported: bool) {
         match tree {
             UseTree::Path(path) => {
-                before.push(path.ident.to_string());
-                self.walk(&path.tree, before, is_re_exported);
-                before.pop();
+                prefix.push(path.ident.to_string());
+                self.walk(&path.tree, prefix, is_re_exported);
+                prefix.pop();
             }
             UseTree::Group(group) => {
                 for tree in &group.items {
-                    self.walk(tree, before, is_re_exported);
+                    self.walk(tree, prefix, is_re_exported);
                 }
             }
-            UseTree::Name(name) => self.leaf(&name.ident, &name.ident, before, is_re_exported),
-            UseTree::Rename(name) => self.leaf(&name.ident, &name.rename, before, is_re_exported),
-            UseTree::Glob(_) => self.used.extend(self.absolute(before)),
+            UseTree::Name(name) => self.leaf(&name.ident, &name.ident, prefix, is_re_exported),
+            UseTree::Rename(name) => self.leaf(&name.ident, &name.rename, prefix, is_re_exported),
+            UseTree::Glob(_) => self.used.extend(self.absolute(prefix)),
         }
     }
 
@@ -216,10 +216,10 @@ impl Reader<'_> {
         &mut self,
         ident: &syn::Ident,
         known_as: &syn::Ident,
-        before: &[String],
+        prefix: &[String],
         is_re_exported: bool,
     ) {
-        let mut segments = before.to_vec();
+        let mut segments = prefix.to_vec();
         if ident != "self" {
             segments.push(ident.to_string());
         }

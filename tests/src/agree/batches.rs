@@ -8,11 +8,11 @@ use crate::recorded::{Batch, Record};
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Strictness {
     /// There was one controller. Everything must agree, except periodic no-op batches.
-    One,
+    SingleController,
     /// There were several controllers. Elections and linger times have random results: the epochs, the granting
     /// voters, the order and the batches of registrations, the offsets after the first registration, and the steps in
     /// which voters joined. Only the last voter set is compared.
-    Several,
+    MultipleControllers,
 }
 
 /// The parts of a log that must agree, as JSON.
@@ -24,8 +24,8 @@ pub(super) fn comparable(log: impl Iterator<Item = Batch>, strictness: Strictnes
             ..batch
         });
     match strictness {
-        Strictness::One => batches.map(|batch| json!(batch)).collect(),
-        Strictness::Several => without_random_parts(batches),
+        Strictness::SingleController => batches.map(|batch| json!(batch)).collect(),
+        Strictness::MultipleControllers => without_random_parts(batches),
     }
 }
 
@@ -46,13 +46,13 @@ fn without_random_parts(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
             continue;
         };
         let sets_voters = first == "KRaftVoters";
-        let free = [
+        let ignored_fields = [
             ("epoch", true),
             ("size", is_mixed || sets_voters || first == "LeaderChange"),
             ("offset", !registrations.is_empty()),
         ];
         if let Some(fields) = as_json.as_object_mut() {
-            fields.retain(|name, _| !free.contains(&(name.as_str(), true)));
+            fields.retain(|name, _| !ignored_fields.contains(&(name.as_str(), true)));
             let records = rest.into_iter().map(without_granting_voters);
             fields.insert("records".to_owned(), records.collect());
         }
@@ -69,7 +69,7 @@ fn without_random_parts(batches: impl Iterator<Item = Batch>) -> Vec<Value> {
 }
 
 fn without_granting_voters(mut record: Record) -> Value {
-    if record.is_leadership() {
+    if record.is_leader_change() {
         record.data.shift_remove("grantingVoters");
     }
     json!(record)
@@ -95,7 +95,7 @@ mod tests {
         let mut after = kept.clone();
         after["noops_before"] = 1.into();
         let all = json!([batch(0, &json!([{ "type": "NO_OP_RECORD" }])), after]);
-        assert_eq!(comparable(log(all), Strictness::One), [kept]);
+        assert_eq!(comparable(log(all), Strictness::SingleController), [kept]);
     }
 
     #[test]
@@ -113,6 +113,9 @@ mod tests {
             json!({ "control": false, "records": [other] }),
             json!({ "registrations": [registration(1), registration(2)] }),
         ];
-        assert_eq!(comparable(log(all), Strictness::Several), expected);
+        assert_eq!(
+            comparable(log(all), Strictness::MultipleControllers),
+            expected
+        );
     }
 }

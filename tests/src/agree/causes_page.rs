@@ -4,7 +4,7 @@ use std::fmt::Write as _;
 
 use simulator::rehearse::diagnose::Cause;
 
-use super::causes::Explained;
+use super::causes::DiagnosedOutage;
 
 const OPENING: &str = "\
 # Diagnosed failures
@@ -18,42 +18,43 @@ current:
 ";
 
 /// The page that lists all outages.
-pub fn causes_page(explained: &[Explained]) -> String {
+pub fn causes_page(explained: &[DiagnosedOutage]) -> String {
     let mut page = OPENING.to_owned();
     let count =
-        |predicate: &dyn Fn(&&Explained) -> bool| explained.iter().filter(predicate).count();
-    let [caused, helped, real] = [
+        |predicate: &dyn Fn(&&DiagnosedOutage) -> bool| explained.iter().filter(predicate).count();
+    let [with_finding, with_procedure, real] = [
         count(&|outage| outage.has_cause()),
         count(&|outage| !outage.diagnosis.ways_out.is_empty()),
-        count(&|outage| outage.tried_for_real),
+        count(&|outage| outage.recovered_in_kafka),
     ];
     let all = explained.len();
     let line = format!(
-        "\n{caused} of {all} states have a cause, and {helped} a recovery procedure; {real} procedures were applied to real Kafka.\n\n\
+        "\n{with_finding} of {all} states have a cause, and {with_procedure} a recovery procedure; {real} procedures were applied to real Kafka.\n\n\
          | cause | meaning | states | with a procedure |\n|---|---|--:|--:|\n"
     );
     page.push_str(&line);
-    let groups = Cause::all().map(|cause| (cause, of(explained, cause.name())));
+    let groups = Cause::all().map(|cause| (cause, with_cause(explained, cause.name())));
     let groups: Vec<_> = groups.filter(|(_, group)| !group.is_empty()).collect();
     let groups = groups.iter();
     for (cause, group) in groups.clone() {
-        let helped = group
+        let with_procedure = group
             .iter()
             .filter(|outage| !outage.diagnosis.ways_out.is_empty());
         let (name, what) = (cause.name(), cause.meaning());
-        let (all, helped) = (group.len(), helped.count());
-        writeln!(page, "| `{name}` | {what} | {all} | {helped} |").expect("text takes any writing");
+        let (all, with_procedure) = (group.len(), with_procedure.count());
+        writeln!(page, "| `{name}` | {what} | {all} | {with_procedure} |")
+            .expect("text takes any writing");
     }
     for (cause, group) in groups {
         section(&mut page, cause.name(), group);
     }
-    section(&mut page, "no cause", &of(explained, ""));
+    section(&mut page, "no cause", &with_cause(explained, ""));
     page
 }
 
 /// The outages whose first finding has this cause. An empty name selects those without a finding.
-fn of<'a>(explained: &'a [Explained], cause: &str) -> Vec<&'a Explained> {
-    let first = |outage: &Explained| {
+fn with_cause<'a>(explained: &'a [DiagnosedOutage], cause: &str) -> Vec<&'a DiagnosedOutage> {
+    let first = |outage: &DiagnosedOutage| {
         let found = outage.diagnosis.findings.first();
         found.map_or_else(String::new, |found| found.cause.clone())
     };
@@ -63,7 +64,7 @@ fn of<'a>(explained: &'a [Explained], cause: &str) -> Vec<&'a Explained> {
         .collect()
 }
 
-fn section(page: &mut String, title: &str, group: &[&Explained]) {
+fn section(page: &mut String, title: &str, group: &[&DiagnosedOutage]) {
     if group.is_empty() {
         return;
     }
@@ -80,12 +81,12 @@ fn section(page: &mut String, title: &str, group: &[&Explained]) {
             Some(condition) => format!("only if {condition}: {}", procedure.words),
             None => procedure.words.clone(),
         });
-        let real = if outage.tried_for_real {
+        let real = if outage.recovered_in_kafka {
             "a leader"
         } else {
             ""
         };
-        let Explained {
+        let DiagnosedOutage {
             cell,
             moment,
             outcome,

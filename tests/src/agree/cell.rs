@@ -1,4 +1,4 @@
-//! Reads and unpacks a cell.
+//! Reads and unpacks a cell: one recorded test case of real Kafka.
 
 use std::fs::{self, File};
 use std::io;
@@ -127,8 +127,8 @@ pub fn files_below(folder: &Path) -> Vec<(String, PathBuf)> {
     files
 }
 
-/// Writes the folder of the nodes into a node's `server.properties`, and returns the path of the file.
-pub fn point_at(node: &Path, base: &Path) -> io::Result<String> {
+/// Replaces `@WORK@` with `base` in a node's `server.properties`, and returns the path of the file.
+pub fn relocate_config(node: &Path, base: &Path) -> io::Result<String> {
     let path = node.join("server.properties");
     let text = fs::read_to_string(&path)?;
     fs::write(&path, text.replace("@WORK@", &base.display().to_string()))?;

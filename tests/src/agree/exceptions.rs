@@ -8,11 +8,11 @@ use kraftsim::{Console, Style};
 use releases::Release;
 use simulator::rehearse::{Plan, PlannedNode, rehearse};
 
-use super::cell::{node_folders, point_at};
-use super::rehearsed::newest_record;
+use super::cell::{node_folders, relocate_config};
+use super::rehearsed::newest_record_time;
 use crate::recorded::golden::{Fatal, Phase, SpecPhase};
 
-/// Counts the processes that exited on both sides.
+/// Counts the processes that exited both in Kafka and in the model.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Exits {
     /// The model names an exception.
@@ -25,19 +25,19 @@ impl Exits {
     /// Counts an exit. It is an error if the model's exception is the root cause of none of the recorded errors.
     pub(crate) fn compare<'a>(
         &mut self,
-        ours: Option<&str>,
-        theirs: impl IntoIterator<Item = &'a Fatal>,
+        simulated: Option<&str>,
+        recorded: impl IntoIterator<Item = &'a Fatal>,
     ) -> Result<(), String> {
-        let Some(ours) = ours else {
+        let Some(simulated) = simulated else {
             self.unnamed += 1;
             return Ok(());
         };
         self.compared += 1;
-        let theirs: Vec<&str> = theirs.into_iter().filter_map(root_cause).collect();
-        if theirs.contains(&ours) {
+        let recorded: Vec<&str> = recorded.into_iter().filter_map(root_cause).collect();
+        if recorded.contains(&simulated) {
             return Ok(());
         }
-        Err(format!("exceptions {theirs:?}, got {ours}"))
+        Err(format!("exceptions {recorded:?}, got {simulated}"))
     }
 
     /// Compares the exits of a phase. The JSON of `rehearse` has no exceptions, so this uses the library.
@@ -54,7 +54,7 @@ impl Exits {
         for (id, found) in &rehearsal.phases[0].nodes {
             let node = &expected.nodes[&id.to_string()];
             if node.exited && found.refusal.is_some() {
-                // The first error can be a detail of a later one, or that of any of several threads that fail.
+                // Several threads can fail, and the first error may be only a symptom, so any fatal error may match.
                 let errors = node.errors.iter().filter(|error| error.ends_process());
                 self.compare(found.exception, node.fatal.iter().chain(errors))
                     .map_err(|what| format!("node {id}: {what}"))?;
@@ -98,7 +98,7 @@ fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String>
         let name = node.version.as_deref().or(spec.version.of(&id));
         let release = name.and_then(|name| name.parse::<Release>().ok());
         releases.push(release.ok_or_else(|| format!("node {id}: unknown release {name:?}"))?);
-        config.push(point_at(&folder, base).map_err(|error| error.to_string())?);
+        config.push(relocate_config(&folder, base).map_err(|error| error.to_string())?);
     }
     let args = NodesArgs {
         config,
@@ -107,7 +107,9 @@ fn plan(base: &Path, expected: &Phase, spec: &SpecPhase) -> Result<Plan, String>
         unformatted: Vec::new(),
         new_cluster: false,
         cluster_id: None,
-        now: newest_record(base).map(|now| now.parse()).transpose()?,
+        now: newest_record_time(base)
+            .map(|now| now.parse())
+            .transpose()?,
     };
     let rules: Vec<_> = releases.iter().map(|release| release.rules()).collect();
     let (mut out, mut err) = (Vec::new(), Vec::new());

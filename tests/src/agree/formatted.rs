@@ -5,7 +5,7 @@ use std::fs;
 use std::io;
 use std::path::Path;
 
-use super::cell::{UnpackedCell, files_below, node_folders, point_at};
+use super::cell::{UnpackedCell, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;
 use super::placeholder::{Known, uuid_bytes};
 use super::{Judged, Verdict, differ};
@@ -20,16 +20,16 @@ pub(super) fn judge(kraftsim: &Kraftsim, cell: &UnpackedCell) -> Judged<()> {
     let (recorded, fresh) = (cell.work().join("formatted"), cell.work().join("fresh"));
     let known = Known::of(&cell.outcome.volatile, &recorded);
     prepare(&recorded, &fresh).or_else(|error| differ(error.to_string()))?;
-    let step_of_each = steps.iter().flat_map(|step| {
+    let step_per_format = steps.iter().flat_map(|step| {
         let times = step.nodes.as_ref().map_or(cell.spec.nodes, Vec::len);
         std::iter::repeat_n(step, times)
     });
-    for (format, step) in cell.outcome.formats.iter().zip(step_of_each) {
-        let own = step
+    for (format, step) in cell.outcome.formats.iter().zip(step_per_format) {
+        let step_cluster_id = step
             .format
             .as_ref()
             .and_then(|format| format.cluster_id.as_ref());
-        let cluster = own.unwrap_or(&cell.outcome.cluster_id);
+        let cluster = step_cluster_id.unwrap_or(&cell.outcome.cluster_id);
         format_again(kraftsim, &fresh, format, cluster, &known)?;
     }
     for (id, node) in node_folders(&recorded) {
@@ -47,7 +47,7 @@ fn prepare(recorded: &Path, fresh: &Path) -> io::Result<()> {
             node.join("server.properties"),
             folder.join("server.properties"),
         )?;
-        let config = fs::read_to_string(point_at(&folder, fresh)?)?;
+        let config = fs::read_to_string(relocate_config(&folder, fresh)?)?;
         for line in config.lines() {
             if let Some(("log.dirs" | "metadata.log.dir", directories)) = line.split_once('=') {
                 for directory in directories.split(',') {
@@ -85,7 +85,7 @@ fn format_again(
         "format node {node} with {release} {:?}: exit {expected}, got {:?}: {}",
         &args[7..],
         answer.exit,
-        answer.complaint
+        answer.stderr_tail
     ))
 }
 
@@ -125,7 +125,7 @@ fn compare(id: &str, recorded: &Path, fresh: &Path) -> Judged<()> {
                 actual.len()
             ));
         }
-        if plain(name, expected) != plain(name, actual) {
+        if without_timestamps(name, expected) != without_timestamps(name, actual) {
             return differ(format!("node-{id}/{name}: content differs"));
         }
     }
@@ -173,13 +173,13 @@ fn directory_ids(properties: &[u8]) -> Vec<String> {
         .collect()
 }
 
-fn replaced(content: &[u8], what: &[u8], replacement: &[u8]) -> Vec<u8> {
+fn replaced(content: &[u8], needle: &[u8], replacement: &[u8]) -> Vec<u8> {
     let mut result = Vec::with_capacity(content.len());
     let mut at = 0;
     while at < content.len() {
-        if content[at..].starts_with(what) {
+        if content[at..].starts_with(needle) {
             result.extend_from_slice(replacement);
-            at += what.len();
+            at += needle.len();
         } else {
             result.push(content[at]);
             at += 1;
@@ -190,7 +190,7 @@ fn replaced(content: &[u8], what: &[u8], replacement: &[u8]) -> Vec<u8> {
 
 /// A file without the values that depend on the clock: CRCs and times of batches, the time in a snapshot header, and
 /// comment lines.
-fn plain(name: &str, content: &[u8]) -> Vec<u8> {
+fn without_timestamps(name: &str, content: &[u8]) -> Vec<u8> {
     if name.ends_with(".properties") {
         let text = String::from_utf8_lossy(content);
         let mut lines: Vec<&str> = text.lines().filter(|line| !line.starts_with('#')).collect();
@@ -203,10 +203,10 @@ fn plain(name: &str, content: &[u8]) -> Vec<u8> {
     }
     let mut at = 0;
     while let Some(batch) = bytes.get_mut(at..).filter(|batch| batch.len() >= 61) {
-        batch[17..21].fill(0);
-        batch[27..43].fill(0);
+        batch[17..21].fill(0); // CRC
+        batch[27..43].fill(0); // base and maximum timestamp
         if at == 0 && batch.len() >= 81 && batch[73..81].iter().any(|byte| *byte != 0) {
-            batch[73..81].fill(1);
+            batch[73..81].fill(1); // lastContainedLogTimestamp
         }
         let length = batch[8..12]
             .iter()
@@ -224,19 +224,20 @@ mod tests {
     fn only_timestamps_are_ignored() {
         let mut batch = vec![7; 90];
         batch[8..12].copy_from_slice(&78_i32.to_be_bytes());
-        let original = plain("x.checkpoint", &batch);
+        let original = without_timestamps("x.checkpoint", &batch);
         for at in 0..batch.len() {
             let mut changed = batch.clone();
             changed[at] ^= 1;
-            let free = (17..21).contains(&at) || (27..43).contains(&at) || (73..81).contains(&at);
+            let is_ignored =
+                (17..21).contains(&at) || (27..43).contains(&at) || (73..81).contains(&at);
             assert_eq!(
-                plain("x.checkpoint", &changed) == original,
-                free,
+                without_timestamps("x.checkpoint", &changed) == original,
+                is_ignored,
                 "byte {at}"
             );
             assert_ne!(
-                plain("00.log", &changed),
-                plain("00.log", &batch),
+                without_timestamps("00.log", &changed),
+                without_timestamps("00.log", &batch),
                 "byte {at}"
             );
         }

@@ -17,7 +17,7 @@ pub struct Kraftsim {
 /// How kraftsim is run.
 #[derive(Clone, Debug)]
 pub enum Place {
-    /// The function of the program is called in this process.
+    /// `kraftsim::run` is called in this process.
     InProcess,
     Program(PathBuf),
 }
@@ -29,14 +29,13 @@ pub struct Answer {
     pub exit: Option<i32>,
     pub out: Vec<u8>,
     /// The last part of standard error, for a report.
-    pub complaint: String,
+    pub stderr_tail: String,
 }
 
-/// Maximum length of this part.
-const COMPLAINT_CHARS: usize = 300;
+const STDERR_TAIL_CHARS: usize = 300;
 
 impl Kraftsim {
-    /// Calls the function of the program in this process, with the default seed.
+    /// Calls `kraftsim::run` in this process, with the default seed.
     pub fn in_process() -> Self {
         Kraftsim {
             place: Place::InProcess,
@@ -52,11 +51,11 @@ impl Kraftsim {
         };
         let text = String::from_utf8_lossy(&err);
         let text = text.trim();
-        let skipped = text.chars().count().saturating_sub(COMPLAINT_CHARS);
+        let skipped = text.chars().count().saturating_sub(STDERR_TAIL_CHARS);
         Answer {
             exit,
             out,
-            complaint: text.chars().skip(skipped).collect(),
+            stderr_tail: text.chars().skip(skipped).collect(),
         }
     }
 }

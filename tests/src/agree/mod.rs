@@ -21,9 +21,9 @@ mod rehearsed;
 mod same;
 mod table;
 
-pub use causes::{Diagnosis, Explained, Found, Way, explain, of_phase};
+pub use causes::{DiagnosedOutage, Diagnosis, Finding, Procedure, diagnose_phase, explain};
 pub use causes_page::causes_page;
-pub use cell::{Cell, UnpackedCell, cells_in, files_below, node_folders, point_at};
+pub use cell::{Cell, UnpackedCell, cells_in, files_below, node_folders, relocate_config};
 pub use exceptions::Exits;
 pub use kraftsim::{Kraftsim, Place};
 pub use placeholder::Known;

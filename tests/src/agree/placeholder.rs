@@ -94,7 +94,8 @@ impl Known {
         for (name, id) in &volatile.directories {
             let raw = uuid_bytes(id);
             let is_stored = contents.iter().any(|content| {
-                holds(content, id.as_bytes()) || raw.as_ref().is_some_and(|raw| holds(content, raw))
+                contains_bytes(content, id.as_bytes())
+                    || raw.as_ref().is_some_and(|raw| contains_bytes(content, raw))
             });
             if is_stored {
                 values.insert(name.clone(), Value::from(id.as_str()));
@@ -140,7 +141,7 @@ impl Known {
 }
 
 /// Whether `haystack` contains `needle`. This is true for an empty `needle`.
-pub(super) fn holds(haystack: &[u8], needle: &[u8]) -> bool {
+pub(super) fn contains_bytes(haystack: &[u8], needle: &[u8]) -> bool {
     needle.is_empty()
         || haystack
             .windows(needle.len())

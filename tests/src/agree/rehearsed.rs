@@ -12,7 +12,7 @@ use serde_json::{Value, json};
 use simulator::run::moment;
 
 use super::batches::{Strictness, comparable};
-use super::cell::{UnpackedCell, files_below, node_folders, point_at};
+use super::cell::{UnpackedCell, files_below, node_folders, relocate_config};
 use super::exceptions::Exits;
 use super::kraftsim::Kraftsim;
 use super::placeholder::Known;
@@ -41,11 +41,11 @@ pub(super) fn judge(
         // This must happen before `@WORK@` is replaced, because the recorder saw the files in this form.
         let known = Known::of(&cell.outcome.volatile, &base);
         let actual = rehearse(kraftsim, &base, expected, spec)
-            .or_else(|complaint| differ(format!("phase {number}: {complaint}")))?;
+            .or_else(|error| differ(format!("phase {number}: {error}")))?;
         let comparison = Comparison {
             number,
             expected,
-            got: &actual,
+            actual: &actual,
         };
         comparison.compare()?;
         exits
@@ -81,7 +81,7 @@ struct Document {
 }
 
 /// The arguments that name the nodes of a phase and their releases.
-pub(super) fn copies(
+pub(super) fn node_args(
     base: &Path,
     expected: &Phase,
     spec: &SpecPhase,
@@ -92,14 +92,14 @@ pub(super) fn copies(
             continue;
         };
         let release = node.version.as_deref().or(spec.version.of(&id));
-        let config = point_at(&folder, base).map_err(|error| error.to_string())?;
+        let config = relocate_config(&folder, base).map_err(|error| error.to_string())?;
         let node_release = format!("{id}={}", release.unwrap_or_default());
         args.extend(["-c".to_owned(), config, "--on".to_owned(), node_release]);
     }
     Ok(args)
 }
 
-/// The output of kraftsim for the phase, or the verdict if it failed.
+/// The output of kraftsim for the phase, or an error message.
 fn rehearse(
     kraftsim: &Kraftsim,
     base: &Path,
@@ -107,14 +107,14 @@ fn rehearse(
     spec: &SpecPhase,
 ) -> Result<Rehearsed, String> {
     let mut args = ["rehearse", "--seeds", "1"].map(str::to_owned).to_vec();
-    args.extend(copies(base, expected, spec)?);
+    args.extend(node_args(base, expected, spec)?);
     if let Some(leader) = expected.leader {
         args.extend(["--leader".to_owned(), leader.to_string()]);
     }
     if let Some(seed) = kraftsim.seed {
         args.extend(["--seed".to_owned(), seed.to_string()]);
     }
-    if let Some(now) = newest_record(base) {
+    if let Some(now) = newest_record_time(base) {
         args.extend(["--now".to_owned(), now]);
     }
     // Credentials must be compared too.
@@ -123,20 +123,20 @@ fn rehearse(
     let document = serde_json::from_slice::<Document>(&answer.out).map_err(|error| {
         format!(
             "no JSON (exit {:?}, {error}): {}",
-            answer.exit, answer.complaint
+            answer.exit, answer.stderr_tail
         )
     })?;
     // Status 1 means a violated invariant. This can also happen in cells where Kafka itself violates it.
     if !matches!(answer.exit, Some(0 | 1)) {
-        return Err(format!("exit {:?}: {}", answer.exit, answer.complaint));
+        return Err(format!("exit {:?}: {}", answer.exit, answer.stderr_tail));
     }
     let mut phases = document.phases.into_iter();
     phases.next().ok_or("no phase".to_owned())
 }
 
 /// The time of the newest record below a folder. The recorded servers started seconds after it. If a server starts
-/// some days later, its segment is old enough for a new one.
-pub(super) fn newest_record(folder: &Path) -> Option<String> {
+/// some days later, it rolls the active segment.
+pub(super) fn newest_record_time(folder: &Path) -> Option<String> {
     let holds_batches =
         |name: &str| matches!(name.rsplit_once('.'), Some((_, "log" | "checkpoint")));
     let files = files_below(folder).into_iter();
@@ -152,21 +152,21 @@ pub(super) fn newest_record(folder: &Path) -> Option<String> {
 struct Comparison<'a> {
     number: usize,
     expected: &'a Phase,
-    got: &'a Rehearsed,
+    actual: &'a Rehearsed,
 }
 
 impl Comparison<'_> {
     fn strictness(&self) -> Strictness {
         if self.expected.nodes.len() > 1 {
-            Strictness::Several
+            Strictness::MultipleControllers
         } else {
-            Strictness::One
+            Strictness::SingleController
         }
     }
 
     fn compare(&self) -> Judged<()> {
-        let (expected, actual, number) = (self.expected, self.got, self.number);
-        let several = self.strictness() == Strictness::Several;
+        let (expected, actual, number) = (self.expected, self.actual, self.number);
+        let several = self.strictness() == Strictness::MultipleControllers;
         // If several nodes can win and the leader differs from Kafka's, the sources are compared as a set.
         let other_leader = several && expected.leader.is_some() && expected.leader != actual.leader;
         for (id, node) in &expected.nodes {
@@ -211,7 +211,7 @@ impl Comparison<'_> {
     fn compare_source(&self, id: &str, node: &Server, found: &RehearsedNode) -> Judged<()> {
         let number = self.number;
         let source = source_kind(node.bootstrap_source.as_deref());
-        // It is random whether an ending process reaches its activation (tests/tests/system/chance.rs).
+        // It is random whether an exiting process reaches its activation (tests/tests/system/chance.rs).
         if node.exited && [source.as_str(), &found.bootstrap_source].contains(&"none") {
             return Ok(());
         }
@@ -237,7 +237,7 @@ impl Comparison<'_> {
         let mut wanted: Vec<String> = wanted
             .map(|node| source_kind(node.bootstrap_source.as_deref()))
             .collect();
-        let found = self.got.nodes.values();
+        let found = self.actual.nodes.values();
         let mut found: Vec<String> = found.map(|node| node.bootstrap_source.clone()).collect();
         wanted.sort();
         found.sort();
@@ -252,7 +252,7 @@ impl Comparison<'_> {
 
     /// Whether the controller of a node began to activate, in Kafka or in kraftsim.
     fn is_activated(&self, id: &str, node: &Server) -> bool {
-        let found = self.got.nodes.get(id);
+        let found = self.actual.nodes.get(id);
         node.bootstrap_source.is_some() || found.is_some_and(|node| node.bootstrap_source != "none")
     }
 
@@ -264,15 +264,18 @@ impl Comparison<'_> {
             };
             let batches = segments.iter().flat_map(|segment| &segment.batches);
             let mut expected = comparable(batches.map(|batch| known.batch(batch)), strictness);
-            let actual = self.got.log.get(id).into_iter().flatten().cloned();
+            let actual = self.actual.log.get(id).into_iter().flatten().cloned();
             let mut actual = comparable(actual, strictness);
-            if strictness == Strictness::Several && node.exited {
+            if strictness == Strictness::MultipleControllers && node.exited {
                 // It is random how far a server read before it ended.
-                let certain = expected.len().min(actual.len()).saturating_sub(1);
-                expected.truncate(certain);
-                actual.truncate(certain);
+                let common_len = expected.len().min(actual.len()).saturating_sub(1);
+                expected.truncate(common_len);
+                actual.truncate(common_len);
             }
-            if strictness == Strictness::One && node.exited && self.is_activated(id, node) {
+            if strictness == Strictness::SingleController
+                && node.exited
+                && self.is_activated(id, node)
+            {
                 // It is also random whether the activation was written before the end of the process.
                 match expected.len().cmp(&actual.len()) {
                     Ordering::Less if actual.len() - expected.len() == 1 => drop(actual.pop()),
@@ -308,11 +311,11 @@ pub fn source_kind(source: Option<&str>) -> String {
         return "none".to_owned();
     };
     let lower = text.to_lowercase();
-    let zero = lower.contains("00000000000000000000-0000000000")
+    let is_zero_checkpoint = lower.contains("00000000000000000000-0000000000")
         || lower.trim_matches('\'') == "bootstrap";
     let kind = match lower {
         _ if lower.contains("bootstrap.checkpoint") => "legacy-file",
-        _ if zero => "zero-checkpoint",
+        _ if is_zero_checkpoint => "zero-checkpoint",
         _ if lower.contains("configured") => "configured",
         _ if lower.contains("default") => "default",
         _ => return format!("?{text}"),

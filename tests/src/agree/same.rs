@@ -3,7 +3,7 @@
 use serde_json::{Map, Value};
 
 use super::placeholder;
-use crate::recorded::same::{CHANCE, Equivalence, is_empty, is_set};
+use crate::recorded::same::{Equivalence, RANDOM_FIELDS, is_empty, is_set};
 
 /// A placeholder matches any value, a number can be text, and default values can be missing.
 #[derive(Clone, Copy, Debug)]
@@ -27,7 +27,7 @@ impl Equivalence for CaseEquivalence {
     }
 
     fn is_compared(&self, _: &str, expected: &Map<String, Value>, field: &str) -> bool {
-        !CHANCE.contains(&field) || expected.contains_key(field)
+        !RANDOM_FIELDS.contains(&field) || expected.contains_key(field)
     }
 
     fn sort_keys(&self, _: &str, expected: &[Value]) -> Option<fn(&Value) -> String> {

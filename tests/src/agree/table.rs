@@ -36,7 +36,7 @@ impl Differences {
     }
 
     /// Whether a verdict is accepted: the cell agrees, its difference has a known reason, or it is not judged.
-    pub fn stand_by(&self, id: &str, verdict: &Verdict) -> Result<(), String> {
+    pub fn check_verdict(&self, id: &str, verdict: &Verdict) -> Result<(), String> {
         match (verdict, self.reason(id)) {
             (Verdict::Agree | Verdict::Skip(_), None) | (Verdict::Differ(_), Some(_)) => Ok(()),
             (Verdict::Differ(what), None) => Err(what.clone()),
@@ -191,10 +191,10 @@ mod tests {
     fn a_difference_needs_a_reason_and_a_reason_a_difference() {
         let differences = Differences::parse("cell\treason\na-1\tchance\n");
         let differ = Verdict::Differ("x".to_owned());
-        assert!(differences.stand_by("a-1", &differ).is_ok());
-        assert!(differences.stand_by("a-1", &Verdict::Agree).is_err());
-        assert!(differences.stand_by("a-2", &differ).is_err());
-        assert!(differences.stand_by("a-2", &Verdict::Agree).is_ok());
+        assert!(differences.check_verdict("a-1", &differ).is_ok());
+        assert!(differences.check_verdict("a-1", &Verdict::Agree).is_err());
+        assert!(differences.check_verdict("a-2", &differ).is_err());
+        assert!(differences.check_verdict("a-2", &Verdict::Agree).is_ok());
     }
 
     #[test]

@@ -114,12 +114,12 @@ fn change(sampler: &mut Sampler<'_>, tar: &mut Vec<u8>) {
             let raw = sampler.raw(BLOCK);
             tar[at..at + raw.len()].copy_from_slice(raw);
         }
-        _ => header(sampler, tar),
+        _ => change_header(sampler, tar),
     }
 }
 
 /// Changes one field in the header of some member. Usually the checksum is correct.
-fn header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
+fn change_header(sampler: &mut Sampler<'_>, tar: &mut [u8]) {
     let is_header = |at: &usize| tar.get(at + 257..at + 262) == Some(b"ustar");
     let headers: Vec<usize> = (0..tar.len()).step_by(BLOCK).filter(is_header).collect();
     if headers.is_empty() {

@@ -4,7 +4,6 @@ pub struct Sampler<'a> {
 }
 
 impl<'a> Sampler<'a> {
-    /// Begins with the first byte.
     pub fn new(bytes: &'a [u8]) -> Self {
         Sampler { bytes }
     }
@@ -24,7 +23,6 @@ impl<'a> Sampler<'a> {
         number % end
     }
 
-    /// One of these values.
     pub fn pick<'t, T>(&mut self, choices: &'t [T]) -> &'t T {
         &choices[self.below(choices.len())]
     }
@@ -34,9 +32,9 @@ impl<'a> Sampler<'a> {
         self.below(times) == times - 1
     }
 
-    /// Some bytes of the fuzzer without a change.
-    pub fn raw(&mut self, most: usize) -> &'a [u8] {
-        let length = self.below(most + 1).min(self.bytes.len());
+    /// Consumes up to `max_len` bytes of the fuzzer's input.
+    pub fn raw(&mut self, max_len: usize) -> &'a [u8] {
+        let length = self.below(max_len + 1).min(self.bytes.len());
         let (raw, rest) = self.bytes.split_at(length);
         self.bytes = rest;
         raw

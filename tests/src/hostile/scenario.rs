@@ -59,8 +59,8 @@ pub fn scenario(sampler: &mut Sampler<'_>) -> String {
     let mut text = String::new();
     if !sampler.once_in(16) {
         text.push_str("controllers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n");
-        let begun: &&str = sampler.pick(&["", "format all\n", "format all\nstart all\nrun 1s\n"]);
-        text.push_str(begun);
+        let setup: &&str = sampler.pick(&["", "format all\n", "format all\nstart all\nrun 1s\n"]);
+        text.push_str(setup);
     }
     for _ in 0..sampler.below(16) {
         let mut line: Vec<&str> = sampler.pick(lines).split(' ').collect();

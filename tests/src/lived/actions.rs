@@ -14,11 +14,11 @@ use records::NodeId;
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.
     pub(super) fn act(&mut self, entry: &Done) -> StepResult<()> {
-        let mut left = items(entry);
-        match &entry.action.deed {
+        let mut pending = items(entry);
+        match &entry.action.operation {
             Operation::Format(action) => self.format(action)?,
-            Operation::Start(action) => self.start(action, entry.n, &mut left)?,
-            Operation::Stop(action) => self.stop(action, &mut left)?,
+            Operation::Start(action) => self.start(action, entry.n, &mut pending)?,
+            Operation::Stop(action) => self.stop(action, &mut pending)?,
             Operation::Signal(action) => {
                 let verb = if action.name == "STOP" {
                     "pause"
@@ -36,19 +36,19 @@ impl Player<'_, '_, '_> {
             Operation::KillDuring(action) => return self.kill_during(entry, action),
             Operation::InterruptActivation(_) => return self.interrupt_activation(entry),
             Operation::Tool(tool) => {
-                self.hold_unregistered(&left)?;
-                self.tool(entry, tool, &mut left)?;
+                self.hold_unregistered(&pending)?;
+                self.tool(entry, tool, &mut pending)?;
             }
             Operation::Save(action) => self.save(&action.save)?,
         }
-        self.await_effect(&left)?;
+        self.await_effect(&pending)?;
         self.quiet(&entry.action)
     }
 
     /// Delays registrations that came later in the recording.
-    pub(super) fn hold_unregistered(&mut self, left: &[Item<'_>]) -> StepResult<()> {
-        for item in left {
-            if let Item::Own(batch) = item {
+    pub(super) fn hold_unregistered(&mut self, pending: &[Item<'_>]) -> StepResult<()> {
+        for item in pending {
+            if let Item::Generated(batch) = item {
                 for id in batch.registered() {
                     if self.session.node(id).is_some() {
                         self.hold(id)?;
@@ -62,7 +62,7 @@ impl Player<'_, '_, '_> {
     /// Waits, because the recorder waited until nothing was appended to the log for some time.
     fn quiet(&mut self, action: &Action) -> StepResult<()> {
         if !matches!(
-            action.deed,
+            action.operation,
             Operation::Tool(_) | Operation::Start(_) | Operation::Stop(_)
         ) {
             return Ok(());
@@ -151,23 +151,25 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    /// Whether a process that was started in an action registered later or ended before it could register. If a
-    /// running process never registered, it had a reason, which must also exist here.
-    pub(super) fn is_held_back(&self, number: u64, id: NodeId) -> bool {
+    /// Whether the recorded process, started in action `number`, registered in a later action or was stopped before it
+    /// could. If it kept running and never registered, the model must reproduce that without a delay.
+    pub(super) fn should_delay_registration(&self, number: u64, id: NodeId) -> bool {
         let later = self.recording.actions().iter();
         let later = later.skip_while(|entry| entry.n <= number);
-        for (place, entry) in later.enumerate() {
+        for (index, entry) in later.enumerate() {
             if let Some(at) = items(entry).iter().position(|item| registers(item, id)) {
-                // The first record of a wait that follows at once came as early as it could. A delay would let an auto-join overtake it.
-                return (place, at) != (0, 0) || !matches!(entry.action.deed, Operation::Wait(_));
+                // A registration at the start of an immediately following wait was not late. Delaying it would let an
+                // auto-join overtake it.
+                return (index, at) != (0, 0)
+                    || !matches!(entry.action.operation, Operation::Wait(_));
             }
-            let is_gone = match &entry.action.deed {
+            let is_gone = match &entry.action.operation {
                 Operation::Stop(stop) => stop.stopped.contains(&id.0),
                 Operation::KillDuring(kill) => kill.killed == Some(id.0),
                 _ => false,
             };
             if is_gone {
-                return place < 2;
+                return index < 2;
             }
         }
         false
@@ -177,7 +179,7 @@ impl Player<'_, '_, '_> {
         &mut self,
         action: &StartNodes,
         number: u64,
-        left: &mut Vec<Item<'_>>,
+        pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
         let down: Vec<NodeId> = self
             .nodes(&action.start)
@@ -194,37 +196,43 @@ impl Player<'_, '_, '_> {
         self.execute(&command)?;
         for id in &down {
             self.learn_directory(*id);
-            if !left.iter().any(|item| registers(item, *id)) && self.is_held_back(number, *id) {
+            if !pending.iter().any(|item| registers(item, *id))
+                && self.should_delay_registration(number, *id)
+            {
                 self.hold(*id)?;
             }
         }
-        let batches = left
+        let batches = pending.iter().filter(
+            |item| matches!(item, Item::Generated(batch) if !batch.registered().is_empty()),
+        );
+        let epochs = pending
             .iter()
-            .filter(|item| matches!(item, Item::Own(batch) if !batch.registered().is_empty()));
-        let epochs = left.iter().filter(|item| matches!(item, Item::Leads(..)));
+            .filter(|item| matches!(item, Item::NewLeader(..)));
         if batches.count() > 1 || epochs.count() > 1 {
             // They registered one after the other, in separate batches or after another election.
             for id in &down {
                 self.hold(*id)?;
             }
         }
-        if let Some(place) = left.iter().position(|item| matches!(item, Item::Leads(..)))
-            && left[..place].is_empty()
-            && let Item::Leads(wanted, batch) = left[place].clone()
+        if let Some(index) = pending
+            .iter()
+            .position(|item| matches!(item, Item::NewLeader(..)))
+            && pending[..index].is_empty()
+            && let Item::NewLeader(wanted, batch) = pending[index].clone()
         {
             self.favour_candidate(wanted)?;
             if self.await_leader(wanted)? {
                 self.await_activation(batch)?;
             }
             self.heal()?;
-            left.remove(place);
+            pending.remove(index);
         } else if leader(self.session.world()).is_none() {
             self.execute("run 10s")?;
         }
         Ok(())
     }
 
-    fn stop(&mut self, action: &StopNodes, left: &mut Vec<Item<'_>>) -> StepResult<()> {
+    fn stop(&mut self, action: &StopNodes, pending: &mut Vec<Item<'_>>) -> StepResult<()> {
         let all = self.recording.controllers();
         let stopped = action.stopped.iter().copied().map(NodeId);
         let stopped: Vec<NodeId> = stopped
@@ -233,8 +241,8 @@ impl Player<'_, '_, '_> {
         if stopped.is_empty() {
             return Ok(());
         }
-        let next = match left.first() {
-            Some(Item::Leads(wanted, batch)) => Some((*wanted, *batch)),
+        let next = match pending.first() {
+            Some(Item::NewLeader(wanted, batch)) => Some((*wanted, *batch)),
             _ => None,
         };
         // The next leader must be the same as in the recording. If there was none, there must be none here.
@@ -261,7 +269,7 @@ impl Player<'_, '_, '_> {
             if self.await_leader(wanted)? {
                 self.await_activation(batch)?;
             }
-            left.remove(0);
+            pending.remove(0);
         }
         self.heal()
     }
@@ -293,14 +301,16 @@ impl Player<'_, '_, '_> {
                 let millis = (seconds * 1000.0) as u64;
                 self.execute(&format!("run {millis}ms")).map(|_| ())
             }
-            Wait::CaughtUp { .. } => self.caught_up(),
-            Wait::LogStart { .. } => self.log_starts(&[self.session.leader().unwrap_or(NodeId(1))]),
+            Wait::CaughtUp { .. } => self.await_catch_up(),
+            Wait::LogStart { .. } => {
+                self.await_log_cleanup(&[self.session.leader().unwrap_or(NodeId(1))])
+            }
             Wait::Snapshots { .. } => self.execute("run 3s").map(|_| ()),
         }
     }
 
     /// Nodes clean their logs at different times. Waits until these nodes have deleted their first segments.
-    pub(super) fn log_starts(&mut self, nodes: &[NodeId]) -> StepResult<()> {
+    pub(super) fn await_log_cleanup(&mut self, nodes: &[NodeId]) -> StepResult<()> {
         for id in nodes {
             let id = *id;
             let first = format!("{PARTITION}/{:020}.log", 0);
@@ -331,11 +341,11 @@ impl Player<'_, '_, '_> {
                 cleaned.push(id);
             }
         }
-        self.log_starts(&cleaned)
+        self.await_log_cleanup(&cleaned)
     }
 
     /// Waits until every running controller has the whole log of the leader.
-    pub(super) fn caught_up(&mut self) -> StepResult<()> {
+    pub(super) fn await_catch_up(&mut self) -> StepResult<()> {
         let Some(leader) = self.session.leader().and_then(|id| self.session.node(id)) else {
             return self.execute("run 3s").map(|_| ());
         };
@@ -357,20 +367,20 @@ impl Player<'_, '_, '_> {
     }
 
     /// Waits for the effects of an action one after the other.
-    pub(super) fn await_effect(&mut self, left: &[Item<'_>]) -> StepResult<()> {
-        for item in left {
+    pub(super) fn await_effect(&mut self, pending: &[Item<'_>]) -> StepResult<()> {
+        for item in pending {
             match item {
-                Item::Leads(wanted, batch) => {
+                Item::NewLeader(wanted, batch) => {
                     self.elect(*wanted)?;
                     self.await_activation(batch)?;
                 }
-                Item::Given(action, from, to) => {
+                Item::Injected(action, from, to) => {
                     self.write(&format!("{action}/{from}-{to}"), "")?;
                 }
-                Item::Own(batch) => {
+                Item::Generated(batch) => {
                     let nodes = batch.registered();
                     if nodes.is_empty() {
-                        self.committed(batch.end())?;
+                        self.await_commit(batch.end())?;
                     } else {
                         self.allow_registration(&nodes)?;
                     }
@@ -405,11 +415,10 @@ impl Player<'_, '_, '_> {
 
     /// Waits after an election until the first batch of the leader is committed and its controller is active.
     pub(super) fn await_activation(&mut self, batch: &Batch) -> StepResult<()> {
-        self.committed(batch.end())?;
-        Ok(())
+        self.await_commit(batch.end()).map(drop)
     }
 }
 
 pub(super) fn registers(item: &Item<'_>, id: NodeId) -> bool {
-    matches!(item, Item::Own(batch) if batch.registered().contains(&id))
+    matches!(item, Item::Generated(batch) if batch.registered().contains(&id))
 }

@@ -8,15 +8,15 @@ pub(super) enum Step {
     /// Both logs have a record here. The two records may differ.
     Both(usize, usize),
     /// Only the recording has this record.
-    OnlyThere(usize),
+    OnlyRecorded(usize),
     /// Only the simulated log has this record. It comes before the given record of the recording.
-    OnlyHere(usize, usize),
+    OnlySimulated(usize, usize),
 }
 
 /// Maximum number of additional records in one log before both logs continue together.
-const WINDOW: usize = 12;
-/// Number of equal records that are required for this.
-const TOGETHER: usize = 3;
+const MAX_SKIPPED: usize = 12;
+/// Number of equal records that are required to resynchronize the logs.
+const RESYNC_MATCHES: usize = 3;
 
 /// Whether two records are equal and their epochs have the same number.
 pub(super) fn same(entry: &Entry, other: &Entry) -> bool {
@@ -35,36 +35,38 @@ pub(super) fn align(theirs: &[Entry], ours: &[Entry]) -> Vec<Step> {
             (their_index, our_index) = (their_index + 1, our_index + 1);
             continue;
         }
-        let together = |their_index: usize, our_index: usize| {
+        let is_in_sync = |their_index: usize, our_index: usize| {
             let (rest, other) = (
                 &theirs[their_index.min(theirs.len())..],
                 &ours[our_index.min(ours.len())..],
             );
-            let pairs = rest.iter().zip(other).take(TOGETHER);
-            let ended = rest.is_empty() == other.is_empty();
-            ended && pairs.into_iter().all(|(entry, other)| same(entry, other))
+            let pairs = rest.iter().zip(other).take(RESYNC_MATCHES);
+            let end_together = rest.is_empty() == other.is_empty();
+            end_together && pairs.into_iter().all(|(entry, other)| same(entry, other))
         };
-        let skips =
-            (1..=WINDOW).flat_map(|sum| (0..=sum).map(move |skipped| (skipped, sum - skipped)));
-        let skip = skips
-            .into_iter()
-            .find(|(more, others)| together(their_index + more, our_index + others));
+        let skips = (1..=MAX_SKIPPED)
+            .flat_map(|sum| (0..=sum).map(move |skipped| (skipped, sum - skipped)));
+        let skip = skips.into_iter().find(|(their_skip, our_skip)| {
+            is_in_sync(their_index + their_skip, our_index + our_skip)
+        });
         match skip {
-            Some((more, others)) => {
-                steps.extend((0..more).map(|at| Step::OnlyThere(their_index + at)));
-                steps.extend((0..others).map(|at| Step::OnlyHere(their_index, our_index + at)));
-                (their_index, our_index) = (their_index + more, our_index + others);
+            Some((their_skip, our_skip)) => {
+                steps.extend((0..their_skip).map(|at| Step::OnlyRecorded(their_index + at)));
+                steps.extend(
+                    (0..our_skip).map(|at| Step::OnlySimulated(their_index, our_index + at)),
+                );
+                (their_index, our_index) = (their_index + their_skip, our_index + our_skip);
             }
             None if their_index < theirs.len() && our_index < ours.len() => {
                 steps.push(Step::Both(their_index, our_index));
                 (their_index, our_index) = (their_index + 1, our_index + 1);
             }
             None if their_index < theirs.len() => {
-                steps.push(Step::OnlyThere(their_index));
+                steps.push(Step::OnlyRecorded(their_index));
                 their_index += 1;
             }
             None => {
-                steps.push(Step::OnlyHere(their_index, our_index));
+                steps.push(Step::OnlySimulated(their_index, our_index));
                 our_index += 1;
             }
         }
@@ -92,7 +94,7 @@ mod tests {
     fn records_of_only_one_log_are_found() {
         assert_eq!(
             align(&log("abcdefg"), &log("abdefg"))[2..4],
-            [Step::OnlyThere(2), Step::Both(3, 2)]
+            [Step::OnlyRecorded(2), Step::Both(3, 2)]
         );
         assert_eq!(
             align(&log("abc"), &log("abcx")),
@@ -100,11 +102,14 @@ mod tests {
                 Step::Both(0, 0),
                 Step::Both(1, 1),
                 Step::Both(2, 2),
-                Step::OnlyHere(3, 3)
+                Step::OnlySimulated(3, 3)
             ]
         );
         let other = align(&log("abcdef"), &log("abxyzdef"));
-        assert_eq!(other[2..4], [Step::OnlyThere(2), Step::OnlyHere(2, 2)]);
+        assert_eq!(
+            other[2..4],
+            [Step::OnlyRecorded(2), Step::OnlySimulated(2, 2)]
+        );
         assert_eq!(align(&log(""), &log("")), []);
     }
 }

@@ -23,7 +23,7 @@ use super::{features, tools};
 use crate::recorded::lived::{Done, FormatNodes, Nodes, Operation, Tool, Wait};
 use crate::recorded::{Batch, Record};
 
-/// Two sessions of the recorded clusters, and an election.
+/// Long enough for two broker session timeouts and an election.
 const STATE_TIMEOUT: Time = Time::from_secs(20);
 
 /// The result for one history.
@@ -32,7 +32,7 @@ pub struct BrokerVerdict {
     /// Number of actions before the first difference.
     pub actions: usize,
     /// Number of recorded records about brokers and partitions that the simulated cluster was not given.
-    pub made: usize,
+    pub generated: usize,
     /// The replay ends at the first action that differs, because later states depend on it.
     pub difference: Option<String>,
 }
@@ -93,7 +93,7 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
 pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
     let interrupts = |done: &Done| {
         matches!(
-            done.action.deed,
+            done.action.operation,
             Operation::KillDuring(_) | Operation::InterruptActivation(_)
         )
     };
@@ -114,7 +114,7 @@ pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
             last_stopped: Vec::new(),
             reconfigured: Vec::new(),
         };
-        replay.all(&mut verdict)
+        replay.run(&mut verdict)
     });
     verdict.difference = replayed
         .unwrap_or_else(|problem| Some(format!("action {}: {problem}", verdict.actions + 1)));
@@ -172,19 +172,20 @@ struct Replay<'r, 'l, 's> {
 }
 
 impl Replay<'_, '_, '_> {
-    fn all(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
+    /// Replays every action, and returns the first difference.
+    fn run(&mut self, verdict: &mut BrokerVerdict) -> StepResult<Option<String>> {
         let dialect = Dialect::of(&Release::V4_4_0.rules());
         let (mut theirs, mut ours) = (MetadataImage::empty(), MetadataImage::empty());
-        let mut hangs = false;
+        let mut is_paused = false;
         for done in self.recording.actions() {
-            if let Operation::Signal(signal) = &done.action.deed {
-                hangs = signal.name == "STOP";
+            if let Operation::Signal(signal) = &done.action.operation {
+                is_paused = signal.name == "STOP";
             }
-            hangs &= !done
+            is_paused &= !done
                 .records
                 .iter()
                 .flat_map(|batch| &batch.records)
-                .any(is_of_broker);
+                .any(is_broker_record);
             let before = theirs.clone();
             for batch in done.records.iter().filter(|batch| !batch.control) {
                 for record in &self.recording.outcome.volatile.batch(batch).records {
@@ -192,11 +193,11 @@ impl Replay<'_, '_, '_> {
                 }
             }
             self.adopt_epochs(done);
-            let mut difference = self.act(done, &mut verdict.made)?;
+            let mut difference = self.act(done, &mut verdict.generated)?;
             let expected = state(&theirs, &before, &self.reconfigured);
             // A simulated leader would add a hanging follower to an ISR until it is fenced.
-            if difference.is_none() && done.leader.is_some() && !hangs {
-                difference = self.reach(&expected, &mut ours)?;
+            if difference.is_none() && done.leader.is_some() && !is_paused {
+                difference = self.await_state(&expected, &mut ours)?;
             }
             let violation = self.session.violations().first().map(ToString::to_string);
             if let Some(what) = difference.or(violation) {
@@ -236,7 +237,7 @@ impl Replay<'_, '_, '_> {
     }
 
     /// Runs until the active controller has this state, and then replaces `before` by its image.
-    fn reach(
+    fn await_state(
         &mut self,
         expected: &State,
         before: &mut MetadataImage,
@@ -294,22 +295,22 @@ impl Replay<'_, '_, '_> {
     }
 
     /// Returns a difference in the response to the action.
-    fn act(&mut self, done: &Done, made: &mut usize) -> StepResult<Option<String>> {
-        let given = given(done);
+    fn act(&mut self, done: &Done, generated: &mut usize) -> StepResult<Option<String>> {
+        let tool_batches = tool_batches(done);
         let own = done
             .records
             .iter()
-            .filter(|batch| !given.contains(batch))
+            .filter(|batch| !tool_batches.contains(batch))
             .flat_map(|batch| &batch.records);
-        *made += own
-            .filter(|record| is_of_broker(record) || changes_partition(record))
+        *generated += own
+            .filter(|record| is_broker_record(record) || changes_partition(record))
             .count();
         let release_suffix = |word: &str, release: &Option<String>| {
             release
                 .as_ref()
                 .map_or(String::new(), |release| format!(" {word} {release}"))
         };
-        match &done.action.deed {
+        match &done.action.operation {
             Operation::Format(action) => {
                 self.format(action, &release_suffix("with", &action.version))?;
             }
@@ -363,11 +364,11 @@ impl Replay<'_, '_, '_> {
             | Operation::KillDuring(_)
             | Operation::InterruptActivation(_) => {}
         }
-        for batch in given {
+        for batch in tool_batches {
             self.execute("run until active within 30s")?;
             self.execute(&format!(
                 "write result.json/{}/{}-{}",
-                batch.noted_under.unwrap_or(done.n),
+                batch.found_in_action.unwrap_or(done.n),
                 batch.offset,
                 batch.end() - 1
             ))?;
@@ -417,7 +418,7 @@ impl Replay<'_, '_, '_> {
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
             return Ok(None);
         };
-        let asked = self.session.answers().len();
+        let answer_index = self.session.answers().len();
         // The tool took seconds to start, in which restarted controllers registered.
         for line in ["run 2s", &command, "run until answered within 40s"] {
             self.execute(line)?;
@@ -425,14 +426,14 @@ impl Replay<'_, '_, '_> {
         let found = self
             .session
             .answers()
-            .get(asked)
+            .get(answer_index)
             .map_or("nothing".to_owned(), |(_, answer)| tools::code_of(answer));
         let expected = tools::recorded_code(done);
         Ok((found != expected).then(|| format!("the response is {expected} there, {found} here")))
     }
 }
 
-fn is_of_broker(record: &Record) -> bool {
+fn is_broker_record(record: &Record) -> bool {
     [
         "REGISTER_BROKER_RECORD",
         "BROKER_REGISTRATION_CHANGE_RECORD",
@@ -447,8 +448,8 @@ fn changes_partition(record: &Record) -> bool {
 }
 
 /// The batches that a tool has caused itself. Of the partition changes in an election or a reassignment, that is only the first batch.
-fn given(done: &Done) -> Vec<&Batch> {
-    let Operation::Tool(Tool { tool, .. }) = &done.action.deed else {
+fn tool_batches(done: &Done) -> Vec<&Batch> {
+    let Operation::Tool(Tool { tool, .. }) = &done.action.operation else {
         return Vec::new();
     };
     let mut changes_partitions = tool == "leader-election" || tool.starts_with("reassign");
@@ -460,7 +461,7 @@ fn given(done: &Done) -> Vec<&Batch> {
         !batch
             .records
             .iter()
-            .any(|record| is_of_broker(record) || record.is_registration())
+            .any(|record| is_broker_record(record) || record.is_registration())
     });
     batches
         .filter(|batch| {

@@ -34,12 +34,12 @@ pub(super) struct CheckpointsVerdict {
     pub differences: Vec<String>,
 }
 
-/// Checkpoints: the node that made or fetched it, its offset, the number of its epoch in the log, and its records.
-type Found = BTreeMap<(NodeId, i64, usize), Vec<Value>>;
+/// The records of each checkpoint, by node, offset, and rank of the epoch in the log.
+type CheckpointRecords = BTreeMap<(NodeId, i64, usize), Vec<Value>>;
 
 impl Checkpoints {
     /// Reads the checkpoints that are on the disks now.
-    pub(super) fn look(&mut self, world: &World, controllers: &[NodeId]) {
+    pub(super) fn observe(&mut self, world: &World, controllers: &[NodeId]) {
         for id in controllers {
             let Some(machine) = world.machine(*id) else {
                 continue;
@@ -78,7 +78,8 @@ impl Checkpoints {
                     "node {node}: the checkpoint of offset {offset} holds something else: {}",
                     first_mismatch(records, ours)
                 )),
-                // Kafka begins to count when a process begins to publish, and publishes several batches at once.
+                // Offsets can differ: Kafka counts bytes from its first publication, and publishes several batches at
+                // once.
                 None if fold::is_due(recording, since, *offset) => verdict.elsewhere += 1,
                 None => verdict.differences.push(format!(
                     "node {node}: a checkpoint of offset {offset} there, which was not due"
@@ -95,15 +96,15 @@ impl Checkpoints {
                 ));
             }
         }
-        verdict.differences.extend(folded(recording));
+        verdict.differences.extend(content_differences(recording));
         verdict
     }
 
-    fn found(&self, names: &Names, ours: &Log) -> Found {
+    fn found(&self, names: &Names, ours: &Log) -> CheckpointRecords {
         let checkpoints = self.seen.iter().filter_map(|((node, name), bytes)| {
             let (offset, epoch) = id_of(name)?;
             let rank = ours.rank(epoch).unwrap_or(0);
-            let offset = ours.place(offset);
+            let offset = ours.normalized_offset(offset);
             let batches = read_batches(name, bytes, 0).map_while(Result::ok);
             let found = batches.flat_map(|batch| simulated_batch(names, &batch).records);
             Some(((*node, offset, rank), records(found)))
@@ -114,7 +115,7 @@ impl Checkpoints {
 
 /// Checks the content of the recorded checkpoints, whatever their offsets are. It must be the same as in our image of
 /// the recorded log up to this offset.
-fn folded(recording: &Recording) -> Vec<String> {
+fn content_differences(recording: &Recording) -> Vec<String> {
     let mut differences = Vec::new();
     let mut known: BTreeMap<i64, Option<Vec<Value>>> = BTreeMap::new();
     for seen in &recording.outcome.checkpoints_seen {
@@ -157,7 +158,7 @@ fn first_mismatch(expected: &[Value], found: &[Value]) -> String {
     }
 }
 
-fn recorded(recording: &Recording, theirs: &Log) -> Found {
+fn recorded(recording: &Recording, theirs: &Log) -> CheckpointRecords {
     let shared = shared(recording);
     let checkpoints = recording
         .outcome
@@ -166,7 +167,7 @@ fn recorded(recording: &Recording, theirs: &Log) -> Found {
         .filter_map(|seen| {
             let (offset, epoch) = id_of(&seen.name)?;
             let rank = theirs.rank(epoch).unwrap_or(0);
-            let key = (seen.node(), theirs.place(offset), rank);
+            let key = (seen.node(), theirs.normalized_offset(offset), rank);
             Some((key, decoded(recording, &seen.decoded, &shared)))
         });
     checkpoints.collect()

@@ -29,16 +29,16 @@ struct Files {
 
 impl Files {
     /// Removes everything before an offset.
-    fn clip(&mut self, start: i64) {
+    fn truncate_before(&mut self, start: i64) {
         self.segments.retain(|base| *base > start || start == 0);
         self.checkpoints.retain(|(offset, _)| *offset >= start);
-        let gone = self
+        let removed = self
             .epochs
             .iter()
             .skip(1)
             .take_while(|(_, from)| *from <= start);
-        let gone = gone.count();
-        self.epochs.drain(..gone);
+        let removed = removed.count();
+        self.epochs.drain(..removed);
         if let Some((_, from)) = self.epochs.first_mut() {
             *from = (*from).max(start);
         }
@@ -109,7 +109,7 @@ impl Player<'_, '_, '_> {
             let known = |start: i64| start == 0 || matched.contains(&(id, start));
             let comparable = known(theirs.start) && known(ours.start);
             for files in [&mut theirs, ours] {
-                files.clip(start);
+                files.truncate_before(start);
                 files
                     .checkpoints
                     .retain(|(offset, _)| matched.contains(&(id, *offset)));
@@ -134,7 +134,7 @@ impl Player<'_, '_, '_> {
             let text = String::from_utf8_lossy(&file.content()).into_owned();
             let lines: Vec<String> = text.lines().map(str::to_owned).collect();
             let lines: Vec<String> = lines.iter().map(|line| self.names.in_text(line)).collect();
-            keep(&mut files, file.name, &lines, &self.ours);
+            add_file(&mut files, file.name, &lines, &self.ours);
         }
         files
     }
@@ -167,7 +167,7 @@ fn recorded(files: &[SavedFile], log: &Log) -> Files {
     let mut kept = Files::default();
     for file in files {
         let name = file.name.strip_prefix("data/").unwrap_or(&file.name);
-        keep(&mut kept, name, &file.text, log);
+        add_file(&mut kept, name, &file.text, log);
     }
     kept
 }
@@ -176,7 +176,7 @@ const NO_LEADER: &str = "an epoch without a leader";
 
 /// Adds the comparable parts of a file. Files that are being deleted, indexes and the marker of a clean shutdown do
 /// not count. Segments are compared by name, and checkpoints by offset and epoch.
-fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
+fn add_file(files: &mut Files, name: &str, lines: &[String], log: &Log) {
     let file = name.rsplit('/').next().unwrap_or(name);
     let content = match file {
         "quorum-state" => quorum_state(lines, log),
@@ -190,10 +190,12 @@ fn keep(files: &mut Files, name: &str, lines: &[String], log: &Log) {
         "bootstrap.checkpoint" => String::new(),
         _ => {
             if let Some(base) = file.strip_suffix(".log").and_then(|base| base.parse().ok()) {
-                files.segments.insert(log.place(base));
+                files.segments.insert(log.normalized_offset(base));
             } else if let Some((offset, epoch)) = id_of(file) {
                 let epoch = epoch_label(log, epoch);
-                files.checkpoints.insert((log.place(offset), epoch));
+                files
+                    .checkpoints
+                    .insert((log.normalized_offset(offset), epoch));
             }
             return;
         }
@@ -232,7 +234,7 @@ fn leader_epochs(lines: &[String], log: &Log) -> Vec<(String, i64)> {
     let entries = lines.iter().skip(2).filter_map(|line| {
         let (epoch, offset) = line.split_once(' ')?;
         let epoch = epoch_label(log, epoch.parse().ok()?);
-        Some((epoch, log.place(offset.parse().ok()?)))
+        Some((epoch, log.normalized_offset(offset.parse().ok()?)))
     });
     entries.collect()
 }

@@ -19,10 +19,10 @@ impl Player<'_, '_, '_> {
             return Ok(());
         };
         let parts = items(entry);
-        let place = parts
+        let index = parts
             .iter()
-            .position(|item| matches!(item, Item::Leads(..)));
-        let (before, after) = parts.split_at(place.unwrap_or(parts.len()));
+            .position(|item| matches!(item, Item::NewLeader(..)));
+        let (before, after) = parts.split_at(index.unwrap_or(parts.len()));
         self.await_effect(before)?;
         let tail = entry.truncated.iter();
         let tail: Vec<i64> = tail
@@ -35,7 +35,7 @@ impl Player<'_, '_, '_> {
             .map(|node| node.replica().log_end_offset());
         if let (Some(first), Some(last)) = (tail.first(), tail.last()) {
             // Only a follower with the longest log can win the next election.
-            self.caught_up()?;
+            self.await_catch_up()?;
             self.execute(&format!("isolate {killed}"))?;
             self.write(&format!("{n}/truncated/{first}-{last}"), " uncommitted")?;
         }
@@ -43,7 +43,7 @@ impl Player<'_, '_, '_> {
         self.last_stopped = vec![killed];
         self.forget_held(killed);
         self.heal()?;
-        if let Some((Item::Leads(wanted, batch), rest)) = after.split_first() {
+        if let Some((Item::NewLeader(wanted, batch), rest)) = after.split_first() {
             self.favour_candidate(*wanted)?;
             if self.await_leader(*wanted)? {
                 self.await_activation(batch)?;
@@ -52,31 +52,31 @@ impl Player<'_, '_, '_> {
             let return_index = rest.iter().position(|item| registers(item, killed));
             let (rest, last) = rest.split_at(return_index.unwrap_or(rest.len()));
             self.await_effect(rest)?;
-            self.await_truncation(
+            self.restart_killed(
                 killed,
-                return_index.is_none() && self.is_held_back(n, killed),
+                return_index.is_none() && self.should_delay_registration(n, killed),
             )?;
             self.await_effect(last)?;
         } else {
-            self.await_truncation(killed, self.is_held_back(n, killed))?;
+            self.restart_killed(killed, self.should_delay_registration(n, killed))?;
         }
-        self.caught_up()?;
+        self.await_catch_up()?;
         if !tail.is_empty() {
-            self.is_cut(killed, end);
+            self.check_truncation(killed, end);
         }
         Ok(())
     }
 
-    fn await_truncation(&mut self, killed: NodeId, silent: bool) -> StepResult<()> {
+    fn restart_killed(&mut self, killed: NodeId, delay_registration: bool) -> StepResult<()> {
         self.execute(&format!("start {killed}"))?;
-        if silent {
+        if delay_registration {
             self.hold(killed)?;
         }
         Ok(())
     }
 
-    /// Waits until the node's log is truncated to the end offset before the records that were never committed.
-    fn is_cut(&mut self, id: NodeId, end: Option<i64>) {
+    /// Checks that the node's log was truncated to the end offset before the records that were never committed.
+    fn check_truncation(&mut self, id: NodeId, end: Option<i64>) {
         let cut = self.session.journal().iter().rev().find_map(|entry| {
             let JournalEvent::Truncated { to, .. } = entry.what else {
                 return None;
@@ -96,7 +96,7 @@ impl Player<'_, '_, '_> {
         let parts = items(entry);
         let leaders = parts
             .iter()
-            .take_while(|item| matches!(item, Item::Leads(..)));
+            .take_while(|item| matches!(item, Item::NewLeader(..)));
         let count = leaders.count();
         self.execute("drop data-fetch-response")?;
         let all = self.recording.voters();
@@ -105,15 +105,15 @@ impl Player<'_, '_, '_> {
             self.learn_directory(*id);
         }
         self.hold_unregistered(&parts)?;
-        for (place, item) in parts[..count].iter().enumerate() {
-            let Item::Leads(wanted, batch) = item else {
+        for (index, item) in parts[..count].iter().enumerate() {
+            let Item::NewLeader(wanted, batch) = item else {
                 continue;
             };
             // A leader began an epoch that no node followed, and then began again. The other nodes received none of
             // its batches.
-            let again =
-                matches!(parts.get(place + 1), Some(Item::Leads(next, _)) if next == wanted);
-            let silent = again && !has_data_of(entry, batch);
+            let is_reelected =
+                matches!(parts.get(index + 1), Some(Item::NewLeader(next, _)) if next == wanted);
+            let silent = is_reelected && !has_data_of(entry, batch);
             if silent {
                 self.execute("drop fetch-response")?;
             }

@@ -11,7 +11,7 @@ impl Player<'_, '_, '_> {
         &mut self,
         entry: &Done,
         args: &[&str],
-        left: &mut Vec<Item<'_>>,
+        pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
         if entry.said.iter().any(|line| line.starts_with("usage:")) {
             // The tool refused its arguments, and sent nothing.
@@ -21,7 +21,7 @@ impl Player<'_, '_, '_> {
             self.differ("this change of features is not translated");
             return Ok(());
         };
-        self.ask(entry, &command, left)
+        self.ask(entry, &command, pending)
     }
 
     /// Compares the finalized levels.
@@ -61,9 +61,9 @@ impl Player<'_, '_, '_> {
 
 /// The command of a scenario for these arguments of the tool.
 pub(super) fn command(args: &[&str]) -> Option<String> {
-    let given = |flag| after(args, flag);
-    let feature = given("--feature");
-    let (name, level) = match (given("--release-version"), given("--metadata")) {
+    let value_of = |flag| after(args, flag);
+    let feature = value_of("--feature");
+    let (name, level) = match (value_of("--release-version"), value_of("--metadata")) {
         (Some(release), _) => ("release-version", release),
         (None, Some(version)) => ("metadata.version", version),
         (None, None) if args.contains(&"disable") => (feature?, "0"),

@@ -54,10 +54,10 @@ pub(crate) fn header(recording: &Recording) -> String {
     }
     let controllers = recording.controllers();
     for (node, settings) in &recording.spec.node_config {
-        let is_meant = node
+        let is_controller = node
             .parse()
             .is_ok_and(|id| controllers.contains(&NodeId(id)));
-        if !is_meant {
+        if !is_controller {
             continue;
         }
         for (key, value) in settings {

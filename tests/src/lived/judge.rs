@@ -12,7 +12,7 @@ use super::header::header;
 use super::log::{Entry, Log};
 use super::player::Player;
 use super::processes;
-use super::recording::{Recording, is_given, updates_features};
+use super::recording::{Recording, is_injected, updates_features};
 use crate::agree::Exits;
 use crate::recorded::Record;
 use crate::recorded::lived::Operation;
@@ -32,11 +32,11 @@ pub struct LivedVerdict {
     pub title: String,
     pub actions: Vec<ActionVerdict>,
     /// Differences that belong to no single action: checkpoints, directories, and the ends of processes.
-    pub whole: Vec<String>,
+    pub global_differences: Vec<String>,
     /// Number of records from the recording that were given to the simulated cluster.
     pub given: usize,
     /// Number of records that the simulated cluster made itself, including registrations.
-    pub made: usize,
+    pub generated: usize,
     /// Number of recorded checkpoints that were also made here, with the same offset and content; and number of those
     /// at another offset.
     pub checkpoints: (usize, usize),
@@ -63,12 +63,14 @@ impl LivedVerdict {
             let differences = action.differences.iter();
             differences.map(|what| format!("action {}: {what}", action.number))
         });
-        actions.chain(self.whole.iter().cloned()).collect()
+        actions
+            .chain(self.global_differences.iter().cloned())
+            .collect()
     }
 
     /// Whether there are no differences.
     pub fn agrees(&self) -> bool {
-        self.agreeing() == self.actions.len() && self.whole.is_empty()
+        self.agreeing() == self.actions.len() && self.global_differences.is_empty()
     }
 }
 
@@ -87,7 +89,7 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
     match current {
         Ok(text) => verdict.scenario = text,
         Err(problem) => verdict
-            .whole
+            .global_differences
             .push(format!("its scenario does not run: {problem}")),
     }
     verdict.brokers = judge_brokers(recording);
@@ -96,7 +98,7 @@ pub fn judge(recording: &Recording) -> LivedVerdict {
         .as_ref()
         .and_then(|brokers| brokers.difference.as_ref());
     verdict
-        .whole
+        .global_differences
         .extend(difference.map(|what| format!("with simulated brokers, {what}")));
     verdict
 }
@@ -111,7 +113,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     };
     let mut player = Player::new(recording, session);
     let mut verdicts = Vec::new();
-    let mut whole = Vec::new();
+    let mut global_differences = Vec::new();
     let mut ends = Vec::new();
     let mut saved = Vec::new();
     for (entry, recorded) in recording.actions().iter().zip(other.actions()) {
@@ -123,7 +125,7 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
         }
         player.follow(&recorded.records);
         player.compare_voters();
-        if let Operation::Save(save) = &entry.action.deed {
+        if let Operation::Save(save) = &entry.action.operation {
             saved.push(player.saved(&save.save));
         }
         ends.push(player.theirs.entries.len());
@@ -132,13 +134,13 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
             differences: std::mem::take(&mut player.differences),
         });
     }
-    whole.extend(expect_violations(&mut player));
+    global_differences.extend(expect_violations(&mut player));
     compare_logs(
         &mut player.theirs,
         &mut player.ours,
         &ends,
         &mut verdicts,
-        &mut whole,
+        &mut global_differences,
     );
     saved.push(player.saved("final"));
     let checkpoints =
@@ -146,17 +148,17 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
             .checkpoints
             .compare(other, &player.names, &player.theirs, &player.ours);
     for saved in saved {
-        whole.extend(player.compare_directories(other, saved, &checkpoints.matched));
+        global_differences.extend(player.compare_directories(other, saved, &checkpoints.matched));
     }
-    whole.extend(checkpoints.differences);
-    whole.extend(processes::differences(
+    global_differences.extend(checkpoints.differences);
+    global_differences.extend(processes::differences(
         &processes::recorded(other),
         &processes::simulated(player.session.journal()),
     ));
     let given = recording.actions().iter().flat_map(|entry| {
         let updates = updates_features(entry);
         let batches = entry.records.iter();
-        let given = batches.filter(move |batch| is_given(batch, updates));
+        let given = batches.filter(move |batch| is_injected(batch, updates));
         given.flat_map(|batch| &batch.records)
     });
     let given = given.filter(|record| !record.is_registration()).count();
@@ -164,10 +166,10 @@ pub fn judge_against(recording: &Recording, other: &Recording) -> LivedVerdict {
     LivedVerdict {
         title: recording.spec.title.clone(),
         actions: verdicts,
-        exits: player.exceptions.compare(other, &mut whole),
-        whole,
+        exits: player.exceptions.compare(other, &mut global_differences),
+        global_differences,
         given,
-        made: (player.ours.entries.len() + registrations).saturating_sub(given),
+        generated: (player.ours.entries.len() + registrations).saturating_sub(given),
         checkpoints: (checkpoints.same, checkpoints.elsewhere),
         brokers: None,
         scenario: player.session.text().to_owned(),
@@ -178,9 +180,9 @@ fn failed(why: String) -> LivedVerdict {
     LivedVerdict {
         title: String::new(),
         actions: Vec::new(),
-        whole: vec![why],
+        global_differences: vec![why],
         given: 0,
-        made: 0,
+        generated: 0,
         checkpoints: (0, 0),
         exits: Exits::default(),
         brokers: None,
@@ -199,7 +201,7 @@ fn expect_violations(player: &mut Player<'_, '_, '_>) -> Vec<String> {
     let interrupted = player.recording.actions().iter();
     let shows_bug = interrupted
         .into_iter()
-        .any(|entry| matches!(entry.action.deed, Operation::InterruptActivation(_)));
+        .any(|entry| matches!(entry.action.operation, Operation::InterruptActivation(_)));
     let mut differences = Vec::new();
     player.session.remark("What this breaks, there as here.");
     for id in ids {
@@ -228,47 +230,47 @@ fn compare_logs(
     ours: &mut Log,
     ends: &[usize],
     verdicts: &mut [ActionVerdict],
-    whole: &mut Vec<String>,
+    global_differences: &mut Vec<String>,
 ) {
-    let mut report = |place: usize, what: String| {
-        let action = ends.iter().position(|end| place < *end);
+    let mut report = |index: usize, what: String| {
+        let action = ends.iter().position(|end| index < *end);
         match action.and_then(|action| verdicts.get_mut(action)) {
             Some(verdict) => verdict.differences.push(what),
-            None => whole.push(what),
+            None => global_differences.push(what),
         }
     };
     // The difference of the offsets, and the part of it that additional records of one side explain.
-    let (mut apart, mut explained) = (0, 0);
+    let (mut reported_drift, mut explained) = (0, 0);
     let (mut only_theirs, mut only_ours) = (Vec::new(), Vec::new());
     for step in align(&theirs.entries, &ours.entries) {
         match step {
-            Step::Both(place, found) => {
-                let (expected, found) = (&theirs.entries[place], &ours.entries[found]);
+            Step::Both(index, found) => {
+                let (expected, found) = (&theirs.entries[index], &ours.entries[found]);
                 if !same(expected, found) {
                     report(
-                        place,
+                        index,
                         format!("{} there, {} here", describe(expected), describe(found)),
                     );
                 }
-                let now = found.offset - expected.offset - explained;
-                if now != apart {
-                    report(place, format!("offsets differ by {now} from here on"));
-                    apart = now;
+                let drift = found.offset - expected.offset - explained;
+                if drift != reported_drift {
+                    report(index, format!("offsets differ by {drift} from here on"));
+                    reported_drift = drift;
                 }
             }
-            Step::OnlyThere(place) => {
+            Step::OnlyRecorded(index) => {
                 explained -= 1;
-                only_theirs.push(theirs.entries[place].at);
+                only_theirs.push(theirs.entries[index].at);
                 report(
-                    place,
-                    format!("only there: {}", describe(&theirs.entries[place])),
+                    index,
+                    format!("only there: {}", describe(&theirs.entries[index])),
                 );
             }
-            Step::OnlyHere(place, found) => {
+            Step::OnlySimulated(index, found) => {
                 explained += 1;
                 only_ours.push(ours.entries[found].at);
                 report(
-                    place,
+                    index,
                     format!("only here: {}", describe(&ours.entries[found])),
                 );
             }
@@ -281,9 +283,9 @@ fn compare_logs(
     for at in only_ours {
         ours.leave_out(at);
     }
-    compare_registrations(theirs, ours, whole);
-    if apart == 0 && explained == 0 {
-        compare_sizes(theirs, ours, whole);
+    compare_registrations(theirs, ours, global_differences);
+    if reported_drift == 0 && explained == 0 {
+        compare_sizes(theirs, ours, global_differences);
     }
 }
 
@@ -292,7 +294,7 @@ fn describe(entry: &Entry) -> String {
 }
 
 /// Checks that the processes of each controller registered equally often, with the same endpoints and features.
-fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
+fn compare_registrations(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
     let empty = Vec::new();
     let names = theirs.registrations.keys().chain(ours.registrations.keys());
     let names: std::collections::BTreeSet<&String> = names.collect();
@@ -306,7 +308,7 @@ fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
         };
         let (expected, found) = (records_of(theirs), records_of(ours));
         if expected.len() != found.len() {
-            whole.push(format!(
+            global_differences.push(format!(
                 "controller {name} registers {} times there, {} here",
                 expected.len(),
                 found.len()
@@ -314,7 +316,7 @@ fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
         } else if expected != found {
             let mut pairs = expected.iter().zip(&found);
             let mismatch = pairs.find(|(recorded, other)| recorded != other);
-            whole.push(format!(
+            global_differences.push(format!(
                 "controller {name} registers otherwise: {mismatch:?}"
             ));
         }
@@ -322,16 +324,16 @@ fn compare_registrations(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
 }
 
 /// Compares the sizes of the batches that contain no random values.
-fn compare_sizes(theirs: &Log, ours: &Log, whole: &mut Vec<String>) {
+fn compare_sizes(theirs: &Log, ours: &Log, global_differences: &mut Vec<String>) {
     for (offset, size) in &theirs.sizes {
         match ours.sizes.get(offset) {
             Some(found) if found != size => {
-                whole.push(format!(
+                global_differences.push(format!(
                     "the batch of offset {offset} has {size} bytes there, {found} here"
                 ));
             }
             Some(_) => {}
-            None => whole.push(format!("no batch begins at offset {offset} here")),
+            None => global_differences.push(format!("no batch begins at offset {offset} here")),
         }
     }
 }

@@ -10,7 +10,7 @@ use simulator::SimDisk;
 use super::names::Names;
 use super::recording::Recording;
 use crate::recorded::lived::Volatile;
-use crate::recorded::same::{CHANCE, is_empty, is_set};
+use crate::recorded::same::{RANDOM_FIELDS, is_empty, is_set};
 use crate::recorded::{Batch as RecordedBatch, Record};
 
 /// The directory of the metadata partition on every simulated node.
@@ -49,12 +49,13 @@ impl Log {
     /// Adds a batch, in which names have already replaced the ids.
     pub(crate) fn push(&mut self, batch: &RecordedBatch) {
         let records = &batch.records;
-        let leads = records.first().is_some_and(Record::is_leadership);
+        let leads = records.first().is_some_and(Record::is_leader_change);
         if leads {
             self.epochs.push(batch.epoch);
         }
         if !leads && !records.iter().any(Record::is_registration) {
-            self.sizes.insert(self.place(batch.offset), batch.size);
+            self.sizes
+                .insert(self.normalized_offset(batch.offset), batch.size);
         }
         for (offset, record) in (batch.offset..).zip(records) {
             if record.is_registration() {
@@ -63,7 +64,7 @@ impl Log {
             }
             self.entries.push(Entry {
                 at: offset,
-                offset: self.place(offset),
+                offset: self.normalized_offset(offset),
                 epoch: self.epochs.len(),
                 record: normalize(&json!(record)),
             });
@@ -82,13 +83,13 @@ impl Log {
             return;
         }
         let known = self.incarnations.entry(controller.clone()).or_default();
-        let place = known.iter().position(|id| id == incarnation);
-        let place = place.unwrap_or_else(|| {
+        let index = known.iter().position(|id| id == incarnation);
+        let index = index.unwrap_or_else(|| {
             known.push(incarnation.clone());
             known.len() - 1
         });
         let mut registration = record.clone();
-        let process = json!(format!("process {}", place + 1));
+        let process = json!(format!("process {}", index + 1));
         registration
             .data
             .insert("incarnationId".to_owned(), process);
@@ -105,7 +106,7 @@ impl Log {
     }
 
     /// The offset without repeated registrations.
-    pub(crate) fn place(&self, offset: i64) -> i64 {
+    pub(crate) fn normalized_offset(&self, offset: i64) -> i64 {
         let before = self.repeated.iter().filter(|at| **at < offset);
         offset - before.count() as i64
     }
@@ -117,8 +118,8 @@ impl Log {
 
     /// The number of an epoch among the epochs that begin in this log, counted from 1.
     pub(crate) fn rank(&self, epoch: i64) -> Option<usize> {
-        let place = self.epochs.iter().position(|known| *known == epoch);
-        place.map(|place| place + 1)
+        let index = self.epochs.iter().position(|known| *known == epoch);
+        index.map(|index| index + 1)
     }
 }
 
@@ -129,7 +130,9 @@ pub(crate) fn normalize(value: &Value) -> Value {
         Value::Object(fields) => {
             let kept = fields
                 .iter()
-                .filter(|(name, _)| !CHANCE.contains(&name.as_str()) && *name != "grantingVoters")
+                .filter(|(name, _)| {
+                    !RANDOM_FIELDS.contains(&name.as_str()) && *name != "grantingVoters"
+                })
                 .map(|(name, value)| (name.clone(), normalize(value)))
                 .filter(|(_, value)| !is_default(value));
             let mut kept: Vec<(String, Value)> = kept.collect();
@@ -147,7 +150,7 @@ pub(crate) fn normalize(value: &Value) -> Value {
     }
 }
 
-/// The same for the fields of a record.
+/// [`normalize`] for the fields of a record.
 pub(crate) fn normalize_record(record: &Record) -> Record {
     let data = normalize(&Value::Object(record.data.clone()));
     Record {

@@ -18,7 +18,7 @@ impl Names {
         self.directory_on(machine.id(), machine.disk());
     }
 
-    /// The directory id that is stored on this disk of a node.
+    /// Adds the directory id that is stored on `disk`.
     pub fn directory_on(&mut self, node: NodeId, disk: &SimDisk) {
         let file = disk.look("/data/meta.properties");
         let text = file.map(|bytes| String::from_utf8_lossy(&bytes).into_owned());
@@ -34,15 +34,15 @@ impl Names {
         self.add(&format!("dir-{node}"), id);
     }
 
-    fn add(&mut self, part: &str, id: &str) {
+    fn add(&mut self, prefix: &str, id: &str) {
         if id.is_empty() || self.known.contains_key(id) {
             return;
         }
-        let count = self.counts.entry(part.to_owned()).or_default();
+        let count = self.counts.entry(prefix.to_owned()).or_default();
         *count += 1;
         let name = match *count {
-            1 => format!("<{part}>"),
-            n => format!("<{part}.{n}>"),
+            1 => format!("<{prefix}>"),
+            n => format!("<{prefix}.{n}>"),
         };
         self.known.insert(id.to_owned(), name);
     }

@@ -52,7 +52,6 @@ pub(super) struct Ends {
 pub(super) type StepResult<T> = Result<T, Problem>;
 
 impl<'r, 'l, 's> Player<'r, 'l, 's> {
-    /// Uses a session that has already begun.
     pub(super) fn new(recording: &'r Recording, session: Session<'l, 's>) -> Self {
         Player {
             recording,
@@ -69,13 +68,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         }
     }
 
-    /// Executes a command.
     pub(super) fn execute(&mut self, command: &str) -> StepResult<Vec<String>> {
         let printed = self.session.execute(command)?;
         self.checkpoints
-            .look(self.session.world(), &self.recording.controllers());
+            .observe(self.session.world(), &self.recording.controllers());
         self.exceptions
-            .look(self.session.world(), self.session.journal());
+            .observe(self.session.world(), self.session.journal());
         Ok(printed)
     }
 
@@ -84,8 +82,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         self.differences.push(what.into());
     }
 
-    /// Runs until a condition holds. If it does not hold in time, this records a difference, and the run continues
-    /// for a short time.
+    /// Runs until a condition holds, and returns whether it did in time. If not, the run advances by only two seconds.
     pub(super) fn until(
         &mut self,
         condition: &str,
@@ -141,12 +138,12 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     /// Causes another election, which this node wins.
     pub(super) fn elect(&mut self, wanted: NodeId) -> StepResult<()> {
         self.favour_candidate(wanted)?;
-        if let Some(now) = self.session.leader() {
-            self.execute(&format!("isolate {now}"))?;
-            if now == wanted {
+        if let Some(current_leader) = self.session.leader() {
+            self.execute(&format!("isolate {current_leader}"))?;
+            if current_leader == wanted {
                 // The other nodes wait without success. Then the node resigns and wins again.
-                self.until(&format!("no leader {now}"), 60, |world| {
-                    leader(world) != Some(now)
+                self.until(&format!("no leader {current_leader}"), 60, |world| {
+                    leader(world) != Some(current_leader)
                 })?;
                 self.heal()?;
                 self.favour_candidate(wanted)?;
@@ -161,10 +158,10 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     /// Delays the registration of a controller.
     pub(super) fn hold(&mut self, id: NodeId) -> StepResult<()> {
         self.held.insert(id);
-        self.hold_again(id)
+        self.drop_registrations(id)
     }
 
-    fn hold_again(&mut self, id: NodeId) -> StepResult<()> {
+    fn drop_registrations(&mut self, id: NodeId) -> StepResult<()> {
         for to in self.running() {
             self.execute(&format!(
                 "drop controller-registration-request {id} to {to}"
@@ -208,7 +205,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
         let running = self.running();
         for id in self.held.clone() {
             if running.contains(&id) {
-                self.hold_again(id)?;
+                self.drop_registrations(id)?;
             }
         }
         Ok(())
@@ -217,7 +214,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
     // ── Logs ────────────────────────────────────────────────────────────────────────────────────────────────────
 
     /// Waits until our committed log contains as many records as the recorded log up to `their_end`.
-    pub(super) fn committed(&mut self, their_end: i64) -> StepResult<bool> {
+    pub(super) fn await_commit(&mut self, their_end: i64) -> StepResult<bool> {
         let end = their_end - self.ends.theirs + self.ends.ours;
         self.until(&format!("committed at-least {end}"), 40, move |world| {
             leader(world).and_then(|id| world.machine(id)?.node()?.replica().high_watermark())
@@ -235,7 +232,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
             self.ends.theirs = batch.end();
             self.theirs.push(&shared.batch(batch));
         }
-        let Some((machine, end)) = self.furthest() else {
+        let Some((machine, end)) = self.committed_log() else {
             return;
         };
         let new: Vec<_> = batches_on(machine.disk())
@@ -288,7 +285,7 @@ impl<'r, 'l, 's> Player<'r, 'l, 's> {
 
     /// The machine with the committed log, and its high watermark. This is the leader; without one, it is the machine
     /// with the longest log of the newest epoch.
-    fn furthest(&self) -> Option<(&Machine, i64)> {
+    fn committed_log(&self) -> Option<(&Machine, i64)> {
         let world = self.session.world();
         if let Some(id) = self.session.leader() {
             let machine = world.machine(id)?;

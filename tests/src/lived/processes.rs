@@ -80,7 +80,7 @@ pub(super) struct Exceptions(BTreeMap<(NodeId, usize), Option<&'static str>>);
 
 impl Exceptions {
     /// A machine only knows the exception of its last process, so this is called after each command.
-    pub(super) fn look(&mut self, world: &World, journal: &[JournalEntry]) {
+    pub(super) fn observe(&mut self, world: &World, journal: &[JournalEntry]) {
         for machine in world.machines() {
             if machine.down().is_some_and(simulator::Down::by_itself) {
                 let number = simulated(journal).get(&machine.id()).map_or(0, Vec::len);

@@ -24,11 +24,11 @@ pub struct Recording {
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Item<'a> {
     /// A leader begins its epoch.
-    Leads(NodeId, &'a Batch),
+    NewLeader(NodeId, &'a Batch),
     /// Another batch that raft or the controllers write themselves.
-    Own(&'a Batch),
+    Generated(&'a Batch),
     /// Batches that are taken from the recording: the number of the action, the first offset and the last offset.
-    Given(u64, i64, i64),
+    Injected(u64, i64, i64),
 }
 
 impl Recording {
@@ -38,7 +38,7 @@ impl Recording {
         let file: Value = recorded::read(&path)?;
         let outcome = Outcome::deserialize(&file);
         let mut outcome = outcome.map_err(|error| ReadError::Json { path, error })?;
-        late_batches(&mut outcome);
+        reassign_late_batches(&mut outcome);
         Ok(Recording {
             folder: folder.to_path_buf(),
             spec: recorded::read(&folder.join("spec.json"))?,
@@ -90,15 +90,15 @@ impl Recording {
 
 /// The recorder follows the log of the leader. Batches that were written while the last leader ended are found only
 /// when there is a new leader. This function moves them to the action in which the leader was lost.
-fn late_batches(outcome: &mut Outcome) {
+fn reassign_late_batches(outcome: &mut Outcome) {
     let actions = &mut outcome.actions;
     for at in 1..actions.len() {
-        let starts = matches!(actions[at].action.deed, Operation::Start(_));
+        let starts = matches!(actions[at].action.operation, Operation::Start(_));
         if !starts || actions[at - 1].leader.is_some() {
             continue;
         }
-        let led = (0..at).rev().find(|at| actions[*at].leader.is_some());
-        let Some(lost) = led.map(|led| led + 1) else {
+        let last_with_leader = (0..at).rev().find(|at| actions[*at].leader.is_some());
+        let Some(lost) = last_with_leader.map(|last_with_leader| last_with_leader + 1) else {
             continue;
         };
         let known = newest_epoch(&outcome.directories, &actions[lost..at]);
@@ -115,7 +115,7 @@ fn late_batches(outcome: &mut Outcome) {
         actions[lost]
             .records
             .extend(early.into_iter().map(|batch| Batch {
-                noted_under: Some(number),
+                found_in_action: Some(number),
                 ..batch
             }));
     }
@@ -126,10 +126,12 @@ fn newest_epoch(
     directories: &BTreeMap<String, BTreeMap<String, Vec<SavedFile>>>,
     actions: &[Done],
 ) -> i64 {
-    let saves = actions.iter().filter_map(|done| match &done.action.deed {
-        Operation::Save(save) => directories.get(&save.save),
-        _ => None,
-    });
+    let saves = actions
+        .iter()
+        .filter_map(|done| match &done.action.operation {
+            Operation::Save(save) => directories.get(&save.save),
+            _ => None,
+        });
     let files = saves.flat_map(|nodes| nodes.values().flatten());
     let epochs = files.filter(|file| file.name.ends_with("leader-epoch-checkpoint"));
     let lines = epochs.flat_map(|file| file.text.iter().skip(2));
@@ -144,22 +146,22 @@ pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
     for batch in &entry.records {
         let last = batch.end() - 1;
         match batch.leader() {
-            Some(leader) => items.push(Item::Leads(leader, batch)),
-            None if batch.control => items.push(Item::Own(batch)),
+            Some(leader) => items.push(Item::NewLeader(leader, batch)),
+            None if batch.control => items.push(Item::Generated(batch)),
             None => {
-                let number = batch.noted_under.unwrap_or(entry.n);
-                if let Some(Item::Given(_, _, to)) = items.last_mut()
-                    && is_given(batch, updates)
+                let number = batch.found_in_action.unwrap_or(entry.n);
+                if let Some(Item::Injected(_, _, to)) = items.last_mut()
+                    && is_injected(batch, updates)
                 {
                     *to = last;
-                } else if is_given(batch, updates) {
-                    items.push(Item::Given(number, batch.offset, last));
+                } else if is_injected(batch, updates) {
+                    items.push(Item::Injected(number, batch.offset, last));
                 } else {
-                    items.push(Item::Own(batch));
+                    items.push(Item::Generated(batch));
                     continue;
                 }
                 if !batch.registered().is_empty() {
-                    items.push(Item::Own(batch));
+                    items.push(Item::Generated(batch));
                 }
             }
         }
@@ -169,11 +171,11 @@ pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
 
 /// Whether an action calls the tool that changes features.
 pub(super) fn updates_features(entry: &Done) -> bool {
-    matches!(&entry.action.deed, Operation::Tool(tool) if tool.tool == "features")
+    matches!(&entry.action.operation, Operation::Tool(tool) if tool.tool == "features")
 }
 
 /// Whether a batch contains records that the simulated cluster would not write by itself.
-pub(super) fn is_given(batch: &Batch, updates_features: bool) -> bool {
+pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
     if batch.control {
         return false;
     }
@@ -226,12 +228,12 @@ mod tests {
         let action: Done = serde_json::from_value(action).unwrap();
         let batches = &action.records;
         let expected = [
-            Item::Leads(NodeId(3), &batches[0]),
-            Item::Own(&batches[1]),
-            Item::Own(&batches[2]),
-            Item::Given(4, 4, 6),
-            Item::Own(&batches[4]),
-            Item::Given(4, 7, 7),
+            Item::NewLeader(NodeId(3), &batches[0]),
+            Item::Generated(&batches[1]),
+            Item::Generated(&batches[2]),
+            Item::Injected(4, 4, 6),
+            Item::Generated(&batches[4]),
+            Item::Injected(4, 7, 7),
         ];
         assert_eq!(items(&action), expected);
         assert_eq!(batches[4].registered(), [NodeId(2)]);

@@ -33,7 +33,7 @@ impl KnownDifferences {
     }
 
     /// Whether a verdict is accepted: the cell agrees, or its difference has a known reason.
-    pub fn stand_by(&self, id: &str, verdict: &LivedVerdict) -> Result<(), String> {
+    pub fn check_verdict(&self, id: &str, verdict: &LivedVerdict) -> Result<(), String> {
         match (verdict.agrees(), self.reason(id)) {
             (true, None) | (false, Some(_)) => Ok(()),
             (false, None) => Err(verdict.differences().join("\n")),
@@ -49,7 +49,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
     let mut text = String::from(OPENING);
     text.push_str("\n| case | subject | actions | agree | generated records | injected records | checkpoints: same / at another offset | differences |\n");
     text.push_str("|---|---|--:|--:|--:|--:|--:|--:|\n");
-    let mut sum = Sum::default();
+    let mut sum = Totals::default();
     for (id, verdict) in verdicts {
         let (same, elsewhere) = verdict.checkpoints;
         let differences = verdict.differences().len();
@@ -59,7 +59,7 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
             verdict.title,
             verdict.actions.len(),
             verdict.agreeing(),
-            verdict.made,
+            verdict.generated,
             verdict.given,
         );
         sum.add(verdict);
@@ -68,10 +68,10 @@ pub fn page(verdicts: &[(String, LivedVerdict)], known: &KnownDifferences) -> St
         text,
         "| all {} | {} agree completely | {} | {} | {} | {} | {} / {} | {} |",
         verdicts.len(),
-        sum.agree,
+        sum.agreeing_cases,
         sum.actions,
         sum.agreeing,
-        sum.made,
+        sum.generated,
         sum.given,
         sum.checkpoints.0,
         sum.checkpoints.1,
@@ -91,29 +91,29 @@ fn brokers(text: &mut String, verdicts: &[(String, LivedVerdict)]) {
                 "| {id} | {} | {} | {} |",
                 verdict.actions.len(),
                 brokers.actions,
-                brokers.made
+                brokers.generated
             );
         }
     }
 }
 
 #[derive(Default)]
-struct Sum {
-    agree: usize,
+struct Totals {
+    agreeing_cases: usize,
     actions: usize,
     agreeing: usize,
-    made: usize,
+    generated: usize,
     given: usize,
     checkpoints: (usize, usize),
     differences: usize,
 }
 
-impl Sum {
+impl Totals {
     fn add(&mut self, verdict: &LivedVerdict) {
-        self.agree += usize::from(verdict.agrees());
+        self.agreeing_cases += usize::from(verdict.agrees());
         self.actions += verdict.actions.len();
         self.agreeing += verdict.agreeing();
-        self.made += verdict.made;
+        self.generated += verdict.generated;
         self.given += verdict.given;
         self.checkpoints.0 += verdict.checkpoints.0;
         self.checkpoints.1 += verdict.checkpoints.1;

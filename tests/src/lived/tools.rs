@@ -28,13 +28,13 @@ impl Player<'_, '_, '_> {
         &mut self,
         entry: &Done,
         tool: &Tool,
-        left: &mut Vec<Item<'_>>,
+        pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let has_arg = |word: &str| args.contains(&word);
         match tool.tool.as_str() {
             "metadata-quorum" if has_arg("describe") => {
-                self.await_effects(entry, left)?;
+                self.await_described_effects(entry, pending)?;
                 self.describe(entry, has_arg("--replication"))
             }
             "metadata-quorum" if has_arg("add-controller") => {
@@ -42,26 +42,26 @@ impl Player<'_, '_, '_> {
                     self.differ("it is not known which controller is added");
                     return Ok(());
                 };
-                self.ask(entry, &format!("add-voter {id}"), left)
+                self.ask(entry, &format!("add-voter {id}"), pending)
             }
             "metadata-quorum" if has_arg("remove-controller") => {
-                let Some(command) = self.removal(&args) else {
+                let Some(command) = self.removal_command(&args) else {
                     self.differ("it is not known which controller is removed");
                     return Ok(());
                 };
-                self.ask(entry, &command, left)
+                self.ask(entry, &command, pending)
             }
             "features" if has_arg("describe") => {
-                self.await_effects(entry, left)?;
+                self.await_described_effects(entry, pending)?;
                 self.features(entry);
                 Ok(())
             }
             "features" if has_arg("upgrade") || has_arg("downgrade") || has_arg("disable") => {
-                self.update_features(entry, &args, left)
+                self.update_features(entry, &args, pending)
             }
             "cluster" if has_arg("unregister-controller") => {
                 let id = after(&args, "--id").unwrap_or_default();
-                self.ask(entry, &format!("unregister-controller {id}"), left)
+                self.ask(entry, &format!("unregister-controller {id}"), pending)
             }
             _ => Ok(()),
         }
@@ -69,16 +69,20 @@ impl Player<'_, '_, '_> {
 
     /// Replays the records that the leader appended while a read-only tool ran, as far as the recorded answer
     /// mentions them.
-    fn await_effects(&mut self, entry: &Done, left: &mut Vec<Item<'_>>) -> StepResult<()> {
+    fn await_described_effects(
+        &mut self,
+        entry: &Done,
+        pending: &mut Vec<Item<'_>>,
+    ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
-        let later = left.iter().position(|item| match item {
-            Item::Leads(_, batch) | Item::Own(batch) => batch.end() > end,
-            Item::Given(_, _, to) => *to >= end,
+        let later = pending.iter().position(|item| match item {
+            Item::NewLeader(_, batch) | Item::Generated(batch) => batch.end() > end,
+            Item::Injected(_, _, to) => *to >= end,
         });
-        let rest = left.split_off(later.unwrap_or(left.len()));
-        let before = std::mem::replace(left, rest);
+        let rest = pending.split_off(later.unwrap_or(pending.len()));
+        let before = std::mem::replace(pending, rest);
         self.await_effect(&before)?;
-        if !left.is_empty() {
+        if !pending.is_empty() {
             return Ok(());
         }
         // The description may be older than the end of the action. It shows the state at the time of the request.
@@ -88,7 +92,7 @@ impl Player<'_, '_, '_> {
 
     /// The options `--controller-id` and `--controller-directory-id`, with the recorder's names for the leader and
     /// for directories.
-    fn removal(&self, args: &[&str]) -> Option<String> {
+    fn removal_command(&self, args: &[&str]) -> Option<String> {
         let id = after(args, "--controller-id")?;
         let id = match id {
             "@LEADER@" => self.session.leader()?.to_string(),
@@ -114,30 +118,32 @@ impl Player<'_, '_, '_> {
         &mut self,
         entry: &Done,
         command: &str,
-        left: &mut Vec<Item<'_>>,
+        pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
-        let place = left.iter().position(|item| matches!(item, Item::Leads(..)));
-        let next = place.and_then(|place| match left[place] {
-            Item::Leads(wanted, batch) => Some((place, wanted, batch)),
+        let index = pending
+            .iter()
+            .position(|item| matches!(item, Item::NewLeader(..)));
+        let next = index.and_then(|index| match pending[index] {
+            Item::NewLeader(wanted, batch) => Some((index, wanted, batch)),
             _ => None,
         });
         if let Some((_, wanted, _)) = next {
             self.favour_candidate(wanted)?;
         }
-        let asked = self.session.answers().len();
+        let answer_index = self.session.answers().len();
         self.execute(command)?;
         self.until("answered", 40, |world| world.unanswered() == 0)?;
-        let code = match self.session.answers().get(asked) {
+        let code = match self.session.answers().get(answer_index) {
             Some((_, answer)) => code_of(answer),
             None => "no answer".to_owned(),
         };
         self.compare_code(entry, &code);
-        if let Some((place, wanted, batch)) = next {
+        if let Some((index, wanted, batch)) = next {
             if self.await_leader(wanted)? {
-                self.committed(batch.end())?;
+                self.await_commit(batch.end())?;
             }
             self.heal()?;
-            left.remove(place);
+            pending.remove(index);
         }
         Ok(())
     }
@@ -156,15 +162,15 @@ impl Player<'_, '_, '_> {
             }
             return Ok(());
         }
-        let asked = self.session.answers().len();
+        let answer_index = self.session.answers().len();
         self.execute("describe-quorum")?;
-        if self.session.answers().len() == asked {
+        if self.session.answers().len() == answer_index {
             self.until("answered", 40, |world| world.unanswered() == 0)?;
         }
         let answer = self
             .session
             .answers()
-            .get(asked)
+            .get(answer_index)
             .map(|(_, answer)| answer.clone());
         match answer {
             Some(AdminResponse::Raft(Response::DescribeQuorum(quorum))) if entry.ok => {
@@ -193,16 +199,20 @@ impl Player<'_, '_, '_> {
         let leader = ours.current_voters.iter().chain(&ours.observers);
         let mut leader = leader.filter(|state| state.replica.id.0 == ours.leader_id);
         let end = leader.next().map_or(-1, |state| state.log_end_offset);
-        let least = ours
+        let min_end = ours
             .current_voters
             .iter()
             .map(|state| state.log_end_offset)
             .min();
-        let lag = end - least.unwrap_or(end);
+        let lag = end - min_end.unwrap_or(end);
         let shift = self.ends.theirs - self.ends.ours;
         // If the leader has never heard from a voter, the voter's offset is −1. Its lag is then the leader's end
         // offset plus one.
-        let lag = if least == Some(-1) { lag + shift } else { lag };
+        let lag = if min_end == Some(-1) {
+            lag + shift
+        } else {
+            lag
+        };
         for (name, ours) in [
             ("LeaderId:", ours.leader_id.to_string()),
             ("HighWatermark:", (ours.high_watermark + shift).to_string()),
@@ -345,8 +355,8 @@ fn with_ports(text: &str, shared: &Volatile) -> String {
 
 /// The argument that follows a flag.
 pub(crate) fn after<'a>(args: &[&'a str], flag: &str) -> Option<&'a str> {
-    let place = args.iter().position(|arg| *arg == flag)?;
-    args.get(place + 1).copied()
+    let index = args.iter().position(|arg| *arg == flag)?;
+    args.get(index + 1).copied()
 }
 
 /// The node whose `server.properties` was given to a tool.
@@ -394,7 +404,7 @@ pub(super) fn recorded_code(entry: &Done) -> String {
         let named = line.split("org.apache.kafka.common.errors.").nth(1);
         let named = named.and_then(|rest| rest.split("Exception").next());
         if let Some(name) = named {
-            return constant(name);
+            return upper_snake_case(name);
         }
     }
     let refusals = [
@@ -411,13 +421,13 @@ pub(super) fn recorded_code(entry: &Done) -> String {
 }
 
 /// Converts `DuplicateVoter` to `DUPLICATE_VOTER`.
-fn constant(name: &str) -> String {
-    let mut constant = String::new();
+fn upper_snake_case(name: &str) -> String {
+    let mut upper_snake_case = String::new();
     for (at, letter) in name.char_indices() {
         if at > 0 && letter.is_ascii_uppercase() {
-            constant.push('_');
+            upper_snake_case.push('_');
         }
-        constant.push(letter.to_ascii_uppercase());
+        upper_snake_case.push(letter.to_ascii_uppercase());
     }
-    constant
+    upper_snake_case
 }

@@ -25,7 +25,7 @@ pub struct Batch {
     pub records: Vec<Record>,
     /// The action during which the recorder found the batch, if another action wrote it.
     #[serde(skip)]
-    pub noted_under: Option<u64>,
+    pub found_in_action: Option<u64>,
 }
 
 /// A record with Kafka's names.
@@ -50,7 +50,10 @@ impl Batch {
 
     /// The leader whose epoch begins with this batch.
     pub fn leader(&self) -> Option<NodeId> {
-        let first = self.records.first().filter(|first| first.is_leadership())?;
+        let first = self
+            .records
+            .first()
+            .filter(|first| first.is_leader_change())?;
         first.id("leaderId")
     }
 
@@ -67,12 +70,11 @@ impl Batch {
 }
 
 impl Record {
-    /// Whether the batch begins the epoch of a leader.
-    pub fn is_leadership(&self) -> bool {
+    pub fn is_leader_change(&self) -> bool {
         self.kind == "LeaderChange"
     }
 
-    /// Whether the batch contains the registration of a controller. Controllers register by themselves.
+    /// Whether this registers a controller, not a broker.
     pub fn is_registration(&self) -> bool {
         self.kind == "REGISTER_CONTROLLER_RECORD"
     }

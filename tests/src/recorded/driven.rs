@@ -1,4 +1,4 @@
-//! The answers of `kraftsim drive` and of the driver of Kafka's own classes, with the fields that the generator of
+//! The answers of `kraftsim drive` and of the driver of real Kafka classes, with the fields that the generator of
 //! schedules needs.
 
 use serde::Deserialize;
@@ -21,7 +21,6 @@ pub struct Answer {
     /// The steps of a run, such as `deliver 12`.
     #[serde(default)]
     pub did: Vec<String>,
-    /// The messages that were sent.
     #[serde(default)]
     pub sent: Vec<Sent>,
 }
@@ -30,7 +29,6 @@ pub struct Answer {
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct NodeState {
     pub node: i32,
-    /// Whether the node is running.
     pub up: bool,
     /// The name of the role; `None` if there is no process.
     pub role: Option<String>,
@@ -46,7 +44,6 @@ pub struct NodeState {
     /// The offset after the last record.
     #[serde(default)]
     pub log_end: i64,
-    /// The start offset of the log.
     #[serde(default)]
     pub log_start: i64,
     /// The epoch of the last record; `None` if the log does not know it.
@@ -75,7 +72,6 @@ pub struct NodeState {
 /// The state of a controller.
 #[derive(Clone, Debug, Default, Deserialize)]
 pub struct ControllerState {
-    /// Whether the controller is active.
     pub active: bool,
     /// Whether its thread is stopped.
     pub held: bool,
@@ -94,7 +90,6 @@ pub struct Finished {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Sent {
     pub id: u64,
-    /// Whether the message is a request or a response.
     pub kind: MessageKind,
     /// `FETCH` and so on.
     pub api: String,
@@ -111,7 +106,6 @@ pub struct Sent {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum MessageKind {
-    /// A message that expects a response.
     Request,
     Response,
 }
@@ -120,7 +114,7 @@ pub enum MessageKind {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Step {
     /// A message was delivered or lost, so it is not in flight any more.
-    Landed(u64),
+    DeliveredOrDropped(u64),
     Other,
 }
 
@@ -128,7 +122,9 @@ impl Answer {
     /// The steps of a run.
     pub fn steps(&self) -> impl Iterator<Item = Step> {
         self.did.iter().map(|step| match step.split_once(' ') {
-            Some(("deliver" | "drop", id)) => id.parse().map_or(Step::Other, Step::Landed),
+            Some(("deliver" | "drop", id)) => {
+                id.parse().map_or(Step::Other, Step::DeliveredOrDropped)
+            }
             _ => Step::Other,
         })
     }

@@ -103,12 +103,9 @@ pub struct Formatted {
     pub into: String,
     /// The arguments after `format -c … -t …`.
     pub args: Vec<String>,
-    /// Zero if the call was successful.
     pub exit_code: i32,
-    /// Standard output.
     #[serde(default)]
     pub stdout: Vec<String>,
-    /// Standard error.
     #[serde(default)]
     pub stderr: Vec<String>,
 }
@@ -129,7 +126,6 @@ pub struct Phase {
 pub struct Server {
     /// The release, if the nodes run different releases.
     pub version: Option<String>,
-    /// Whether the server exited.
     pub exited: bool,
     pub fatal: Option<Fatal>,
     /// The errors in its log.

@@ -13,7 +13,6 @@ use super::golden::Fatal;
 #[derive(Clone, Debug, Deserialize)]
 pub struct Spec {
     pub id: String,
-    /// Title of the recording.
     #[serde(default)]
     pub title: String,
     /// The default release.
@@ -98,7 +97,7 @@ pub struct Done {
 #[derive(Clone, Debug)]
 pub struct Action {
     /// The kind of action with its parameters.
-    pub deed: Operation,
+    pub operation: Operation,
     /// How many seconds without any append the recorder waited for afterwards.
     pub quiet: Option<f64>,
     /// Description of the action on one line.
@@ -109,13 +108,9 @@ pub struct Action {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Operation {
-    /// Directories were formatted.
     Format(FormatNodes),
-    /// Servers were started.
     Start(StartNodes),
-    /// Servers were stopped.
     Stop(StopNodes),
-    /// A signal was sent.
     Signal(SignalNodes),
     /// Files were deleted.
     Wipe(WipeNodes),
@@ -126,7 +121,6 @@ pub enum Operation {
     KillDuring(KillDuring),
     /// Batches of data records were delayed until a process became active twice.
     InterruptActivation(InterruptActivation),
-    /// A tool was called.
     Tool(Tool),
     /// The directories were saved with a label.
     Save(Save),
@@ -141,7 +135,7 @@ pub enum Nodes {
     Ids(Vec<i32>),
 }
 
-macro_rules! deeds {
+macro_rules! operations {
     ($($(#[$doc:meta])* $name:ident { $($(#[$field_doc:meta])* $field:ident: $kind:ty,)* })*) => {$(
         $(#[$doc])*
         #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -152,7 +146,7 @@ macro_rules! deeds {
     )*};
 }
 
-deeds! {
+operations! {
     /// `{"format": NODES, …}`
     FormatNodes {
         format: Nodes,
@@ -230,7 +224,6 @@ deeds! {
     /// `{"tool": WORD, …}`
     Tool {
         tool: String,
-        /// The arguments of the tool.
         #[serde(default)] args: Vec<String>,
         /// The node that receives the request.
         to: Option<String>,
@@ -251,7 +244,6 @@ deeds! {
 #[derive(Clone, Debug, PartialEq, Deserialize)]
 #[serde(untagged)]
 pub enum Wait {
-    /// A number of seconds.
     Seconds(f64),
     /// Nodes that have the whole log of the leader.
     CaughtUp {
@@ -259,7 +251,9 @@ pub enum Wait {
         caught_up: Value,
     },
     /// A log whose first segments were deleted.
-    LogStart { log_start: bool },
+    LogStart {
+        log_start: bool,
+    },
     /// A number of checkpoints.
     Snapshots {
         snapshots: u64,
@@ -278,7 +272,7 @@ impl<'de> Deserialize<'de> for Action {
         let kind = Operation::deserialize(Value::Object(fields))
             .map_err(|error| D::Error::custom(format!("{words}: {error}")))?;
         Ok(Action {
-            deed: kind,
+            operation: kind,
             quiet,
             words,
         })
@@ -309,7 +303,6 @@ fn words(action: &Map<String, Value>) -> String {
 #[derive(Clone, Debug, Deserialize)]
 pub struct SeenCheckpoint {
     pub node: i32,
-    /// Name of the file.
     pub name: String,
     /// The label of its content.
     pub decoded: String,
@@ -375,7 +368,6 @@ impl Volatile {
 }
 
 impl SeenCheckpoint {
-    /// The node as an id.
     pub fn node(&self) -> NodeId {
         NodeId(self.node)
     }

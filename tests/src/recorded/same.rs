@@ -116,7 +116,7 @@ fn ordered(items: &[Value], order: Option<fn(&Value) -> String>) -> Vec<&Value> 
 }
 
 /// Fields of records that depend on time or on random numbers, so a recording cannot fix them.
-pub const CHANCE: [&str; 1] = ["lastContainedLogTimestamp"];
+pub const RANDOM_FIELDS: [&str; 1] = ["lastContainedLogTimestamp"];
 
 /// Whether the items are the features or voters of a record. These are sets, so their order does not matter.
 pub fn is_set(items: &[Value]) -> bool {

@@ -70,7 +70,7 @@ impl Generator {
             );
         }
         let Some(node) = self.active_or_another() else {
-            return self.bring_up();
+            return self.start_stopped_node();
         };
         self.keep_brokers_alive(node);
         for _ in 0..=self.rng.below(6) {
@@ -103,14 +103,14 @@ impl Generator {
                 _ => {
                     // Partitions of one topic then differ in their number of replicas.
                     let command = self.reassignment();
-                    self.of_controller(node, command);
+                    self.send_to_controller(node, command);
                     continue;
                 }
             };
             // Both drivers ignore these fields in requests that lack them.
             request["timeoutMs"] = 1000.into();
             request["validateOnly"] = self.rng.chance(1, 10).into();
-            self.of_controller(node, json!({ "op": op, "request": request }));
+            self.send_to_controller(node, json!({ "op": op, "request": request }));
         }
     }
 
@@ -124,16 +124,16 @@ impl Generator {
                 }),
                 _ => continue,
             };
-            self.of_controller(node, command);
+            self.send_to_controller(node, command);
         }
     }
 
     /// Up to `most` items, and rarely none.
-    fn list_of(&mut self, most: u64, item: impl Fn(&mut Self) -> Value) -> Value {
+    fn list_of(&mut self, max_len: u64, item: impl Fn(&mut Self) -> Value) -> Value {
         let count = if self.rng.chance(1, 25) {
             0
         } else {
-            1 + self.rng.below(most)
+            1 + self.rng.below(max_len)
         };
         (0..count).map(|_| item(self)).collect()
     }
@@ -236,7 +236,8 @@ impl Generator {
         };
         let configs = self.list_of(3, |generator| {
             let operation = generator.one_of(&[0, 0, 0, 1, 1, 2, 2, 3]);
-            // The lists are at the beginning of the tables.
+            // APPEND (2) and SUBTRACT (3) need list-valued keys, which come first in both tables. Resource type 2 is a
+            // topic.
             let lists = if kind == 2 { 3 } else { 6 };
             let keys = if operation >= 2 {
                 generator.usually(&[&keys[..lists]], &[keys])
@@ -337,19 +338,19 @@ impl Generator {
             json!({ "entityType": kind, "entityName": name })
         });
         let entity: Value = entity.collect();
-        let of_clients = [
+        let client_quotas = [
             "producer_byte_rate",
             "consumer_byte_rate",
             "request_percentage",
             "controller_mutation_rate",
         ];
-        let of_ips = ["connection_creation_rate"];
-        let (most, usual, unusual) = if kinds == ["ip"] {
-            (1, &of_ips[..], &of_clients[..])
+        let ip_quotas = ["connection_creation_rate"];
+        let (max_len, usual, unusual) = if kinds == ["ip"] {
+            (1, &ip_quotas[..], &client_quotas[..])
         } else {
-            (3, &of_clients[..], &of_ips[..])
+            (3, &client_quotas[..], &ip_quotas[..])
         };
-        let ops = self.list_of(most, |generator| {
+        let ops = self.list_of(max_len, |generator| {
             json!({
                 "key": generator.usually(usual, &[usual[0], unusual[0], "no_such_quota"]),
                 "value": generator.usually(&[10.0, 1024.0], &[0.0, -1.0, 0.5, 1.000_000_1, 3e9, 1e19]),

@@ -15,7 +15,7 @@ impl Generator {
             if self.profile.has_controllers && !self.rng.chance(1, 6) {
                 return self.send_controller_request();
             }
-            let (epoch, noops) = (self.view.of(node).epoch, 1 + self.rng.below(4));
+            let (epoch, noops) = (self.view.state(node).epoch, 1 + self.rng.below(4));
             if !self.profile.has_controllers && self.rng.chance(1, 3) {
                 return self.append_any(node, epoch);
             }
@@ -32,7 +32,7 @@ impl Generator {
         let Some(node) = self.pick(&leaders) else {
             return;
         };
-        let epoch = self.view.of(node).epoch;
+        let epoch = self.view.state(node).epoch;
         if self.rng.chance(1, 2) {
             let noops = self.one_of(&[100, 700, 3_000, 20_000]);
             return self
@@ -64,10 +64,10 @@ impl Generator {
             let value: String = value.chars().take(length).collect();
             json!({ "op": "setConfig", "name": name, "set": { key: value } })
         };
-        self.of_controller(node, command);
+        self.send_to_controller(node, command);
     }
 
-    pub(super) fn of_controller(&mut self, node: i32, mut command: Value) {
+    pub(super) fn send_to_controller(&mut self, node: i32, mut command: Value) {
         command["cmd"] = "controller".into();
         command["node"] = node.into();
         self.execute(command);
@@ -93,13 +93,13 @@ impl Generator {
                 }
                 _ => json!({ "op": "createTopic", "name": value, "partitions": 1, "replicas": 1 }),
             };
-            self.of_controller(node, command);
+            self.send_to_controller(node, command);
         } else {
             let leaders = self.view.leaders();
             let Some(node) = self.pick(&leaders) else {
                 return;
             };
-            let epoch = self.view.of(node).epoch;
+            let epoch = self.view.state(node).epoch;
             let valid = self.rng.below(4) as usize;
             let mut records: Vec<Value> =
                 (0..valid).map(|at| config_record("n", "v", at)).collect();
@@ -127,7 +127,7 @@ impl Generator {
             let mut command =
                 json!({ "cmd": "snapshot", "node": node, "epoch": epoch, "noops": 2 });
             if self.rng.chance(1, 4) {
-                let high_watermark = self.view.of(node).high_watermark;
+                let high_watermark = self.view.state(node).high_watermark;
                 command["offset"] = self.rng.below(high_watermark as u64 + 2).into();
             }
             self.execute(command);
@@ -142,7 +142,7 @@ impl Generator {
             7..9 => {
                 let all = self.view.up();
                 if let Some(node) = self.pick(&all) {
-                    let end = self.view.of(node).log_end.max(0) as u64;
+                    let end = self.view.state(node).log_end.max(0) as u64;
                     let keep = self.rng.below(end + 2);
                     self.execute(json!({ "cmd": "restart", "node": node, "keep_below": keep }));
                 }
@@ -161,7 +161,7 @@ impl Generator {
         let Some(node) = self.pick(&up) else {
             return;
         };
-        let state = self.view.of(node);
+        let state = self.view.state(node);
         let epoch = match self.rng.below(8) {
             0 => i64::from(state.epoch),
             1 => self.rng.below(4) as i64,

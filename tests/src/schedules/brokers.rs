@@ -25,7 +25,7 @@ impl Generator {
             74..76 => self.features(),
             76..78 => self.producer_ids(),
             78..83 => self.election(),
-            83..89 => self.in_sync(),
+            83..89 => self.alter_partition(),
             89..95 => self.reassignment(),
             95..98 => self.assignment(),
             _ => {
@@ -33,7 +33,7 @@ impl Generator {
                 json!({ "op": "registerController", "id": self.pick(&all) })
             }
         };
-        self.of_controller(node, command);
+        self.send_to_controller(node, command);
     }
 
     fn broker(&mut self) -> i32 {
@@ -181,7 +181,7 @@ impl Generator {
         replicas
     }
 
-    fn in_sync(&mut self) -> Value {
+    fn alter_partition(&mut self) -> Value {
         let broker = self.broker();
         let epoch = self.epoch_of(broker);
         let mut isr = self.replicas();

@@ -13,7 +13,7 @@ pub struct Difference {
     /// Index of the command, counted from 0.
     pub index: usize,
     /// The position in the answer, and the values of Kafka and of kraftsim.
-    pub unlike: Mismatch,
+    pub mismatch: Mismatch,
 }
 
 impl fmt::Display for Difference {
@@ -22,7 +22,7 @@ impl fmt::Display for Difference {
             path,
             expected,
             got,
-        } = &self.unlike;
+        } = &self.mismatch;
         let number = self.index + 1;
         write!(
             f,
@@ -40,15 +40,12 @@ pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
             return None;
         }
         let mismatch = first_mismatch(&ResponseEquivalence, "", kafka, ours)?;
-        Some(Difference {
-            index,
-            unlike: mismatch,
-        })
+        Some(Difference { index, mismatch })
     });
     found.or_else(|| {
         (kafka.len() != ours.len()).then(|| Difference {
             index: kafka.len().min(ours.len()),
-            unlike: Mismatch {
+            mismatch: Mismatch {
                 path: "the number of answers".to_owned(),
                 expected: kafka.len().into(),
                 got: ours.len().into(),
@@ -60,7 +57,7 @@ pub fn first_difference(kafka: &[Value], ours: &[Value]) -> Option<Difference> {
 /// Texts of Kafka, and values that the driver writes into messages but no node reads.
 const UNCOMPARED: [&str; 3] = ["errorMessage", "kafka", "clientSoftwareVersion"];
 
-/// Compares answers of `kraftsim drive` with those of the driver of Kafka's own classes. For errors and faults, only
+/// Compares answers of `kraftsim drive` with those of the driver of real Kafka classes. For errors and faults, only
 /// the kind is compared, not the text.
 struct ResponseEquivalence;
 
@@ -116,7 +113,7 @@ mod tests {
     use super::*;
 
     fn differ(kafka: Value, ours: Value) -> Option<String> {
-        first_difference(&[kafka], &[ours]).map(|found| found.unlike.path)
+        first_difference(&[kafka], &[ours]).map(|found| found.mismatch.path)
     }
 
     #[test]

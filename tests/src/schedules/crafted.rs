@@ -60,13 +60,13 @@ impl Crafted<'_> {
         };
         let body = match api {
             ApiKey::Vote => self.vote(node, version),
-            ApiKey::BeginQuorumEpoch => self.begin(node, version),
-            ApiKey::EndQuorumEpoch => self.end(node, version),
+            ApiKey::BeginQuorumEpoch => self.begin_quorum_epoch(node, version),
+            ApiKey::EndQuorumEpoch => self.end_quorum_epoch(node, version),
             ApiKey::Fetch => self.fetch(node, version),
             ApiKey::FetchSnapshot => self.fetch_snapshot(node, version),
-            ApiKey::AddRaftVoter => self.add(version),
-            ApiKey::RemoveRaftVoter => self.remove(),
-            ApiKey::UpdateRaftVoter => self.update(node),
+            ApiKey::AddRaftVoter => self.add_voter(version),
+            ApiKey::RemoveRaftVoter => self.remove_voter(),
+            ApiKey::UpdateRaftVoter => self.update_voter(node),
             _ => {
                 json!({ "topics": [{ "topicName": TOPIC, "partitions": [{ "partitionIndex": 0 }] }] })
             }
@@ -108,7 +108,7 @@ impl Crafted<'_> {
     }
 
     fn epoch(&mut self, node: i32) -> i64 {
-        let epoch = i64::from(self.view.of(node).epoch);
+        let epoch = i64::from(self.view.state(node).epoch);
         self.around(epoch)
     }
 
@@ -147,7 +147,7 @@ impl Crafted<'_> {
                 node
             },
         );
-        let (log_end, last_epoch) = (self.view.of(node).log_end, self.view.last_epoch(node));
+        let (log_end, last_epoch) = (self.view.state(node).log_end, self.view.last_epoch(node));
         let mut partition = json!({
             "partitionIndex": 0,
             "lastOffsetEpoch": self.around(last_epoch),
@@ -173,7 +173,7 @@ impl Crafted<'_> {
     }
 
     fn leader_of(&mut self, node: i32) -> i32 {
-        let leader = self.view.of(node).leader;
+        let leader = self.view.state(node).leader;
         if leader >= 0 && self.rng.chance(7, 10) {
             leader
         } else {
@@ -181,7 +181,7 @@ impl Crafted<'_> {
         }
     }
 
-    fn begin(&mut self, node: i32, version: i16) -> Value {
+    fn begin_quorum_epoch(&mut self, node: i32, version: i16) -> Value {
         let leader = self.leader_of(node);
         let mut partition =
             json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.epoch(node) });
@@ -195,7 +195,7 @@ impl Crafted<'_> {
         body
     }
 
-    fn end(&mut self, node: i32, version: i16) -> Value {
+    fn end_quorum_epoch(&mut self, node: i32, version: i16) -> Value {
         let leader = self.leader_of(node);
         let mut partition =
             json!({ "partitionIndex": 0, "leaderId": leader, "leaderEpoch": self.epoch(node) });
@@ -217,7 +217,7 @@ impl Crafted<'_> {
 
     fn fetch(&mut self, node: i32, version: i16) -> Value {
         let replica = self.any_node_id();
-        let (log_end, last_epoch) = (self.view.of(node).log_end, self.view.last_epoch(node));
+        let (log_end, last_epoch) = (self.view.state(node).log_end, self.view.last_epoch(node));
         let lag = self.rng.below(4) as i64;
         let mut partition = json!({
             "partition": 0,
@@ -231,7 +231,7 @@ impl Crafted<'_> {
             partition["replicaDirectoryId"] = self.directory(replica).into();
         }
         if version >= 18 && self.rng.chance(3, 4) {
-            let high_watermark = self.view.of(node).high_watermark;
+            let high_watermark = self.view.state(node).high_watermark;
             partition["highWatermark"] = self.around(high_watermark).into();
         }
         let mut topic = json!({ "partitions": [partition] });
@@ -259,7 +259,7 @@ impl Crafted<'_> {
 
     fn fetch_snapshot(&mut self, node: i32, version: i16) -> Value {
         let replica = self.any_node_id();
-        let known = self.view.of(node).snapshot;
+        let known = self.view.state(node).snapshot;
         let (offset, epoch) = known
             .as_deref()
             .and_then(|id| id.split_once('-'))
@@ -285,7 +285,7 @@ impl Crafted<'_> {
         body
     }
 
-    fn add(&mut self, version: i16) -> Value {
+    fn add_voter(&mut self, version: i16) -> Value {
         let voter = self.any_node_id();
         let mut body = json!({
             "clusterId": self.cluster(), "timeoutMs": *self.rng.pick(&[0, 100, 1000]).unwrap_or(&0),
@@ -297,12 +297,12 @@ impl Crafted<'_> {
         body
     }
 
-    fn remove(&mut self) -> Value {
+    fn remove_voter(&mut self) -> Value {
         let voter = self.any_node_id();
         json!({ "clusterId": self.cluster(), "voterId": voter, "voterDirectoryId": self.directory(voter) })
     }
 
-    fn update(&mut self, node: i32) -> Value {
+    fn update_voter(&mut self, node: i32) -> Value {
         let voter = self.any_node_id();
         let (min, max) = *self
             .rng

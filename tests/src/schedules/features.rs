@@ -25,16 +25,16 @@ impl Generator {
         if self.rng.chance(1, 2) {
             for id in self.profile.all() {
                 if self.rng.chance(9, 10) {
-                    self.of_controller(node, json!({ "op": "registerController", "id": id }));
+                    self.send_to_controller(node, json!({ "op": "registerController", "id": id }));
                 }
             }
             let ms = self.one_of(&[0, 100, 1000]);
             self.execute(json!({ "cmd": "run", "ms": ms, "step": 50 }));
         }
         match self.rng.below(6) {
-            0 => self.of_leader("resign"),
+            0 => self.send_to_leader("resign"),
             1 => {
-                self.of_leader("resign");
+                self.send_to_leader("resign");
                 self.execute(json!({ "cmd": "poll", "node": node }));
             }
             _ => {}
@@ -51,7 +51,7 @@ impl Generator {
         if self.rng.chance(1, 6) {
             command["levels"]["group.version"] = 1.into();
         }
-        self.of_controller(node, command);
+        self.send_to_controller(node, command);
         if self.rng.chance(1, 3) {
             let ms = self.one_of(&[0, 50, 600]);
             self.execute(json!({ "cmd": "run", "ms": ms, "step": 50 }));
@@ -76,7 +76,7 @@ impl Generator {
         };
         if self.rng.chance(1, 4) {
             let id = self.any_node();
-            self.of_controller(node, json!({ "op": "registerController", "id": id }));
+            self.send_to_controller(node, json!({ "op": "registerController", "id": id }));
         }
         let mut levels = Map::new();
         for _ in 0..self.one_of(&[1, 1, 2, 3, 5]) {
@@ -90,6 +90,6 @@ impl Generator {
         if self.rng.chance(1, 4) {
             command["validate_only"] = true.into();
         }
-        self.of_controller(node, command);
+        self.send_to_controller(node, command);
     }
 }

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 
 use super::late::Late;
 use super::profile::{Family, Pace, Profile};
-use super::view::{Flight, View};
+use super::view::{InFlight, View};
 
 /// The default cluster id.
 const CLUSTER_ID: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
@@ -21,10 +21,10 @@ pub struct Generator {
     pub(super) view: View,
     pub(super) late: Late,
     /// Nodes that are unreachable for a while.
-    cut: Vec<i32>,
+    isolated: Vec<i32>,
     pub(super) calm: bool,
     /// Whether controllers delay some work, such as writing no-op records when idle.
-    puts_off: bool,
+    has_deferred_events: bool,
     schedule: Vec<Value>,
     answers: Vec<Value>,
 }
@@ -48,9 +48,9 @@ impl Generator {
             session: DrivenSchedule::new(rules.clone()),
             view: View::default(),
             late: Late::default(),
-            cut: Vec::new(),
+            isolated: Vec::new(),
             calm: true,
-            puts_off: init["props"]["metadata.max.idle.interval.ms"] != "0",
+            has_deferred_events: init["props"]["metadata.max.idle.interval.ms"] != "0",
             rules,
             schedule: Vec::new(),
             answers: Vec::new(),
@@ -93,7 +93,7 @@ impl Generator {
     pub(super) fn execute(&mut self, command: Value) {
         self.send(command);
         // After a fault, the controller of a node continues by the wall clock if it has delayed work.
-        while let (true, Some(node)) = (self.puts_off, self.view.failed().first()) {
+        while let (true, Some(node)) = (self.has_deferred_events, self.view.failed().first()) {
             self.send(json!({ "cmd": "crash", "node": node }));
         }
     }
@@ -123,7 +123,7 @@ impl Generator {
 
     fn change_connectivity(&mut self) {
         self.calm = self.rng.chance(7, 10);
-        self.cut = Vec::new();
+        self.isolated = Vec::new();
         if self.rng.chance(4, 10) {
             let all = self.profile.all();
             let count = if all.len() > 4 && self.rng.chance(1, 2) {
@@ -133,7 +133,7 @@ impl Generator {
             };
             for _ in 0..count {
                 let node = self.one_of(&all);
-                self.cut.push(node);
+                self.isolated.push(node);
             }
         }
     }
@@ -175,7 +175,7 @@ impl Generator {
                 }
             }
             Family::Admin => self.administer(),
-            Family::Clock => self.jump(),
+            Family::Clock => self.jump_clock(),
             Family::Large => self.append_large_batch(),
             Family::Refused => self.append_unwritable(),
             Family::Odd => self.send_rare_command(),
@@ -184,14 +184,14 @@ impl Generator {
     }
 
     fn take_single_steps(&mut self) {
-        let what = self.rng.below(100);
+        let roll = self.rng.below(100);
         let busy = self.view.busy();
-        if !self.view.flights.is_empty() && what < 52 {
+        if !self.view.in_flight.is_empty() && roll < 52 {
             self.handle_message();
-        } else if !busy.is_empty() && what < 88 {
+        } else if !busy.is_empty() && roll < 88 {
             let node = self.one_of(&busy);
             self.execute(json!({ "cmd": "poll", "node": node }));
-        } else if what < 92 {
+        } else if roll < 92 {
             let up = self.view.up();
             if let Some(node) = self.pick(&up) {
                 self.execute(json!({ "cmd": "poll", "node": node }));
@@ -205,9 +205,9 @@ impl Generator {
         let ms = self.one_of(&[0, 0, 50, 100, 200, 600, 1700]);
         let step = self.one_of(&[10, 50, 50, 100]);
         let mut command = json!({ "cmd": "run", "ms": ms, "step": step });
-        if !self.cut.is_empty() {
+        if !self.isolated.is_empty() {
             command["drop"] = self
-                .cut
+                .isolated
                 .iter()
                 .map(|node| json!({ "node": node }))
                 .collect();
@@ -217,15 +217,18 @@ impl Generator {
 
     fn handle_message(&mut self) {
         // Usually the oldest messages; others are out of order.
-        let many = if self.rng.chance(1, 15) { 100 } else { 4 };
+        let window = if self.rng.chance(1, 15) { 100 } else { 4 };
         let late = &self.late;
-        let first = self.view.flights.keys().copied();
-        let first: Vec<u64> = first.filter(|id| !late.is_kept(*id)).take(many).collect();
+        let first = self.view.in_flight.keys().copied();
+        let first: Vec<u64> = first
+            .filter(|id| !late.is_delayed(*id))
+            .take(window)
+            .collect();
         let Some(id) = self.pick(&first) else {
             return;
         };
-        let Flight { from, to, request } = self.view.flights[&id];
-        let is_cut = from != to && (self.cut.contains(&from) || self.cut.contains(&to));
+        let InFlight { from, to, request } = self.view.in_flight[&id];
+        let is_cut = from != to && (self.isolated.contains(&from) || self.isolated.contains(&to));
         let reliability = if self.calm { 97 } else { 80 };
         let fate = if is_cut {
             self.one_of(&["fail", "drop", "drop"])
@@ -284,10 +287,10 @@ impl Generator {
     fn disturb(&mut self) {
         match self.rng.below(100) {
             0..30 => self.append(),
-            30..36 => self.of_leader("resign"),
+            30..36 => self.send_to_leader("resign"),
             36..46 => self.snapshot(),
             46..60 => self.crash_any(),
-            60..70 => self.bring_up(),
+            60..70 => self.start_stopped_node(),
             70..80 => self.change_voters(),
             80..90 => self.send_controller_request(),
             90..94 => self.hold_or_release(),
@@ -296,10 +299,10 @@ impl Generator {
         }
     }
 
-    pub(super) fn of_leader(&mut self, command: &str) {
+    pub(super) fn send_to_leader(&mut self, command: &str) {
         let leaders = self.view.leaders();
         if let Some(node) = self.pick(&leaders) {
-            let epoch = self.view.of(node).epoch;
+            let epoch = self.view.state(node).epoch;
             self.execute(json!({ "cmd": command, "node": node, "epoch": epoch }));
         }
     }
@@ -333,19 +336,21 @@ impl Generator {
     /// Usually the active controller. Sometimes, and if there is none, another one.
     pub(super) fn active_or_another(&mut self) -> Option<i32> {
         let active = self.view.active();
-        let asked = if active.is_empty() || self.rng.chance(1, 20) {
+        let candidates = if active.is_empty() || self.rng.chance(1, 20) {
             self.view.up()
         } else {
             active
         };
-        self.pick(&asked)
+        self.pick(&candidates)
     }
 
     fn hold_or_release(&mut self) {
         let is_held = |held: Option<&crate::recorded::driven::ControllerState>| {
             held.is_some_and(|controller| controller.held)
         };
-        let held = self.view.of_up(|state| is_held(state.controller.as_ref()));
+        let held = self
+            .view
+            .running_where(|state| is_held(state.controller.as_ref()));
         if let Some(node) = self.pick(&held) {
             self.execute(json!({ "cmd": "release", "node": node }));
             return;

@@ -7,7 +7,7 @@ use serde_json::Value;
 
 use crate::repository;
 
-/// The driver of Kafka's own classes. One JVM runs many schedules (`tests/step-by-step/many.py`). If a JVM ends in
+/// The driver of real Kafka classes. One JVM runs many schedules (`tests/step-by-step/many.py`). If a JVM ends in
 /// the middle of a schedule, a new one is started.
 #[derive(Debug)]
 pub struct Kafka {
@@ -71,7 +71,7 @@ impl Kafka {
             None => Jvm::start(&self.version)?,
         };
         let answered = jvm.run(schedule)?;
-        if answered.end == End::Whole && jvm.waits {
+        if answered.end == End::Whole && jvm.is_alive {
             self.jvm = Some(jvm);
         }
         if answered.answers.is_empty() {
@@ -86,7 +86,7 @@ struct Jvm {
     child: Child,
     answers: BufReader<ChildStdout>,
     /// Whether the process waits for the next schedule.
-    waits: bool,
+    is_alive: bool,
 }
 
 impl Jvm {
@@ -103,17 +103,17 @@ impl Jvm {
         Ok(Jvm {
             child,
             answers: BufReader::new(answers),
-            waits: true,
+            is_alive: true,
         })
     }
 
     fn run(&mut self, schedule: &[Value]) -> Result<Responses, KafkaError> {
         let stdin = self.child.stdin.as_mut().ok_or(KafkaError::Ended)?;
-        let (answers, waits) = (&mut self.answers, &mut self.waits);
+        let (answers, is_alive) = (&mut self.answers, &mut self.is_alive);
         thread::scope(|scope| {
             // The answers are read while the schedule is written, because a pipe cannot hold a whole schedule.
             let writer = scope.spawn(move || write(stdin, schedule));
-            let answers = read(answers, schedule.len(), waits);
+            let answers = read(answers, schedule.len(), is_alive);
             let written = writer.join().map_err(|_| KafkaError::Ended)?;
             let answers = answers?;
             let end = match answers.last() {
@@ -121,7 +121,7 @@ impl Jvm {
                 _ if answers.len() < schedule.len() => End::Died,
                 _ => End::Whole,
             };
-            if end == End::Whole && *waits {
+            if end == End::Whole && *is_alive {
                 written?;
             }
             Ok(Responses { answers, end })
@@ -147,13 +147,13 @@ fn write(stdin: &mut ChildStdin, schedule: &[Value]) -> Result<(), KafkaError> {
 fn read(
     answers: &mut BufReader<ChildStdout>,
     count: usize,
-    waits: &mut bool,
+    is_alive: &mut bool,
 ) -> Result<Vec<Value>, KafkaError> {
     let mut found = Vec::with_capacity(count);
     loop {
         let mut line = String::new();
         if answers.read_line(&mut line)? == 0 {
-            *waits = false;
+            *is_alive = false;
             return Ok(found);
         }
         if line.trim_end() == "---" {

@@ -8,24 +8,24 @@ use super::Generator;
 use crate::recorded::driven::{Answer, MessageKind, Sent};
 
 /// Number of requests that are remembered.
-const MEMORY: usize = 60;
+const MAX_REQUESTS: usize = 60;
 
 /// Messages and requests for later use.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Late {
     /// Messages that are not delivered yet.
-    kept: BTreeSet<u64>,
+    delayed: BTreeSet<u64>,
     /// The sent requests in order.
     requests: Vec<Sent>,
 }
 
 impl Late {
-    pub(super) fn is_kept(&self, id: u64) -> bool {
-        self.kept.contains(&id)
+    pub(super) fn is_delayed(&self, id: u64) -> bool {
+        self.delayed.contains(&id)
     }
 
     pub(super) fn keep(&mut self, id: u64) {
-        self.kept.insert(id);
+        self.delayed.insert(id);
     }
 
     pub(super) fn observe(&mut self, answer: &Answer) {
@@ -33,18 +33,18 @@ impl Late {
         let mut requests: Vec<Sent> = answer.sent.iter().filter(is_request).cloned().collect();
         requests.retain(|sent| sent.api != "API_VERSIONS");
         self.requests.extend(requests);
-        let too_many = self.requests.len().saturating_sub(MEMORY);
+        let too_many = self.requests.len().saturating_sub(MAX_REQUESTS);
         self.requests.drain(..too_many);
     }
 }
 
 impl Generator {
     pub(super) fn delay_or_repeat(&mut self) {
-        let flights = &self.view.flights;
-        self.late.kept.retain(|id| flights.contains_key(id));
-        let kept: Vec<u64> = self.late.kept.iter().copied().collect();
-        if let (Some(id), true) = (self.pick(&kept), self.rng.chance(1, 2)) {
-            self.late.kept.remove(&id);
+        let in_flight = &self.view.in_flight;
+        self.late.delayed.retain(|id| in_flight.contains_key(id));
+        let delayed: Vec<u64> = self.late.delayed.iter().copied().collect();
+        if let (Some(id), true) = (self.pick(&delayed), self.rng.chance(1, 2)) {
+            self.late.delayed.remove(&id);
             return self.execute(json!({ "cmd": "deliver", "id": id }));
         }
         self.send_again();
@@ -52,9 +52,9 @@ impl Generator {
 
     /// Sends a request to the same node again, as if a client had sent it. The response is ignored.
     fn send_again(&mut self) {
-        let many = self.late.requests.len();
-        let recent = if self.rng.chance(1, 2) { 8 } else { many };
-        let requests = &self.late.requests[many.saturating_sub(recent)..];
+        let count = self.late.requests.len();
+        let recent = if self.rng.chance(1, 2) { 8 } else { count };
+        let requests = &self.late.requests[count.saturating_sub(recent)..];
         let Some(sent) = self.rng.pick(requests).cloned() else {
             return;
         };
@@ -65,13 +65,8 @@ impl Generator {
             command["node"] = self.any_node().into();
         }
         if self.rng.chance(1, 3) {
-            return self.twice(&command);
+            self.execute(command.clone());
         }
         self.execute(command);
-    }
-
-    fn twice(&mut self, command: &Value) {
-        self.execute(command.clone());
-        self.execute(command.clone());
     }
 }

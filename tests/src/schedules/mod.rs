@@ -1,4 +1,4 @@
-//! Compares `kraftsim drive` with the driver of Kafka's own classes: the same schedules must give the same answers.
+//! Compares `kraftsim drive` with the driver of real Kafka classes: the same schedules must give the same answers.
 //!
 //! Reading order: [`compare`] (the comparison of answers), [`Recording`] (recorded answers of real Kafka), [`ours`]
 //! (runs a schedule with kraftsim), [`Kafka`] (runs a schedule with real Kafka), [`Generator`] (makes schedules from

@@ -11,9 +11,9 @@ impl Generator {
         match self.rng.below(100) {
             0..35 => self.craft(),
             35..50 => self.run(),
-            50..60 => self.prescribe(),
+            50..60 => self.set_random_draws(),
             60..75 if self.profile.has_controllers => self.update_several_features(),
-            75..80 => self.look(),
+            75..80 => self.inspect(),
             80..90 => self.send_invalid_command(),
             _ => self.snapshot_with_any_records(),
         }
@@ -22,12 +22,12 @@ impl Generator {
     fn craft(&mut self) {
         let up = self.view.up();
         let leaders = self.view.leaders();
-        let asked = if self.rng.chance(1, 2) && !leaders.is_empty() {
+        let candidates = if self.rng.chance(1, 2) && !leaders.is_empty() {
             leaders
         } else {
             up
         };
-        let Some(node) = self.pick(&asked) else {
+        let Some(node) = self.pick(&candidates) else {
             return;
         };
         let nodes = self.profile.all();
@@ -76,7 +76,7 @@ impl Generator {
         self.execute(command);
     }
 
-    fn prescribe(&mut self) {
+    fn set_random_draws(&mut self) {
         let all = self.profile.all();
         let count = 1 + self.rng.below(3);
         let values: Vec<i64> = (0..count)
@@ -86,25 +86,25 @@ impl Generator {
         self.execute(json!({ "cmd": "draws", "node": node, "values": values }));
     }
 
-    fn look(&mut self) {
+    fn inspect(&mut self) {
         let all = self.profile.all();
         let node = self.pick(&all);
-        let looks = [
+        let commands = [
             json!({ "cmd": "log", "node": node, "hex": true }),
             json!({ "cmd": "state", "node": node }),
             json!({ "cmd": "state" }),
         ];
-        let look = self.rng.pick(&looks).cloned().unwrap_or_default();
-        self.execute(look);
+        let inspect = self.rng.pick(&commands).cloned().unwrap_or_default();
+        self.execute(inspect);
     }
 
     /// Commands that are refused or have no effect.
     fn send_invalid_command(&mut self) {
         let all = self.profile.all();
         let node = self.pick(&all).unwrap_or(1);
-        let epoch = self.view.of(node).epoch;
-        let flights: Vec<u64> = self.view.flights.keys().copied().collect();
-        let flight = self.pick(&flights).unwrap_or(0);
+        let epoch = self.view.state(node).epoch;
+        let in_flight: Vec<u64> = self.view.in_flight.keys().copied().collect();
+        let flight = self.pick(&in_flight).unwrap_or(0);
         let nonsense: [Value; 19] = [
             json!({ "cmd": "poll", "node": 77 }),
             json!({ "cmd": "poll" }),

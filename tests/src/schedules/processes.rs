@@ -11,29 +11,29 @@ impl Generator {
         let up = self.view.up();
         let all = self.profile.all();
         if up.len() < all.len() && self.rng.chance(1, 2) {
-            return self.bring_up();
+            return self.start_stopped_node();
         }
         let leaders = self.view.leaders();
         let candidates = if self.rng.chance(1, 2) { leaders } else { up };
         if let Some(node) = self.pick(&candidates) {
-            self.end(node);
+            self.kill(node);
         }
     }
 
     /// Ends a process. With a probability of one half, it restarts immediately. It may have lost the end of its log,
     /// or all its data.
-    pub(super) fn end(&mut self, node: i32) {
+    pub(super) fn kill(&mut self, node: i32) {
         let restarts = self.rng.chance(1, 2);
         let mut command =
             json!({ "cmd": if restarts { "restart" } else { "crash" }, "node": node });
         match self.rng.below(12) {
             0 if restarts => command["wipe"] = true.into(),
             1..4 => {
-                let end = self.view.of(node).log_end;
+                let end = self.view.state(node).log_end;
                 command["keep_below"] = (end - self.rng.below(5) as i64).max(0).into();
             }
             4 => {
-                let end = self.view.of(node).log_end.max(0);
+                let end = self.view.state(node).log_end.max(0);
                 command["keep_below"] = self.rng.below(end as u64 + 1).into();
             }
             _ => {}
@@ -41,7 +41,7 @@ impl Generator {
         self.execute(command);
     }
 
-    pub(super) fn bring_up(&mut self) {
+    pub(super) fn start_stopped_node(&mut self) {
         let mut down = self.profile.all();
         down.retain(|node| !self.view.is_up(*node));
         if let Some(node) = self.pick(&down) {
@@ -108,7 +108,7 @@ impl Generator {
     /// Chooses a voter or a non-voter. Usually the result is of the requested kind.
     fn pick_by_membership(&mut self, is_voter: bool) -> i32 {
         let leaders = self.view.leaders();
-        let voters = leaders.first().map(|node| self.view.of(*node).voters);
+        let voters = leaders.first().map(|node| self.view.state(*node).voters);
         let voters = voters.unwrap_or_default();
         let known: Vec<i32> = voters.split(' ').filter_map(|id| id.parse().ok()).collect();
         let mut all = self.profile.all();
@@ -129,16 +129,16 @@ impl Generator {
                 0 => {
                     let leaders = self.view.leaders();
                     if let Some(node) = self.pick(&leaders) {
-                        self.end(node);
+                        self.kill(node);
                     }
                 }
                 1 => {
                     let up = self.view.up();
                     if let Some(node) = self.pick(&up) {
-                        self.end(node);
+                        self.kill(node);
                     }
                 }
-                2 => self.of_leader("resign"),
+                2 => self.send_to_leader("resign"),
                 3..6 => {
                     let ms = self.one_of(&[0, 0, 10, 60, 500]);
                     let mut command = json!({ "cmd": "run", "ms": ms, "step": 10 });
@@ -158,12 +158,12 @@ impl Generator {
             }
         }
         if self.rng.chance(1, 3) {
-            self.bring_up();
+            self.start_stopped_node();
         }
     }
 
     /// Makes the clock jump far ahead, or back.
-    pub(super) fn jump(&mut self) {
+    pub(super) fn jump_clock(&mut self) {
         let ms = self.one_of(&[
             3_000,
             10_000,

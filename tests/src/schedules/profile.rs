@@ -124,7 +124,7 @@ impl Profile {
     pub fn of(seed: u64, only: &[Family]) -> Self {
         let mut rng = Rng::from_seed(seed).fork("profile");
         let families = if only.is_empty() {
-            drawn(&mut rng)
+            random_families(&mut rng)
         } else {
             only.to_vec()
         };
@@ -228,8 +228,8 @@ impl Profile {
     }
 }
 
-/// Two to five kinds of events; sometimes all of them.
-fn drawn(rng: &mut Rng) -> Vec<Family> {
+/// One to five kinds of events; sometimes all of them.
+fn random_families(rng: &mut Rng) -> Vec<Family> {
     let mut all = Family::ALL.to_vec();
     if rng.chance(1, 20) {
         return all;

@@ -38,12 +38,7 @@ pub enum RecordingError {
     NotOne(usize),
     /// The number of answers does not match the number of commands.
     #[error("{commands} commands, {answers} answers")]
-    Count {
-        /// Number of commands.
-        commands: usize,
-        /// Number of answers.
-        answers: usize,
-    },
+    Count { commands: usize, answers: usize },
 }
 
 impl Recording {
@@ -93,7 +88,9 @@ impl Recording {
             });
         }
         let answered = Answer::deserialize(&answers[0])?.kafka;
-        let named = answered.or_else(|| named_by(path)).unwrap_or_default();
+        let named = answered
+            .or_else(|| release_in_name(path))
+            .unwrap_or_default();
         Ok(Recording {
             release: named.parse().map_err(|_| RecordingError::Release(named))?,
             schedule,
@@ -118,7 +115,7 @@ impl Recording {
 }
 
 /// The release in `NAME@RELEASE.jsonl`, with or without `.gz`.
-fn named_by(path: &Path) -> Option<String> {
+fn release_in_name(path: &Path) -> Option<String> {
     let (_, release) = path.file_name()?.to_str()?.rsplit_once('@')?;
     let release = release.strip_suffix(".gz").unwrap_or(release);
     Some(release.strip_suffix(".jsonl")?.to_owned())

@@ -9,7 +9,7 @@ use crate::recorded::driven::{Answer, Finished, MessageKind, NodeState, Step};
 #[derive(Clone, Debug, Default)]
 pub(super) struct View {
     pub states: BTreeMap<i32, NodeState>,
-    pub flights: BTreeMap<u64, Flight>,
+    pub in_flight: BTreeMap<u64, InFlight>,
     /// The epoch of the last successful registration of each broker.
     pub broker_epochs: BTreeMap<i32, i64>,
     /// The ids of the known topics.
@@ -19,7 +19,7 @@ pub(super) struct View {
 
 /// An undelivered message.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Flight {
+pub(super) struct InFlight {
     pub from: i32,
     pub to: i32,
     /// The version of a request.
@@ -38,19 +38,19 @@ impl View {
         if matches!(command["cmd"].as_str(), Some("deliver" | "drop" | "fail"))
             && let Some(id) = command["id"].as_u64()
         {
-            self.flights.remove(&id);
+            self.in_flight.remove(&id);
         }
         for sent in &answer.sent {
-            let flight = Flight {
+            let flight = InFlight {
                 from: sent.from,
                 to: sent.to,
                 request: (sent.kind == MessageKind::Request).then_some(sent.version),
             };
-            self.flights.insert(sent.id, flight);
+            self.in_flight.insert(sent.id, flight);
         }
         for step in answer.steps() {
-            if let Step::Landed(id) = step {
-                self.flights.remove(&id);
+            if let Step::DeliveredOrDropped(id) = step {
+                self.in_flight.remove(&id);
             }
         }
         for state in &answer.changed {
@@ -85,7 +85,7 @@ impl View {
         }
     }
 
-    pub(super) fn of(&self, node: i32) -> NodeState {
+    pub(super) fn state(&self, node: i32) -> NodeState {
         self.states.get(&node).cloned().unwrap_or(NodeState {
             epoch: -1,
             leader: -1,
@@ -98,7 +98,7 @@ impl View {
     }
 
     pub(super) fn last_epoch(&self, node: i32) -> i64 {
-        self.of(node).last_epoch.map_or(-1, i64::from)
+        self.state(node).last_epoch.map_or(-1, i64::from)
     }
 
     pub(super) fn is_up(&self, node: i32) -> bool {
@@ -106,16 +106,16 @@ impl View {
     }
 
     pub(super) fn up(&self) -> Vec<i32> {
-        self.of_up(|_| true)
+        self.running_where(|_| true)
     }
 
     pub(super) fn leaders(&self) -> Vec<i32> {
-        self.of_up(|state| state.role.as_deref() == Some("Leader"))
+        self.running_where(|state| state.role.as_deref() == Some("Leader"))
     }
 
     /// The nodes with active controllers.
     pub(super) fn active(&self) -> Vec<i32> {
-        self.of_up(|state| {
+        self.running_where(|state| {
             state
                 .controller
                 .as_ref()
@@ -125,7 +125,7 @@ impl View {
 
     /// The nodes that know a high watermark.
     pub(super) fn with_high_watermark(&self) -> Vec<i32> {
-        self.of_up(|state| state.high_watermark > 0)
+        self.running_where(|state| state.high_watermark > 0)
     }
 
     /// The nodes whose processes ended by a fault and were not removed.
@@ -137,10 +137,10 @@ impl View {
 
     /// The nodes with work to do.
     pub(super) fn busy(&self) -> Vec<i32> {
-        self.of_up(|state| state.woken || !state.inbox.is_empty())
+        self.running_where(|state| state.woken || !state.inbox.is_empty())
     }
 
-    pub(super) fn of_up(&self, wanted: impl Fn(&NodeState) -> bool) -> Vec<i32> {
+    pub(super) fn running_where(&self, wanted: impl Fn(&NodeState) -> bool) -> Vec<i32> {
         let mut up = self.states.iter().collect::<Vec<_>>();
         up.retain(|(_, state)| state.up && wanted(state));
         up.into_iter().map(|(node, _)| *node).collect()

@@ -33,7 +33,7 @@ pub fn drawn(number: u64) -> Path {
     let mut path = loop {
         let path = Path::generate(rng.next_u64(), scope);
         let fits = path.voters == CONTROLLERS.len() && path.observers == 0;
-        if fits && (1..=MAX_STEPS).contains(&path.legs.len()) && is_answered(&path) {
+        if fits && (1..=MAX_STEPS).contains(&path.legs.len()) && supports_its_requests(&path) {
             break path;
         }
     };
@@ -43,10 +43,10 @@ pub fn drawn(number: u64) -> Path {
             Step::Roll(changes, _) => {
                 let mut order = CONTROLLERS;
                 rng.shuffle(&mut order);
-                let release = common(&changes);
+                let release = common_release(&changes);
                 steps.extend(order.map(|id| rolled(id, release)));
             }
-            Step::Restart(changes, _) => steps.push(restarted(common(&changes))),
+            Step::Restart(changes, _) => steps.push(restarted(common_release(&changes))),
             step => steps.push(step),
         }
     }
@@ -54,16 +54,16 @@ pub fn drawn(number: u64) -> Path {
     steps.insert(rng.below(steps.len() as u64 + 1) as usize, kill);
     path.legs = legs(steps);
     path.checkpoints = Checkpoints::Hourly;
-    path.tool = fetched(path.tool);
+    path.tool = recorded_release(path.tool);
     path.start = Start {
-        release: fetched(path.start.release),
+        release: recorded_release(path.start.release),
         trouble: None,
     };
     path
 }
 
 /// Without brokers, admin requests go to the controllers, which requires 3.7-IV0 or later.
-fn is_answered(path: &Path) -> bool {
+fn supports_its_requests(path: &Path) -> bool {
     let table = path.tool.rules().features;
     let answers = |version| table.supports(version, Capability::ControllerRegistration);
     let is_request = |step: &Step| {
@@ -106,13 +106,13 @@ fn node_changes(releases: BTreeMap<NodeId, Release>) -> NodeChanges {
 }
 
 /// The release that all nodes are given.
-fn common(changes: &NodeChanges) -> Release {
+fn common_release(changes: &NodeChanges) -> Release {
     let first = changes.releases.values().next();
-    fetched(*first.expect("a drawn path names every node's release"))
+    recorded_release(*first.expect("a drawn path names every node's release"))
 }
 
 /// The release of the same line that real servers run.
-fn fetched(release: Release) -> Release {
+fn recorded_release(release: Release) -> Release {
     let line = |release: Release| release.rule_set().line();
     let same = RELEASES
         .into_iter()

@@ -24,7 +24,7 @@ pub struct PathVerdict {
     /// What real Kafka did.
     pub real: PathOutcome,
     /// The first timing with the same outcome.
-    pub foreseen_by: Option<Timing>,
+    pub predicted_by: Option<Timing>,
     /// The differences from the closest outcome, if no timing has the same one.
     pub differences: Vec<String>,
 }
@@ -56,7 +56,7 @@ impl fmt::Display for Timing {
 
 impl PathVerdict {
     pub fn agrees(&self) -> bool {
-        self.foreseen_by.is_some()
+        self.predicted_by.is_some()
     }
 }
 
@@ -73,7 +73,7 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
     let mut verdict = PathVerdict {
         path,
         real: PathOutcome::recorded(recording, &phases),
-        foreseen_by: None,
+        predicted_by: None,
         differences: Vec::new(),
     };
     for network in [Network::Calm, Network::CutsOffFirstLeaders] {
@@ -83,10 +83,10 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
         for seed in 1..=timings {
             plan.seed = seed;
             let predicted = PathOutcome::rehearsed(&rehearse(&plan), &names);
-            let differences = verdict.real.unlike(&predicted);
+            let differences = verdict.real.differences_from(&predicted);
             if differences.is_empty() {
                 verdict.differences.clear();
-                verdict.foreseen_by = Some(Timing { seed, network });
+                verdict.predicted_by = Some(Timing { seed, network });
                 return Ok(verdict);
             }
             if verdict.differences.is_empty() || differences.len() < verdict.differences.len() {

@@ -102,7 +102,7 @@ impl PathOutcome {
     }
 
     /// The differences from the predicted outcome.
-    pub fn unlike(&self, predicted: &PathOutcome) -> Vec<String> {
+    pub fn differences_from(&self, predicted: &PathOutcome) -> Vec<String> {
         let mut predicted = predicted.clone();
         let mut differences = Vec::new();
         for (number, (recorded, simulated)) in self.phases.iter().zip(&predicted.phases).enumerate()
@@ -151,8 +151,8 @@ impl PathOutcome {
 }
 
 fn recorded_phase(last: &Done) -> String {
-    let asked = matches!(&last.action.deed, Operation::Tool(_));
-    phase(last.leader.is_some(), asked.then_some(last.ok))
+    let is_request = matches!(&last.action.operation, Operation::Tool(_));
+    phase(last.leader.is_some(), is_request.then_some(last.ok))
 }
 
 fn rehearsed_phase(outcome: &PhaseOutcome) -> String {
@@ -202,10 +202,10 @@ fn sorted(ids: impl Iterator<Item = NodeId>) -> Vec<NodeId> {
 }
 
 fn records(log: &Log) -> Vec<String> {
-    let by_chance = ["LeaderChange", "NO_OP_RECORD"];
+    let timing_dependent = ["LeaderChange", "NO_OP_RECORD"];
     let kept = log.entries.iter().filter(|entry| {
         let kind = entry.record["type"].as_str();
-        !kind.is_some_and(|kind| by_chance.contains(&kind))
+        !kind.is_some_and(|kind| timing_dependent.contains(&kind))
     });
     kept.map(|entry| entry.record.to_string()).collect()
 }

@@ -23,7 +23,7 @@ pub fn page(verdicts: &[(String, PathVerdict)], known: &KnownDifferences) -> Str
         if let Some(version) = verdict.real.features.get("metadata.version") {
             let _ = write!(end, ", {version}");
         }
-        let timing = verdict.foreseen_by.map(|timing| timing.to_string());
+        let timing = verdict.predicted_by.map(|timing| timing.to_string());
         let _ = writeln!(
             text,
             "| {id} | {} | {end} | {} |",

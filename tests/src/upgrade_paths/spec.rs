@@ -17,7 +17,7 @@ use crate::lived::tools::after;
 use crate::recorded::lived::{Done, Nodes, Operation, StartNodes, StopNodes, Tool};
 
 /// Makes Kafka's tools time out if there is no leader.
-const PATIENCE: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
+const ADMIN_TIMEOUTS: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
 /// A busy machine must not look like a broken network: several times Kafka's defaults.
 const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.election.timeout.ms", 3_000),
@@ -25,10 +25,10 @@ const RAFT_TIMEOUTS_MS: [(&str, u32); 3] = [
     ("controller.quorum.request.timeout.ms", 8_000),
 ];
 /// How many seconds a start may take until there is a leader.
-const START_LIMIT: u32 = 240;
-const WITH_PATIENCE: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
+const START_TIMEOUT_SECS: u32 = 240;
+const ADMIN_CONFIG_ARGS: [&str; 2] = ["--command-config", "@FILES@/admin.properties"];
 /// The final queries for the leader and the finalized features.
-const LAST_LOOKS: usize = 2;
+const FINAL_QUERIES: usize = 2;
 
 /// The specification for the oracle. Its title describes the path.
 pub fn spec(id: &str, path: &Path) -> Value {
@@ -145,7 +145,7 @@ fn stop(id: NodeId, signal: &str) -> Value {
 
 fn start(nodes: impl Into<Value>, release: Option<Release>) -> Value {
     let mut action =
-        json!({"start": nodes.into(), "may_fail": true, "quiet": 2, "timeout": START_LIMIT});
+        json!({"start": nodes.into(), "may_fail": true, "quiet": 2, "timeout": START_TIMEOUT_SECS});
     if let Some(release) = release {
         action["version"] = release.name().into();
     }
@@ -153,21 +153,21 @@ fn start(nodes: impl Into<Value>, release: Option<Release>) -> Value {
 }
 
 fn tool(name: &str, args: &[&str]) -> Value {
-    let args = [&WITH_PATIENCE, args].concat();
-    json!({"tool": name, "args": args, "to": "controllers", "quiet": 2, "files": {"admin.properties": PATIENCE}})
+    let args = [&ADMIN_CONFIG_ARGS, args].concat();
+    json!({"tool": name, "args": args, "to": "controllers", "quiet": 2, "files": {"admin.properties": ADMIN_TIMEOUTS}})
 }
 
 /// The path of a recording, and its actions grouped by phase: the first start, each step, and the final queries.
 pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
     let actions = recording.actions();
-    let (begun, mut rest) = actions.split_at_checked(2)?;
+    let (setup, mut rest) = actions.split_at_checked(2)?;
     let [Operation::Format(format), Operation::Start(first)] =
-        [&begun[0].action.deed, &begun[1].action.deed]
+        [&setup[0].action.operation, &setup[1].action.operation]
     else {
         return None;
     };
-    let (mut steps, mut phases) = (Vec::new(), vec![begun]);
-    while rest.len() > LAST_LOOKS {
+    let (mut steps, mut phases) = (Vec::new(), vec![setup]);
+    while rest.len() > FINAL_QUERIES {
         let (step, length) = step_of(rest)?;
         let (phase, later) = rest.split_at(length);
         steps.push(step);
@@ -200,11 +200,13 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
 
 /// The next step, and the number of its actions.
 fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
-    let kind_at = |at: usize| actions.get(at).map(|done| &done.action.deed);
+    let kind_at = |at: usize| actions.get(at).map(|done| &done.action.operation);
     Some(match (kind_at(0)?, kind_at(1)) {
-        (Operation::Stop(stopped), Some(Operation::Wipe(_))) => (Step::Reformat(only(stopped)?), 4),
+        (Operation::Stop(stopped), Some(Operation::Wipe(_))) => {
+            (Step::Reformat(stopped_node(stopped)?), 4)
+        }
         (Operation::Stop(stopped), Some(Operation::Start(started))) => {
-            let again = match (only(stopped), started.version.is_some()) {
+            let again = match (stopped_node(stopped), started.version.is_some()) {
                 (None, _) => restarted(release_of(started)?),
                 (Some(id), true) => rolled(id, release_of(started)?),
                 (Some(id), false) => Step::Kill(id),
@@ -216,7 +218,7 @@ fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
     })
 }
 
-fn only(stop: &StopNodes) -> Option<NodeId> {
+fn stopped_node(stop: &StopNodes) -> Option<NodeId> {
     match &stop.stop {
         Nodes::Ids(ids) => ids.first().copied().map(NodeId),
         Nodes::Named(_) => None,

@@ -5,8 +5,8 @@ use std::io::{self, Write as _};
 use std::path::PathBuf;
 
 use crate::agree::{
-    Cell, Differences, Exits, Explained, Kraftsim, Place, Verdict, causes_page, cells_in, explain,
-    judge_and_count, page,
+    Cell, DiagnosedOutage, Differences, Exits, Kraftsim, Place, Verdict, causes_page, cells_in,
+    explain, judge_and_count, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
@@ -97,13 +97,13 @@ fn causes(request: &Request, kraftsim: &Kraftsim, cells: &[Cell]) -> Outcome {
         .par_iter()
         .map(|cell| explain(kraftsim, cell).map_err(|problem| format!("{}: {problem}", cell.id())))
         .collect();
-    let explained: Vec<Explained> = explained?.into_iter().flatten().collect();
+    let explained: Vec<DiagnosedOutage> = explained?.into_iter().flatten().collect();
     // If the reader has closed the pipe, it needs no more output.
     let _ = report_causes(request, &explained);
-    Ok(explained.iter().all(Explained::has_cause))
+    Ok(explained.iter().all(DiagnosedOutage::has_cause))
 }
 
-fn report_causes(request: &Request, explained: &[Explained]) -> io::Result<()> {
+fn report_causes(request: &Request, explained: &[DiagnosedOutage]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     if request.table {
         return out.write_all(causes_page(explained).as_bytes());
@@ -125,15 +125,15 @@ fn report_causes(request: &Request, explained: &[Explained]) -> io::Result<()> {
             writeln!(out, "  helps: {}", procedure.words)?;
         }
     }
-    let caused = explained.iter().filter(|outage| outage.has_cause());
-    let helped = explained.iter();
-    let helped = helped.filter(|outage| !outage.diagnosis.ways_out.is_empty());
+    let with_cause = explained.iter().filter(|outage| outage.has_cause());
+    let with_procedure = explained.iter();
+    let with_procedure = with_procedure.filter(|outage| !outage.diagnosis.ways_out.is_empty());
     writeln!(
         out,
         "{} of {} moments have a cause, {} a way out",
-        caused.count(),
+        with_cause.count(),
         explained.len(),
-        helped.count()
+        with_procedure.count()
     )
 }
 
@@ -158,8 +158,9 @@ fn lived(request: &Request, cells: &[Cell]) -> Outcome {
     // If the reader has closed the pipe, it needs no more output.
     let _ = report_lived(request, &verdicts);
     let known = KnownDifferences::of_repository();
-    let stand = |(id, verdict): &(String, LivedVerdict)| known.stand_by(id, verdict).is_ok();
-    Ok(verdicts.iter().all(stand))
+    let is_accepted =
+        |(id, verdict): &(String, LivedVerdict)| known.check_verdict(id, verdict).is_ok();
+    Ok(verdicts.iter().all(is_accepted))
 }
 
 fn report_lived(request: &Request, verdicts: &[(String, LivedVerdict)]) -> io::Result<()> {

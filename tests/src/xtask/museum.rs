@@ -3,7 +3,7 @@
 use std::fs;
 
 use crate::bug_search::{read_searches, search_all};
-use crate::museum::{RESULTS, in_a_release, page, shows};
+use crate::museum::{RESULTS, page, search_target, shows};
 use crate::repository::root;
 use releases::KNOWN_BUGS;
 
@@ -27,11 +27,11 @@ pub(super) fn run(
     }: Request,
 ) -> Outcome {
     if let Some(seeds) = seeds {
-        let asked = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
+        let is_selected = |id: &str| only.is_empty() || only.iter().any(|name| name == id);
         let bugs: Vec<_> = KNOWN_BUGS
             .iter()
-            .filter(|bug| asked(bug.id) && !bug.is_outside_the_contract())
-            .map(in_a_release)
+            .filter(|bug| is_selected(bug.id) && !bug.is_outside_the_contract())
+            .map(search_target)
             .collect();
         search_all(RESULTS, &bugs, 1, seeds)?;
     }

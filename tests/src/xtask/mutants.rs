@@ -1,7 +1,7 @@
 //! `mutants` prints docs/generated/mutants.md, and searches injected bugs with random runs.
 
 use crate::bug_search::{read_searches, search_all, write_searches};
-use crate::mutants::{RESULTS, page, planted, search_alone, searched};
+use crate::mutants::{RESULTS, injected, page, search_alone, searched};
 use releases::Mutant;
 
 use super::Outcome;
@@ -31,20 +31,20 @@ pub(super) fn run(
         alone,
     }: Request,
 ) -> Outcome {
-    let asked = |mutant: &Mutant| {
+    let selected = |mutant: &Mutant| {
         only.is_empty()
             || only
                 .iter()
                 .any(|word| mutant.name().contains(&word.to_uppercase()))
     };
-    let asked: Vec<Mutant> = searched().into_iter().filter(asked).collect();
+    let selected: Vec<Mutant> = searched().into_iter().filter(selected).collect();
     if let Some(seeds) = seeds {
-        let bugs: Vec<_> = asked.iter().copied().map(planted).collect();
+        let bugs: Vec<_> = selected.iter().copied().map(injected).collect();
         search_all(RESULTS, &bugs, ranges.max(1), seeds)?;
     }
     let mut searches = read_searches(RESULTS)?;
     if let Some(limit) = alone {
-        search_alone(&mut searches, &asked, limit);
+        search_alone(&mut searches, &selected, limit);
         write_searches(RESULTS, &searches)?;
     }
     print!("{}", page(&searches));

@@ -50,36 +50,41 @@ fn record_path(number: u64, folder: &Path) -> Result<(), String> {
     let path = drawn(number);
     eprintln!("{id}: {}", describe_path(&path));
     let work = tempfile::tempdir().map_err(|error| error.to_string())?;
-    let asked = work.path().join("spec.json");
+    let spec_path = work.path().join("spec.json");
     let spec = spec(&id, &path).to_string();
-    fs::write(&asked, &spec).map_err(|error| error.to_string())?;
+    fs::write(&spec_path, &spec).map_err(|error| error.to_string())?;
     let oracle = root().join("oracle/kafka-oracle");
-    let ended = Command::new(&oracle)
+    let exit_status = Command::new(&oracle)
         .arg("lived")
-        .args([&asked, work.path()])
+        .args([&spec_path, work.path()])
         .status();
-    let ended = ended.map_err(|error| format!("{}: {error}", oracle.display()))?;
-    if !ended.success() {
+    let exit_status = exit_status.map_err(|error| format!("{}: {error}", oracle.display()))?;
+    if !exit_status.success() {
         return Err(format!("{id}: the oracle failed"));
     }
-    let made = work.path().join(&id).join("result.json");
-    let result: Value = recorded::read(&made).map_err(|error| error.to_string())?;
+    let result_path = work.path().join(&id).join("result.json");
+    let result: Value = recorded::read(&result_path).map_err(|error| error.to_string())?;
     let written = fs::create_dir_all(&cell)
         .and_then(|()| fs::write(cell.join("spec.json"), spec + "\n"))
-        .and_then(|()| fs::write(cell.join("result.json"), kept(result).to_string() + "\n"));
+        .and_then(|()| {
+            fs::write(
+                cell.join("result.json"),
+                relevant_fields(result).to_string() + "\n",
+            )
+        });
     written.map_err(|error| format!("{}: {error}", cell.display()))
 }
 
 /// What is compared, and why processes ended.
-fn kept(mut result: Value) -> Value {
-    let only = |value: &mut Value, names: &[&str]| {
+fn relevant_fields(mut result: Value) -> Value {
+    let retain_keys = |value: &mut Value, names: &[&str]| {
         if let Some(fields) = value.as_object_mut() {
             fields.retain(|name, _| names.contains(&name.as_str()));
         }
     };
-    only(&mut result, &["actions", "servers", "volatile"]);
+    retain_keys(&mut result, &["actions", "servers", "volatile"]);
     for server in result["servers"].as_array_mut().into_iter().flatten() {
-        only(server, &["node", "version", "ended_by", "fatal"]);
+        retain_keys(server, &["node", "version", "ended_by", "fatal"]);
     }
     result
 }
@@ -102,7 +107,7 @@ fn verdicts(request: &Request) -> Result<Vec<(String, PathVerdict)>, String> {
 fn report(verdicts: &[(String, PathVerdict)]) -> io::Result<()> {
     let mut out = io::stdout().lock();
     for (id, verdict) in verdicts {
-        let end = match verdict.foreseen_by {
+        let end = match verdict.predicted_by {
             Some(timing) => format!("foreseen by timing {timing}"),
             None => "not foreseen".to_owned(),
         };

@@ -1,4 +1,4 @@
-//! `schedules` compares kraftsim with Kafka's own classes on random schedules. It needs Java and `oracle/`.
+//! `schedules` compares kraftsim with real Kafka classes on random schedules. It needs Java and `oracle/`.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -16,7 +16,7 @@ use serde_json::Value;
 
 use super::Outcome;
 
-/// Runs random schedules on kraftsim and on Kafka's own classes, and prints the first response that differs
+/// Runs random schedules on kraftsim and on real Kafka classes, and prints the first response that differs
 #[derive(clap::Args)]
 pub(super) struct Request {
     /// The releases; oracle/ must have fetched them
@@ -78,7 +78,11 @@ fn commands(path: &PathBuf) -> Result<Vec<Value>, String> {
 }
 
 /// Writes a recording, if there is a folder for it.
-fn keep(folder: Option<&PathBuf>, name: &str, recording: &Recording) -> Result<(), String> {
+fn save_recording(
+    folder: Option<&PathBuf>,
+    name: &str,
+    recording: &Recording,
+) -> Result<(), String> {
     let Some(folder) = folder else {
         return Ok(());
     };
@@ -87,13 +91,13 @@ fn keep(folder: Option<&PathBuf>, name: &str, recording: &Recording) -> Result<(
         .map_err(|error| format!("{}: {error}", folder.display()))
 }
 
-struct Side<'a> {
+struct Comparison<'a> {
     request: &'a Request,
     release: Release,
     kafka: Kafka,
 }
 
-impl Side<'_> {
+impl Comparison<'_> {
     /// Runs one schedule on both sides, and returns the first difference.
     fn compare(
         &mut self,
@@ -112,9 +116,9 @@ impl Side<'_> {
             schedule: schedule.to_vec(),
             answers,
         };
-        keep(self.request.record.as_ref(), name, &recording)?;
+        save_recording(self.request.record.as_ref(), name, &recording)?;
         if difference.is_some() {
-            keep(self.request.differing.as_ref(), name, &recording)?;
+            save_recording(self.request.differing.as_ref(), name, &recording)?;
         }
         Ok((difference, end))
     }
@@ -136,7 +140,7 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
     let mut all_agree = true;
     for release in &request.releases {
         let kafka = Kafka::start(*release)?;
-        let mut side = Side {
+        let mut comparison = Comparison {
             request,
             release: *release,
             kafka,
@@ -163,9 +167,9 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
                 Generator::schedule(*release, profile, seed, request.steps).0
             };
             count.commands += schedule.len();
-            let (difference, end) = side.compare(&format!("{seed}@{release}"), &schedule)?;
+            let (difference, end) = comparison.compare(&format!("{seed}@{release}"), &schedule)?;
             if end != End::Whole {
-                count.unended += 1;
+                count.unfinished += 1;
                 writeln!(
                     out,
                     "{release} seed {seed}: real Kafka did not get to the end"
@@ -179,14 +183,14 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
             let command = shortened(schedule.get(difference.index).unwrap_or(&Value::Null));
             writeln!(out, "{release} seed {seed}: {command}\n{difference}")?;
             if request.tries > 0 {
-                let shrunk = side.shrunk(&schedule, &difference);
+                let shrunk = comparison.shrunk(&schedule, &difference);
                 writeln!(out, "  {} commands are enough:", shrunk.len())?;
                 for command in &shrunk {
                     writeln!(out, "    {command}")?;
                 }
             }
         }
-        all_agree &= count.differed == 0 && count.unended == 0;
+        all_agree &= count.differed == 0 && count.unfinished == 0;
         writeln!(out, "{}", count.line(*release))?;
     }
     Ok(all_agree)
@@ -197,7 +201,7 @@ fn compare_live(request: &Request, out: &mut impl io::Write) -> Outcome {
 struct Count {
     agreed: usize,
     differed: usize,
-    unended: usize,
+    unfinished: usize,
     commands: usize,
 }
 
@@ -205,7 +209,7 @@ impl Count {
     fn line(&self, release: Release) -> String {
         format!(
             "{release}: {} schedules agree, {} differ, {} did not end; {} commands",
-            self.agreed, self.differed, self.unended, self.commands
+            self.agreed, self.differed, self.unfinished, self.commands
         )
     }
 }
@@ -224,7 +228,7 @@ fn compare_recorded(
             let found = ours(recording.release, &recording.schedule);
             let count = counts.entry(recording.release).or_default();
             count.commands += recording.schedule.len();
-            count.unended += usize::from(recording.answers.last().is_some_and(is_endless));
+            count.unfinished += usize::from(recording.answers.last().is_some_and(is_endless));
             let Some(difference) = first_difference(&recording.answers, &found) else {
                 count.agreed += 1;
                 continue;
@@ -235,7 +239,7 @@ fn compare_recorded(
             let name = path.file_name().unwrap_or_default().to_string_lossy();
             let name = name.split(['@', '.']).next().unwrap_or_default();
             let name = format!("{name}-{index}@{}", recording.release);
-            keep(differing, &name, recording)?;
+            save_recording(differing, &name, recording)?;
         }
     }
     for (release, count) in &counts {

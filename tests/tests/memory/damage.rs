@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct};
-use kraftsim_tests::readers::{self, FILE, OF_BATCHES, OF_TEXT, Reader};
+use kraftsim_tests::readers::{self, BATCH_READERS, FILE, Reader, TEXT_READERS};
 use raft_log::Corrupt;
 use rayon::prelude::*;
 
 /// The number of damaged positions in a file.
 #[derive(Clone, Copy)]
-enum Reach {
+enum Coverage {
     /// All bytes of the smallest files of each kind, and some bytes of all others. This is for normal test runs.
     Sample,
     /// All bytes of all files. This is for release builds on request.
@@ -22,28 +22,30 @@ enum Reach {
 /// and a footer.
 const SMALL_BYTES: usize = 300;
 /// Number of damaged positions in any larger file.
-const PLACES: usize = 16;
+const SAMPLED_POSITIONS: usize = 16;
 /// Maximum number of bytes in memory for each byte of a file. A record of a dozen bytes becomes a typed value of
 /// hundreds of bytes.
-const GROWTH: u64 = 128;
+const MAX_MEMORY_PER_BYTE: u64 = 128;
 /// Memory that a reader needs for a file of any size: names, messages, and an empty log.
 const OVERHEAD: u64 = 32 * 1024;
 
 /// One file of each form. Files with the same name and size differ only in ids and times.
-fn shapes(want: fn(&str) -> bool) -> Vec<KafkaFile> {
-    let mut shapes: BTreeMap<(String, usize), KafkaFile> = BTreeMap::new();
+fn distinct_by_size(want: fn(&str) -> bool) -> Vec<KafkaFile> {
+    let mut distinct_by_size: BTreeMap<(String, usize), KafkaFile> = BTreeMap::new();
     for file in distinct()
         .into_iter()
         .filter(|file| want(&file.name) && !file.tampered)
     {
         let kind = file.name.rsplit('.').next().unwrap_or_default().to_owned();
-        shapes.entry((kind, file.content.len())).or_insert(file);
+        distinct_by_size
+            .entry((kind, file.content.len()))
+            .or_insert(file);
     }
-    shapes.into_values().collect()
+    distinct_by_size.into_values().collect()
 }
 
-fn of_batches() -> Vec<KafkaFile> {
-    let mut files = shapes(|name| {
+fn batch_files() -> Vec<KafkaFile> {
+    let mut files = distinct_by_size(|name| {
         matches!(name.rsplit('.').next(), Some("log" | "checkpoint")) && name != "quorum-state"
     });
     // Large files show nothing new except their size.
@@ -51,11 +53,11 @@ fn of_batches() -> Vec<KafkaFile> {
     files
 }
 
-fn places(file: &KafkaFile, reach: Reach) -> impl Iterator<Item = usize> {
+fn positions(file: &KafkaFile, coverage: Coverage) -> impl Iterator<Item = usize> {
     let size = file.content.len();
-    let step = match reach {
-        Reach::Sample if size > SMALL_BYTES => size.div_ceil(PLACES),
-        Reach::Sample | Reach::Everything => 1,
+    let step = match coverage {
+        Coverage::Sample if size > SMALL_BYTES => size.div_ceil(SAMPLED_POSITIONS),
+        Coverage::Sample | Coverage::Everything => 1,
     };
     (0..size).step_by(step)
 }
@@ -65,7 +67,7 @@ fn read((name, reader): &Reader, bytes: &Bytes, what: &str) -> Vec<Corrupt> {
     let mut errors = Vec::new();
     let used = allocation_counter::measure(|| errors = reader(bytes));
     let size = bytes.len() as u64;
-    let limit = GROWTH * size + OVERHEAD;
+    let limit = MAX_MEMORY_PER_BYTE * size + OVERHEAD;
     assert!(
         used.bytes_max <= limit,
         "{what}: {name} took {} bytes for {size}",
@@ -82,9 +84,9 @@ fn read((name, reader): &Reader, bytes: &Bytes, what: &str) -> Vec<Corrupt> {
     errors
 }
 
-/// A thread allocates its tables of recent results at the first valid input. That memory does not count against the file.
+/// A thread allocates its caches at the first valid input. That memory does not count against the file.
 fn warm_up(file: &KafkaFile) {
-    for (_, reader) in OF_BATCHES.iter().chain(OF_TEXT) {
+    for (_, reader) in BATCH_READERS.iter().chain(TEXT_READERS) {
         reader(&file.content);
         reader(&Bytes::new());
     }
@@ -96,15 +98,15 @@ fn read_all(readers: &[Reader], bytes: &Bytes, what: &str) {
     }
 }
 
-fn batches_flipped(reach: Reach) {
-    of_batches().par_iter().for_each(|file| {
+fn batches_flipped(coverage: Coverage) {
+    batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for at in places(file, reach) {
+        for at in positions(file, coverage) {
             let mut bytes = file.content.to_vec();
             bytes[at] ^= [0x01, 0x80, 0xff, 0x40][at % 4];
             let what = format!("{} flipped at byte {at}", file.origin);
             let flipped = Bytes::from(bytes);
-            read_all(OF_BATCHES, &flipped, &what);
+            read_all(BATCH_READERS, &flipped, &what);
             // The checksum does not cover the offset and epoch of a batch. All other changes must be found.
             let errors = read(&readers::named("batches"), &flipped, &what);
             assert_eq!(
@@ -112,7 +114,11 @@ fn batches_flipped(reach: Reach) {
                 outside_checksum(file, at),
                 "{what}: {errors:?}"
             );
-            read_all(OF_BATCHES, &readers::with_valid_checksums(&flipped), &what);
+            read_all(
+                BATCH_READERS,
+                &readers::with_valid_checksums(&flipped),
+                &what,
+            );
         }
     });
 }
@@ -129,48 +135,52 @@ fn outside_checksum(file: &KafkaFile, at: usize) -> bool {
     false
 }
 
-fn batches_cut(reach: Reach) {
-    of_batches().par_iter().for_each(|file| {
+fn batches_cut(coverage: Coverage) {
+    batch_files().par_iter().for_each(|file| {
         warm_up(file);
         let mut ends = vec![0];
         for batch in raft_log::batch::read_batches(FILE, &file.content, 0).flatten() {
             ends.push(ends[ends.len() - 1] + batch.size());
         }
-        for at in places(file, reach) {
+        for at in positions(file, coverage) {
             let what = format!("{} cut at byte {at}", file.origin);
             let cut = file.content.slice(..at);
             let errors = read(&readers::named("batches"), &cut, &what);
             assert_eq!(errors.is_empty(), ends.contains(&at), "{what}: {errors:?}");
-            read_all(OF_BATCHES, &cut, &what);
+            read_all(BATCH_READERS, &cut, &what);
         }
     });
 }
 
-fn batches_inflated(reach: Reach) {
-    of_batches().par_iter().for_each(|file| {
+fn batches_inflated(coverage: Coverage) {
+    batch_files().par_iter().for_each(|file| {
         warm_up(file);
-        for at in places(file, reach) {
+        for at in positions(file, coverage) {
             let (before, after) = file.content.split_at(at);
             let what = format!("{} inflated at byte {at}", file.origin);
             // Adds bytes, or lengths that exceed the remaining bytes.
             for inserted in [&[0_u8][..], &[0xff; 5]] {
                 let bytes = Bytes::from([before, inserted, after].concat());
-                read_all(OF_BATCHES, &bytes, &what);
-                read_all(OF_BATCHES, &readers::with_valid_checksums(&bytes), &what);
+                read_all(BATCH_READERS, &bytes, &what);
+                read_all(BATCH_READERS, &readers::with_valid_checksums(&bytes), &what);
             }
             let mut bytes = file.content.to_vec();
             for (byte, huge) in bytes[at..].iter_mut().zip([0x7f, 0xff, 0xff, 0xff]) {
                 *byte = huge;
             }
-            let promised = Bytes::from(bytes);
-            read_all(OF_BATCHES, &promised, &what);
-            read_all(OF_BATCHES, &readers::with_valid_checksums(&promised), &what);
+            let huge_length = Bytes::from(bytes);
+            read_all(BATCH_READERS, &huge_length, &what);
+            read_all(
+                BATCH_READERS,
+                &readers::with_valid_checksums(&huge_length),
+                &what,
+            );
         }
     });
 }
 
-fn text_files_damaged(reach: Reach) {
-    let files = shapes(|name| {
+fn text_files_damaged(coverage: Coverage) {
+    let files = distinct_by_size(|name| {
         name.ends_with("properties")
             || [
                 "quorum-state",
@@ -182,7 +192,7 @@ fn text_files_damaged(reach: Reach) {
     assert!(files.len() > 10, "{} files", files.len());
     files.par_iter().for_each(|file| {
         warm_up(file);
-        for at in places(file, reach) {
+        for at in positions(file, coverage) {
             let what = format!("{} damaged at byte {at}", file.origin);
             let (before, after) = file.content.split_at(at);
             let mut flipped = file.content.to_vec();
@@ -193,7 +203,7 @@ fn text_files_damaged(reach: Reach) {
                 Bytes::from([before, b"9999999999", after].concat()),
                 Bytes::from([before, b"[[[[[[[[{\"\\u", after].concat()),
             ] {
-                read_all(OF_TEXT, &bytes, &what);
+                read_all(TEXT_READERS, &bytes, &what);
             }
         }
     });
@@ -201,29 +211,29 @@ fn text_files_damaged(reach: Reach) {
 
 #[test]
 fn flipped_batches_are_noticed() {
-    batches_flipped(Reach::Sample);
+    batches_flipped(Coverage::Sample);
 }
 
 #[test]
 fn cut_batches_are_noticed() {
-    batches_cut(Reach::Sample);
+    batches_cut(Coverage::Sample);
 }
 
 #[test]
 fn inflated_batches_do_no_harm() {
-    batches_inflated(Reach::Sample);
+    batches_inflated(Coverage::Sample);
 }
 
 #[test]
 fn damaged_text_files_do_no_harm() {
-    text_files_damaged(Reach::Sample);
+    text_files_damaged(Coverage::Sample);
 }
 
 #[test]
 #[ignore = "minutes; `cargo test --release -p kraftsim-tests --test memory -- damage --ignored`"]
 fn every_byte_of_every_file() {
-    batches_flipped(Reach::Everything);
-    batches_cut(Reach::Everything);
-    batches_inflated(Reach::Everything);
-    text_files_damaged(Reach::Everything);
+    batches_flipped(Coverage::Everything);
+    batches_cut(Coverage::Everything);
+    batches_inflated(Coverage::Everything);
+    text_files_damaged(Coverage::Everything);
 }

@@ -12,9 +12,9 @@ fn every_golden_case_agrees_and_the_page_is_current() {
         .map(|cell| (cell.id(), judge(&Kraftsim::in_process(), cell)))
         .collect();
     let known = Differences::known();
-    let wrong = verdicts
-        .iter()
-        .filter_map(|(id, verdict)| Some(format!("{id}: {}", known.stand_by(id, verdict).err()?)));
+    let wrong = verdicts.iter().filter_map(|(id, verdict)| {
+        Some(format!("{id}: {}", known.check_verdict(id, verdict).err()?))
+    });
     assert_eq!(wrong.collect::<Vec<_>>().join("\n"), "");
     let found =
         std::fs::read_to_string(root().join("docs/generated/agreement.md")).unwrap_or_default();

@@ -1,5 +1,4 @@
 //! Mutants are reported as new failures, and never excused.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
 
@@ -7,8 +6,8 @@ use kraftsim::upgrade::{
     BugOverrides, OutcomeKind, Path, Scope, UnsupportedOperation, run, run_with,
 };
 use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::cli::{Answer, ask};
-use kraftsim_tests::mutants::{RESULTS, planted, searched};
+use kraftsim_tests::cli::{Answer, ask, run_line};
+use kraftsim_tests::mutants::{RESULTS, injected, searched};
 use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use releases::Mutant;
@@ -18,11 +17,7 @@ use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
 use simulator::{Detail, scenario::parse};
 
-fn answer(line: &str) -> Answer {
-    ask(&line.split(' ').collect::<Vec<_>>())
-}
-
-fn assert_of_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
+fn check_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
     let named = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), wrong(*mutant)?));
     let mutants = searched();
     let mutants = mutants.par_iter().step_by(sample_or_whole(6, 1));
@@ -34,13 +29,13 @@ fn assert_of_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
 #[test]
 fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
     let searches = read_searches(RESULTS).unwrap();
-    assert_of_every_mutant(|mutant| {
+    check_every_mutant(|mutant| {
         let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
-        let releases = planted(mutant).releases(&hit.profile);
+        let releases = injected(mutant).releases(&hit.profile);
         let release = releases
             .iter()
-            .map(|mutant| mutant.name())
+            .map(|release| release.name())
             .collect::<Vec<_>>()
             .join(",");
         let line = format!(
@@ -58,10 +53,10 @@ fn no_known_bug_is_blamed_for_a_mutant_in_random_runs() {
                 findings.filter(|finding| hit.invariants.iter().any(|id| finding["id"] == **id));
             own.map(|finding| finding["known_bugs"].clone()).collect()
         };
-        let mut answer = answer(&line);
+        let mut answer = run_line(&line);
         if causes(&answer).is_empty() {
             // A known bug changes the schedule, so that the mutant does no harm.
-            answer = self::answer(&format!("{line} --new-only"));
+            answer = run_line(&format!("{line} --new-only"));
         }
         let causes = causes(&answer);
         let is_new = !causes.is_empty()
@@ -79,7 +74,7 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
         .filter(|(seed, path)| run(path, *seed).is_as_requested())
         .collect();
     assert!(paths.len() >= 3);
-    assert_of_every_mutant(|mutant| {
+    check_every_mutant(|mutant| {
         let quirks = BugOverrides {
             with: vec![mutant.name().to_owned()],
             without: Vec::new(),
@@ -93,9 +88,9 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
     });
     for scope in ["", " --beyond"] {
         let line = format!("explore --profile upgrade --seeds 1..6{scope}");
-        assert_eq!(answer(&line).code, 0, "{line}");
+        assert_eq!(run_line(&line).code, 0, "{line}");
         assert_eq!(
-            answer(&format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY")).code,
+            run_line(&format!("{line} --with MUTANT-COMMITTED-WITHOUT-MAJORITY")).code,
             1
         );
     }
@@ -106,9 +101,9 @@ fn no_known_cause_excuses_a_mutant_on_an_upgrade_path() {
 fn a_refusal_excuses_only_its_own_request() {
     for seed in [8, 20] {
         let line = format!("explore --profile upgrade --beyond --seeds {seed}");
-        assert_eq!(answer(&line).code, 0);
+        assert_eq!(run_line(&line).code, 0);
         assert_eq!(
-            answer(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN")).code,
+            run_line(&format!("{line} --with MUTANT-UPDATE-IS-NOT-WRITTEN")).code,
             1,
             "{line}"
         );
@@ -166,9 +161,9 @@ fn journal_with_messages(scenario: &simulator::scenario::Scenario) -> Vec<Journa
 #[test]
 fn the_causal_slice_has_the_triggering_event() {
     let searches = read_searches(RESULTS).unwrap();
-    assert_of_every_mutant(|mutant| {
+    check_every_mutant(|mutant| {
         let hit = searches[mutant.name()].median.as_ref().unwrap();
-        let journal = journal_with_messages(&planted(mutant).scenario_of(hit));
+        let journal = journal_with_messages(&injected(mutant).scenario_of(hit));
         let slice = cause_of_violation(&journal);
         let violation = *slice.last().expect("the run has a violation");
         let is_input = |entry: &JournalEntry| {
@@ -198,7 +193,7 @@ fn the_causal_slice_has_the_triggering_event() {
 #[test]
 fn other_seeds_expose_a_timing_dependency() {
     assert_eq!(
-        answer(&format!(
+        run_line(&format!(
             "run --seeds 100 {}",
             kraftsim_tests::repository::root()
                 .join("simulations/kip-1170")

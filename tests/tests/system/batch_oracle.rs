@@ -14,7 +14,7 @@ use raft_log::batch::{Batch, BatchBuilder, read_batches};
 
 /// The values of a record that both sides read.
 #[derive(Debug, PartialEq, Eq)]
-struct Seen {
+struct Fields {
     offset: i64,
     timestamp: i64,
     epoch: i32,
@@ -23,8 +23,8 @@ struct Seen {
     value: Option<Bytes>,
 }
 
-fn ours(batch: &Batch) -> Vec<Seen> {
-    let seen = |record: raft_log::batch::RecordView| Seen {
+fn ours(batch: &Batch) -> Vec<Fields> {
+    let fields = |record: raft_log::batch::RecordView| Fields {
         offset: record.offset,
         timestamp: batch.base_timestamp(),
         epoch: batch.leader_epoch(),
@@ -34,12 +34,12 @@ fn ours(batch: &Batch) -> Vec<Seen> {
     };
     batch
         .records()
-        .map(|record| seen(record.expect("the batch is whole")))
+        .map(|record| fields(record.expect("the batch is whole")))
         .collect()
 }
 
-fn theirs(bytes: &Bytes) -> Vec<Seen> {
-    let seen = |record: Record| Seen {
+fn theirs(bytes: &Bytes) -> Vec<Fields> {
+    let fields = |record: Record| Fields {
         offset: record.offset,
         timestamp: record.timestamp,
         epoch: record.partition_leader_epoch,
@@ -48,19 +48,19 @@ fn theirs(bytes: &Bytes) -> Vec<Seen> {
         value: record.value,
     };
     let set = RecordBatchDecoder::decode(&mut bytes.clone()).expect("the batch is whole");
-    set.records.into_iter().map(seen).collect()
+    set.records.into_iter().map(fields).collect()
 }
 
 #[test]
-fn batches_of_real_kafka_are_seen_alike() {
+fn both_decode_real_batches_equally() {
     let files = distinct();
-    let of_batches = files.iter().filter(|file| {
+    let batch_files = files.iter().filter(|file| {
         !file.tampered
             && [".log", ".checkpoint"]
                 .iter()
                 .any(|end| file.name.ends_with(end))
     });
-    let batches: BTreeSet<Bytes> = of_batches
+    let batches: BTreeSet<Bytes> = batch_files
         .flat_map(|file| read_batches(&file.name, &file.content, 0).flatten())
         .map(|batch| batch.bytes().clone())
         .collect();

@@ -42,7 +42,7 @@ fn every_file_is_read_and_rewritten() {
         *counts.entry(kind).or_default() += 1;
     }
     // There must be files of each kind, so that a change of the archives cannot make this test empty.
-    for (kind, least) in [
+    for (kind, minimum) in [
         ("bootstrap.checkpoint", 100),
         ("checkpoint", 200),
         ("leader-epoch-checkpoint", 10),
@@ -55,8 +55,8 @@ fn every_file_is_read_and_rewritten() {
     ] {
         let found = counts.get(kind).copied().unwrap_or(0);
         assert!(
-            found >= least,
-            "{found} files of kind {kind}, expected at least {least}"
+            found >= minimum,
+            "{found} files of kind {kind}, expected at least {minimum}"
         );
     }
     assert_eq!(counts.get("unknown"), None);
@@ -70,9 +70,9 @@ fn kind(file: &KafkaFile) -> &'static str {
         "partition.metadata" => "partition.metadata",
         "quorum-state" => "quorum-state",
         "server.properties" => "server.properties",
-        name => match bare(name).rsplit('.').next() {
+        name => match without_suffix(name).rsplit('.').next() {
             Some("index" | "timeindex") => "thrown-away",
-            Some("snapshot") if bare(name) != name => "thrown-away",
+            Some("snapshot") if without_suffix(name) != name => "thrown-away",
             Some("log") => "segment",
             Some("snapshot") => "producers",
             Some("checkpoint") => "checkpoint",
@@ -82,9 +82,11 @@ fn kind(file: &KafkaFile) -> &'static str {
 }
 
 /// The name without the suffix for a file that is not in use.
-fn bare(name: &str) -> &str {
-    let marks = [".part", ".swap", ".cleaned"];
-    let mut found = marks.iter().filter_map(|mark| name.strip_suffix(mark));
+fn without_suffix(name: &str) -> &str {
+    let suffixes = [".part", ".swap", ".cleaned"];
+    let mut found = suffixes
+        .iter()
+        .filter_map(|suffix| name.strip_suffix(suffix));
     found.next().unwrap_or(name)
 }
 
@@ -138,7 +140,7 @@ fn rewritten_meta_properties(name: &str, content: &Bytes) -> Result<Bytes, Corru
     }
 }
 
-fn retyped(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> {
+fn reencode(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> {
     let (offset, epoch, time) = (
         batch.base_offset(),
         batch.leader_epoch(),
@@ -166,7 +168,7 @@ fn retyped(name: &str, position: u64, batch: &Batch) -> Result<Batch, Corrupt> {
 fn rewritten_batches(name: &str, content: &Bytes) -> Result<Bytes, Corrupt> {
     let mut bytes = Vec::new();
     for batch in read_batches(name, content, 0) {
-        let rewritten = retyped(name, bytes.len() as u64, &batch?)?;
+        let rewritten = reencode(name, bytes.len() as u64, &batch?)?;
         bytes.extend_from_slice(rewritten.bytes());
     }
     Ok(Bytes::from(bytes))

@@ -1,5 +1,4 @@
 //! Tests `explore --shard` and `merge`.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
 use std::path::Path;

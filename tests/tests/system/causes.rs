@@ -1,10 +1,10 @@
 //! `diagnose` says why real Kafka had no leader, and what it proposes helps real Kafka.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
-use kraftsim_tests::agree::{Cell, Explained, Kraftsim, causes_page, cells_in, explain, of_phase};
+use kraftsim_tests::agree::{
+    Cell, DiagnosedOutage, Kraftsim, causes_page, cells_in, diagnose_phase, explain,
+};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 
@@ -20,7 +20,7 @@ fn the_page_names_the_cause_of_every_moment_without_a_leader() {
         .collect();
     let explained = cells.par_iter();
     let explained = explained.flat_map(|cell| explain(&Kraftsim::in_process(), cell).unwrap());
-    let explained: Vec<Explained> = explained.collect();
+    let explained: Vec<DiagnosedOutage> = explained.collect();
     for explanation in &explained {
         assert!(
             explanation.has_cause(),
@@ -46,14 +46,14 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
     cells.par_iter().for_each(|cell| {
         let unpacked = cell.unpack().unwrap();
         // The recordings name the procedures in an earlier wording.
-        let taken = unpacked
+        let applied = unpacked
             .spec
             .way_out
             .clone()
             .unwrap()
             .replace(" anew under the", " with the")
             .replace(" anew:", ":");
-        let taken = taken
+        let applied = applied
             .replace("write /", "rewrite /")
             .replace("make nodes", "recreate nodes");
         let [.., before, after] = unpacked.outcome.phases.as_slice() else {
@@ -66,26 +66,29 @@ fn procedures_that_recovered_real_kafka_are_offered_and_work() {
             cell.id()
         );
         let at = unpacked.outcome.phases.len() - 2;
-        let diagnosis = of_phase(&kraftsim, &unpacked, at, before).unwrap();
-        let proposed = diagnosis.ways_out.iter().any(|way| way.words == taken);
+        let diagnosis = diagnose_phase(&kraftsim, &unpacked, at, before).unwrap();
+        let proposed = diagnosis
+            .ways_out
+            .iter()
+            .any(|procedure| procedure.words == applied);
         assert!(
             proposed,
-            "{}: {taken}: {:#?}",
+            "{}: {applied}: {:#?}",
             cell.id(),
             diagnosis.ways_out
         );
-        let then = of_phase(&kraftsim, &unpacked, at + 1, after).unwrap();
+        let after_recovery = diagnose_phase(&kraftsim, &unpacked, at + 1, after).unwrap();
         // The failed start left a producer snapshot for offset 100. That is also the trace of deleted segments.
         let leftovers = usize::from(cell.id() == "w-segment-behind-a-gap-4.4.0");
         assert!(
-            then.findings.len() == leftovers
-                && then
+            after_recovery.findings.len() == leftovers
+                && after_recovery
                     .findings
                     .iter()
                     .all(|finding| finding.sentence.contains("100.snapshot shows")),
             "{}: {:?}",
             cell.id(),
-            then.findings
+            after_recovery.findings
         );
     });
 }

@@ -1,11 +1,11 @@
-//! Tests the random results of real Kafka. Every recorded result must occur with some seed, no other result may
+//! Tests the timing-dependent outcomes of real Kafka. Every recorded result must occur with some seed, no other result may
 //! occur, and a seed must always give the same result.
 
 use std::collections::BTreeSet;
 use std::fs;
 
 use kraftsim_tests::agree::Kraftsim;
-use kraftsim_tests::cli::golden_work;
+use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::repository::root;
 use kraftsim_tests::tier::sample_or_whole;
 use serde::Deserialize;
@@ -56,7 +56,7 @@ fn a_controller_activates_or_not_between_a_loaders_fault_and_the_end_of_the_proc
     let recorded = fs::read_to_string(recorded).expect("the repository carries what was recorded");
     let recorded: Vec<Starts> = serde_json::from_str(&recorded).expect("starts, by release");
     assert_eq!(recorded.len(), 2);
-    let work = golden_work("g-zero-scram-4.0.2");
+    let work = unpack_golden("g-zero-scram-4.0.2");
     let config = work.config("phase-2/node-1");
     for starts in recorded {
         let release = starts.release;

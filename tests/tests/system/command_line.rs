@@ -3,7 +3,7 @@
 //! `SNAPSHOTS=overwrite cargo test -p kraftsim-tests --test system -- command_line` writes these files again. Review the diff
 //! afterwards.
 
-use kraftsim_tests::cli::{Session, golden_work};
+use kraftsim_tests::cli::{Session, unpack_golden};
 use snapbox::{Data, assert_data_eq};
 
 fn compare(name: &str, printed: String) {
@@ -36,7 +36,7 @@ fn mistakes_in_the_arguments() {
 
 #[test]
 fn rehearse_refuses_bad_input() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let broken = work.write(
         "broken.properties",
@@ -71,7 +71,7 @@ fn rehearse_shows_what_happens() {
         ("refusal", "a-static-f4.4.0-s3.9.2", &["--on", "3.9.2"]),
         ("no-leader", "b1-standalone-s4.3.1", &["--on", "4.3.1"]),
     ] {
-        let work = golden_work(cell);
+        let work = unpack_golden(cell);
         let config = work.config("phase-1/node-1");
         let mut session = Session::in_folder(&work);
         let args: Vec<&str> = ["rehearse", "--now", "2026-12-17", "-c", &config]
@@ -85,7 +85,7 @@ fn rehearse_shows_what_happens() {
 
 #[test]
 fn a_trace_shows_messages_and_disk_operations_when_asked() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let scenario = work.write(
         "trace.scenario",
         "title \"Two controllers fetch\"\ncontrollers 1 2\nrelease 4.4.0\nquorum static\nformat all\n| node 1: formatted with metadata.version 4.4-IV2\n| node 2: formatted with metadata.version 4.4-IV2\nstart all\nrun 12ms\n",

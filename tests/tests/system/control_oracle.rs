@@ -13,7 +13,7 @@ use records::control::{
 use records::{TaggedFields, Uuid};
 
 /// The other crate reads all our bytes and writes them again. The result must be the same.
-fn through<T: Decodable + Encodable>(record: impl Into<ControlRecord>, version: i16) -> T {
+fn round_trip<T: Decodable + Encodable>(record: impl Into<ControlRecord>, version: i16) -> T {
     let mut value = Vec::new();
     record
         .into()
@@ -112,13 +112,13 @@ fn voter() -> impl Strategy<Value = Voter> {
 proptest! {
     #[test]
     fn leader_changes_agree(ours in leader_change()) {
-        let read: theirs::LeaderChangeMessage = through(ours.clone(), ours.version);
+        let read: theirs::LeaderChangeMessage = round_trip(ours.clone(), ours.version);
         prop_assert_eq!((read.version, read.leader_id.0), (ours.version, ours.leader_id));
         for (theirs, ours) in [(&read.voters, &ours.voters), (&read.granting_voters, &ours.granting_voters)] {
             prop_assert_eq!(theirs.len(), ours.len());
-            for (voter, of_ours) in theirs.iter().zip(ours) {
-                prop_assert_eq!(voter.voter_id, of_ours.voter_id);
-                prop_assert_eq!(voter.voter_directory_id.as_bytes(), of_ours.voter_directory_id.as_bytes());
+            for (voter, expected) in theirs.iter().zip(ours) {
+                prop_assert_eq!(voter.voter_id, expected.voter_id);
+                prop_assert_eq!(voter.voter_directory_id.as_bytes(), expected.voter_directory_id.as_bytes());
             }
         }
     }
@@ -126,19 +126,19 @@ proptest! {
     #[test]
     fn voter_sets_agree(voters in vec(voter(), 0..4), unknown_tagged_fields in tags()) {
         let ours = VotersRecord { version: 0, voters, unknown_tagged_fields };
-        let read: theirs::VotersRecord = through(ours.clone(), 0);
+        let read: theirs::VotersRecord = round_trip(ours.clone(), 0);
         prop_assert_eq!(read.voters.len(), ours.voters.len());
-        for (voter, of_ours) in read.voters.iter().zip(&ours.voters) {
-            prop_assert_eq!(voter.voter_id.0, of_ours.voter_id);
-            prop_assert_eq!(voter.voter_directory_id.as_bytes(), of_ours.voter_directory_id.as_bytes());
+        for (voter, expected) in read.voters.iter().zip(&ours.voters) {
+            prop_assert_eq!(voter.voter_id.0, expected.voter_id);
+            prop_assert_eq!(voter.voter_directory_id.as_bytes(), expected.voter_directory_id.as_bytes());
             let range = (voter.k_raft_version_feature.min_supported_version, voter.k_raft_version_feature.max_supported_version);
-            let feature = &of_ours.kraft_version_feature;
+            let feature = &expected.kraft_version_feature;
             prop_assert_eq!(range, (feature.min_supported_version, feature.max_supported_version));
             let endpoints: Vec<(&str, &str, u16)> =
                 voter.endpoints.iter().map(|endpoint| (&*endpoint.name, &*endpoint.host, endpoint.port)).collect();
-            let of_ours: Vec<(&str, &str, u16)> =
-                of_ours.endpoints.iter().map(|endpoint| (&*endpoint.name, &*endpoint.host, endpoint.port)).collect();
-            prop_assert_eq!(endpoints, of_ours);
+            let expected: Vec<(&str, &str, u16)> =
+                expected.endpoints.iter().map(|endpoint| (&*endpoint.name, &*endpoint.host, endpoint.port)).collect();
+            prop_assert_eq!(endpoints, expected);
         }
     }
 
@@ -149,13 +149,13 @@ proptest! {
         unknown in tags(),
     ) {
         let header = SnapshotHeaderRecord { version: 0, last_contained_log_timestamp, unknown_tagged_fields: unknown.clone() };
-        let read: theirs::SnapshotHeaderRecord = through(header, 0);
+        let read: theirs::SnapshotHeaderRecord = round_trip(header, 0);
         prop_assert_eq!(read.last_contained_log_timestamp, last_contained_log_timestamp);
         let footer = SnapshotFooterRecord { version: 0, unknown_tagged_fields: unknown.clone() };
-        let read: theirs::SnapshotFooterRecord = through(footer, 0);
+        let read: theirs::SnapshotFooterRecord = round_trip(footer, 0);
         prop_assert_eq!(read.unknown_tagged_fields.len(), unknown.as_slice().len());
         let version = KRaftVersionRecord { version: 0, kraft_version, unknown_tagged_fields: unknown };
-        let read: theirs::KRaftVersionRecord = through(version, 0);
+        let read: theirs::KRaftVersionRecord = round_trip(version, 0);
         prop_assert_eq!(read.k_raft_version, kraft_version);
     }
 }

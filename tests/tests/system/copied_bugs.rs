@@ -1,20 +1,16 @@
 //! The bugs that the model shares with Kafka are noticed, named, and reported once.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
 use std::fs;
 
-use kraftsim_tests::cli::ask;
+use kraftsim_tests::cli::{ask, run_line};
 use kraftsim_tests::repository::{files, root};
 use kraftsim_tests::tier::sample_or_whole;
 use regex::Regex;
 use serde_json::{Value, json};
 
 fn document(line: &str) -> Value {
-    ask(&format!("{line} --json").split(' ').collect::<Vec<_>>())
-        .out
-        .parse()
-        .unwrap()
+    run_line(&format!("{line} --json")).out.parse().unwrap()
 }
 
 #[test]

@@ -23,7 +23,7 @@ const CONFIG: LogConfig = LogConfig {
 
 /// The operations that had completed before the crash.
 #[derive(Default)]
-struct Done {
+struct Progress {
     /// All batches that were appended since the last truncation, in order.
     appended: Vec<Batch>,
     /// The end offset of the last completed flush.
@@ -39,35 +39,35 @@ type Crash = Box<dyn std::error::Error>;
 fn append(
     log: &mut MetadataLog,
     disk: &mut SimDisk,
-    done: &mut Done,
+    progress: &mut Progress,
     epoch: i32,
 ) -> Result<(), Crash> {
     let mut builder = BatchBuilder::data(log.end_offset(), epoch, 0);
     builder.append_data(&VersionedRecord::new(0, NoOpRecord::default()))?;
     let batch = builder.finish();
-    done.appended.push(batch.clone());
+    progress.appended.push(batch.clone());
     log.append_as_leader(disk, &[batch], epoch, 0)?;
     Ok(())
 }
 
-fn flush(log: &mut MetadataLog, disk: &mut SimDisk, done: &mut Done) -> Result<(), Crash> {
+fn flush(log: &mut MetadataLog, disk: &mut SimDisk, progress: &mut Progress) -> Result<(), Crash> {
     log.flush(disk)?;
-    done.flushed = log.end_offset();
-    log.update_high_watermark(done.flushed);
+    progress.flushed = log.end_offset();
+    log.update_high_watermark(progress.flushed);
     Ok(())
 }
 
-fn vote(disk: &mut SimDisk, done: &mut Done, epoch: i32) -> Result<(), Crash> {
-    done.epochs.1 = epoch;
+fn vote(disk: &mut SimDisk, progress: &mut Progress, epoch: i32) -> Result<(), Crash> {
+    progress.epochs.1 = epoch;
     QuorumStateFile::v0(epoch, Some(NodeId(1)), None, vec![NodeId(1)]).write(disk, QUORUM_STATE)?;
-    done.epochs.0 = epoch;
+    progress.epochs.0 = epoch;
     Ok(())
 }
 
 fn snapshot(
     log: &mut MetadataLog,
     disk: &mut SimDisk,
-    done: &mut Done,
+    progress: &mut Progress,
     epoch: i32,
 ) -> Result<(), Crash> {
     let id = OffsetAndEpoch {
@@ -81,62 +81,66 @@ fn snapshot(
     writer.append(disk, &[VersionedRecord::new(0, NoOpRecord::default())], 0)?;
     writer.freeze(disk, 0)?;
     log.on_snapshot_frozen(id);
-    done.frozen.push(id);
+    progress.frozen.push(id);
     Ok(())
 }
 
 /// The workload: two epochs, a truncation, rolled segments, checkpoints, cleaning, and a clean stop.
-fn live(disk: &mut SimDisk, done: &mut Done, config: LogConfig) -> Result<(), Crash> {
+fn run_workload(
+    disk: &mut SimDisk,
+    progress: &mut Progress,
+    config: LogConfig,
+) -> Result<(), Crash> {
     let mut log = MetadataLog::open(disk, DIR, config, 0)?;
-    vote(disk, done, 1)?;
+    vote(disk, progress, 1)?;
     log.initialize_leader_epoch(disk, 1)?;
     for _ in 0..4 {
-        append(&mut log, disk, done, 1)?;
+        append(&mut log, disk, progress, 1)?;
     }
-    flush(&mut log, disk, done)?;
-    append(&mut log, disk, done, 1)?;
+    flush(&mut log, disk, progress)?;
+    append(&mut log, disk, progress, 1)?;
     // The other leader does not have the last record.
-    vote(disk, done, 3)?;
+    vote(disk, progress, 3)?;
     log.truncate_to(disk, 4, 0)?;
-    done.appended.truncate(4);
+    progress.appended.truncate(4);
     for _ in 0..5 {
-        append(&mut log, disk, done, 3)?;
+        append(&mut log, disk, progress, 3)?;
     }
-    flush(&mut log, disk, done)?;
-    snapshot(&mut log, disk, done, 3)?;
+    flush(&mut log, disk, progress)?;
+    snapshot(&mut log, disk, progress, 3)?;
     for _ in 0..4 {
-        append(&mut log, disk, done, 3)?;
+        append(&mut log, disk, progress, 3)?;
     }
-    flush(&mut log, disk, done)?;
-    snapshot(&mut log, disk, done, 3)?;
+    flush(&mut log, disk, progress)?;
+    snapshot(&mut log, disk, progress, 3)?;
     log.maybe_clean(disk, 0)?;
     log.run_deletions(disk, 1_000)?;
-    append(&mut log, disk, done, 3)?;
-    flush(&mut log, disk, done)?;
+    append(&mut log, disk, progress, 3)?;
+    flush(&mut log, disk, progress)?;
     log.close(disk)?;
     Ok(())
 }
 
 /// The remaining log must open, and must be a complete prefix with at least all flushed batches.
-fn check(disk: &mut SimDisk, done: &Done, what: &str) {
+fn check(disk: &mut SimDisk, progress: &Progress, what: &str) {
     let log = MetadataLog::open(disk, DIR, CONFIG, 0)
         .unwrap_or_else(|error| panic!("{what}: the log does not open: {error}"));
     // If the machine lost a truncation, the old end is back, and raft truncates it again.
-    let known = done
+    let known = progress
         .appended
         .iter()
         .rfind(|batch| batch.last_offset() < log.end_offset());
-    let forgotten_end = log
+    let truncation_was_lost = log
         .batches()
         .last()
         .is_some_and(|batch| batch.leader_epoch() == 1)
         && log.end_offset() == 5;
-    let same = log
-        .batches()
-        .all(|batch| done.appended.contains(batch) || (forgotten_end && batch.base_offset() == 4));
+    let same = log.batches().all(|batch| {
+        progress.appended.contains(batch) || (truncation_was_lost && batch.base_offset() == 4)
+    });
     assert!(same, "{what}: the log holds what was never appended");
     assert!(
-        log.end_offset() >= done.flushed,
+        log.end_offset() >= progress.flushed,
         "{what}: what was flushed is lost"
     );
     assert!(
@@ -152,7 +156,7 @@ fn check(disk: &mut SimDisk, done: &Done, what: &str) {
         next = batch.next_offset();
     }
     assert_eq!(next, log.end_offset(), "{what}");
-    if let Some(latest) = done.frozen.last() {
+    if let Some(latest) = progress.frozen.last() {
         assert!(
             log.snapshot_ids().any(|id| id == *latest),
             "{what}: a frozen checkpoint is lost"
@@ -162,45 +166,48 @@ fn check(disk: &mut SimDisk, done: &Done, what: &str) {
         .unwrap_or_else(|error| panic!("{what}: quorum-state does not read: {error}"));
     let epoch = state.map_or(0, |state| state.leader_epoch);
     assert!(
-        epoch >= done.epochs.0 && epoch <= done.epochs.1,
+        epoch >= progress.epochs.0 && epoch <= progress.epochs.1,
         "{what}: epoch {epoch}"
     );
 }
 
 #[test]
 fn a_log_crashed_at_every_operation_opens_again() {
-    let mut whole = SimDisk::new();
-    let mut done = Done::default();
-    live(&mut whole, &mut done, CONFIG).expect("nothing fails without a crash");
-    let operations = whole.operations();
-    check(&mut whole, &done, "at the end");
+    let mut uncrashed = SimDisk::new();
+    let mut progress = Progress::default();
+    run_workload(&mut uncrashed, &mut progress, CONFIG).expect("nothing fails without a crash");
+    let operations = uncrashed.operations();
+    check(&mut uncrashed, &progress, "at the end");
     assert!(operations > 80, "{operations} operations");
     for number in 0..operations {
         for end in ["the process", "the machine"] {
             let what = format!("{end} ended at operation {number}");
             let mut disk = SimDisk::new();
             disk.crash_at_operation(number);
-            let mut done = Done::default();
-            assert!(live(&mut disk, &mut done, CONFIG).is_err(), "{what}");
+            let mut progress = Progress::default();
+            assert!(
+                run_workload(&mut disk, &mut progress, CONFIG).is_err(),
+                "{what}"
+            );
             disk.recover();
             if end == "the machine" {
                 disk.power_loss();
             }
-            check(&mut disk, &done, &what);
+            check(&mut disk, &progress, &what);
         }
     }
 }
 
 #[test]
 fn recovery_crashed_at_every_operation_is_recovered_from() {
-    let scene = || {
+    let damaged_disk = || {
         let mut disk = SimDisk::new();
-        let mut done = Done::default();
+        let mut progress = Progress::default();
         let config = LogConfig {
             retention_bytes: -1,
             ..CONFIG
         };
-        live(&mut disk, &mut done, config).expect("nothing fails without a crash");
+        run_workload(&mut disk, &mut progress, config).expect("nothing fails without a crash");
         // The damage: a wrong byte in a segment before other segments, an unfinished checkpoint, and an outdated
         // epoch file.
         let names = disk.files_in(DIR).map(|file| file.name);
@@ -217,12 +224,12 @@ fn recovery_crashed_at_every_operation_is_recovered_from() {
         disk.settle();
         disk
     };
-    let mut whole = scene();
-    let before = whole.operations();
-    let recovered = MetadataLog::open(&mut whole, DIR, CONFIG, 0).expect("it recovers");
+    let mut uncrashed = damaged_disk();
+    let before = uncrashed.operations();
+    let recovered = MetadataLog::open(&mut uncrashed, DIR, CONFIG, 0).expect("it recovers");
     assert!(!recovered.recovery().is_empty());
-    for number in before..whole.operations() {
-        let mut disk = scene();
+    for number in before..uncrashed.operations() {
+        let mut disk = damaged_disk();
         disk.crash_at_operation(number);
         assert!(MetadataLog::open(&mut disk, DIR, CONFIG, 0).is_err());
         disk.recover();

@@ -1,5 +1,4 @@
 //! `shrink`, `sweep`, `explain` and the list of causes identify the real cause of a failure.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
 
@@ -44,29 +43,29 @@ fn a_shrunk_expectation_keeps_its_cause() {
         "crash 1\ncrash 2\nrun 10s\nrun until active within 5s",
         "never down all of 1 2\ncrash 1\ncrash 2\nrun 10s",
     ] {
-        let left = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
-        let has = |line: &str| left.iter().any(|command| command == line);
+        let remaining = shrunk(&format!("{STARTED}{NOISE}{ending}\nstart 1\nrun 1s\n"));
+        let has = |line: &str| remaining.iter().any(|command| command == line);
         assert!(
             ["start all", "crash 1", "crash 2"].map(has) == [true; 3],
-            "{left:#?}"
+            "{remaining:#?}"
         );
         assert!(
-            left.len() <= 9 && !has("heal") && !has("crash 3"),
-            "{left:#?}"
+            remaining.len() <= 9 && !has("heal") && !has("crash 3"),
+            "{remaining:#?}"
         );
     }
 }
 
 #[test]
 fn a_shrunk_expectation_keeps_the_request_that_it_is_about() {
-    let left = shrunk(&format!(
+    let remaining = shrunk(&format!(
         "{STARTED}{NOISE}remove-voter 3\nrun 1s\nrun 2s\nexpect non-voter 3\n"
     ));
     assert_eq!(
-        left[left.len() - 3..],
+        remaining[remaining.len() - 3..],
         ["try remove-voter 3", "run 3s", "expect non-voter 3"]
     );
-    assert!(left.len() <= 7, "{left:#?}");
+    assert!(remaining.len() <= 7, "{remaining:#?}");
 }
 
 #[test]
@@ -77,13 +76,13 @@ fn a_sweep_continues_runs_that_end_before_their_restart() {
         let rows = rows.map(|row| (row["held"] == true, row["failed"] == true));
         (code, rows.collect::<Vec<_>>())
     };
-    let (held, failed) = ((true, false), (false, true));
+    let (passed, failed) = ((true, false), (false, true));
     let start = "controllers 1\nformat 1 with 4.3.1 scram alice\nstart 1 on 4.4.0\n";
     let quiet = format!("{start}run until quiet within 20s\nrun 2s\n");
     for ending in ["expect records FeatureLevelRecord 6\n", ""] {
-        assert_eq!(endings(&format!("{quiet}{ending}")), (0, vec![held]));
+        assert_eq!(endings(&format!("{quiet}{ending}")), (0, vec![passed]));
     }
-    assert_eq!(endings(&format!("{start}run 500ms\n")), (0, vec![held]));
+    assert_eq!(endings(&format!("{start}run 500ms\n")), (0, vec![passed]));
     // The scenario restarts the node itself, so what follows counts.
     let (code, rows) = endings(&format!(
         "{start}run 300ms\nstop 1\nstart 1\nrun 300ms\nexpect epoch 2\n"

@@ -1,14 +1,12 @@
 //! Tests limits, typing errors, secrets, control characters, and a reader that closes the pipe.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::io::{self, Write};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
 use kraftsim::{Console, Style};
-use kraftsim_tests::cli::{Answer, ask, golden_work};
+use kraftsim_tests::cli::{Answer, ask, unpack_golden};
 use serde_json::Value;
 
 /// Runs a scenario in its own folder.
@@ -23,7 +21,7 @@ fn run_text(text: &str, options: &[&str]) -> Answer {
 fn oversized_input_is_refused_early_with_its_limit() {
     let many: Vec<String> = (1..=2000).map(|id| id.to_string()).collect();
     let many = many.join(" ");
-    let begun = Instant::now();
+    let started = Instant::now();
     for (text, limit) in [
         (
             format!("controllers {many}\nformat all\nstart all\nrun 1s\n"),
@@ -76,9 +74,9 @@ fn oversized_input_is_refused_early_with_its_limit() {
         &[],
     );
     assert!(
-        begun.elapsed() < Duration::from_mins(1),
+        started.elapsed() < Duration::from_mins(1),
         "{:?}",
-        begun.elapsed()
+        started.elapsed()
     );
 }
 
@@ -94,7 +92,7 @@ fn a_request_for_an_unknown_feature_gets_a_warning() {
 
 #[test]
 fn a_typo_gets_a_suggestion() {
-    for (line, near) in [
+    for (line, suggestion) in [
         (
             "never records BeginTransacionRecord at-least 1",
             "BeginTransactionRecord",
@@ -129,14 +127,14 @@ fn a_typo_gets_a_suggestion() {
             (2, ""),
             "{line}: {answer:?}"
         );
-        let found = near == "`never`" || answer.err.contains(near);
+        let found = suggestion == "`never`" || answer.err.contains(suggestion);
         assert!(found, "{line}: {answer:?}");
     }
 }
 
 #[test]
 fn one_node_has_one_release_in_a_phase() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let refused: [&[&str]; 6] = [
         &["--on", "3.9.2", "--on", "4.0.2"],
@@ -189,7 +187,7 @@ fn one_node_has_one_release_in_a_phase() {
     }
 }
 
-/// The values in a record that a formatter made from a password.
+/// A scenario whose log contains a SCRAM credential.
 const FORMATTED: &str =
     "controllers 1\nformat 1 scram alice\nstart 1\nrun until quiet within 10s\n";
 
@@ -311,9 +309,9 @@ fn a_name_with_control_characters_is_shown_escaped() {
 }
 
 /// A standard output whose reader has closed the pipe.
-struct Gone;
+struct ClosedPipe;
 
-impl Write for Gone {
+impl Write for ClosedPipe {
     fn write(&mut self, _: &[u8]) -> io::Result<usize> {
         Err(io::ErrorKind::BrokenPipe.into())
     }
@@ -341,7 +339,7 @@ fn the_exit_status_does_not_depend_on_who_reads() {
         "4.4.0",
         "--seeds",
     ];
-    let planted = [&explored[..], &["448", "--with", "KAFKA-20839"]].concat();
+    let injected = [&explored[..], &["448", "--with", "KAFKA-20839"]].concat();
     let commands: [(&[&str], u8); 7] = [
         (&["run", &at("held.scenario")], 0),
         (&["run", &at("failed.scenario")], 1),
@@ -349,13 +347,16 @@ fn the_exit_status_does_not_depend_on_who_reads() {
         (&["run", &at("bad.scenario")], 2),
         (&["inspect", &at("damaged")], 1),
         (&["inspect", &at("damaged"), "--json"], 1),
-        (&planted, 1),
+        (&injected, 1),
     ];
     for (command, code) in commands {
         assert_eq!(ask(command).code, code, "{command:?}");
         let mut err = Vec::new();
         let line = std::iter::once("kraftsim").chain(command.iter().copied());
-        let exit = kraftsim::run(line, &mut Console::new(&mut Gone, &mut err, Style::Plain));
+        let exit = kraftsim::run(
+            line,
+            &mut Console::new(&mut ClosedPipe, &mut err, Style::Plain),
+        );
         assert_eq!(exit.code(), code, "{command:?}, and nobody reads");
     }
 }
@@ -395,7 +396,7 @@ fn a_scenario_that_cannot_be_read_has_no_table() {
 }
 
 #[test]
-fn a_property_that_cannot_be_is_blamed_where_it_was_set() {
+fn an_invalid_property_is_reported_at_its_line() {
     let text = "controllers 1\nset metadata.log.segment.bytes 0\nset controller.quorum.fetch.timeout.ms 1500\nstart 1\n";
     let answer = run_text(text, &[]);
     assert_eq!(answer.code, 2, "{answer:?}");
@@ -404,7 +405,7 @@ fn a_property_that_cannot_be_is_blamed_where_it_was_set() {
 
 #[test]
 fn a_node_without_a_leader_follows_nobody() {
-    let work = golden_work("b1-standalone-s4.3.1");
+    let work = unpack_golden("b1-standalone-s4.3.1");
     let config = work.config("phase-1/node-1");
     let answer = ask(&["rehearse", "-c", &config, "--on", "4.3.1"]);
     assert!(!answer.out.contains("is a follower"), "{answer:?}");

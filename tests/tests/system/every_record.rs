@@ -44,7 +44,7 @@ fn check_file(name: &str, bytes: &Bytes) -> u64 {
     count
 }
 
-fn is_batches(path: &Path) -> bool {
+fn has_batches(path: &Path) -> bool {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     path.extension().is_some_and(|extension| extension == "log") || name.contains(".checkpoint")
 }
@@ -55,7 +55,7 @@ fn check_cell(archive: &Path) -> u64 {
     for entry in Archive::new(GzDecoder::new(file)).entries().expect("a tar") {
         let mut entry = entry.expect("a whole tar");
         let path = entry.path().expect("a readable name").into_owned();
-        if entry.header().entry_type().is_file() && is_batches(&path) {
+        if entry.header().entry_type().is_file() && has_batches(&path) {
             let mut bytes = Vec::new();
             entry.read_to_end(&mut bytes).expect("a whole tar");
             let name = format!("{}: {}", archive.display(), path.display());

@@ -1,5 +1,4 @@
 //! Tests `kraftsim exhaust` from the command line.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::repository::root;

@@ -24,8 +24,8 @@ fn kraftsim_with_warnings(args: &[&str]) -> (Exit, String, String) {
     (exit, text(out), text(err))
 }
 
-/// A mutant, and a range that contains both failing and other seeds.
-const WITH_MUTANT: [&str; 8] = [
+/// An injected bug, and a range that contains both failing and other seeds.
+const WITH_BUG: [&str; 8] = [
     "--profile",
     "bootstrap",
     "--kafka",
@@ -38,15 +38,15 @@ const WITH_MUTANT: [&str; 8] = [
 
 #[test]
 fn output_does_not_depend_on_the_number_of_jobs() {
-    let alone = explore(&[&WITH_MUTANT[..], &["--jobs", "1"]].concat());
-    let together = explore(&[&WITH_MUTANT[..], &["--jobs", "3"]].concat());
-    assert_eq!(alone, together);
-    assert_eq!(alone.0, Exit::Failed, "{}", alone.1);
+    let serial = explore(&[&WITH_BUG[..], &["--jobs", "1"]].concat());
+    let parallel = explore(&[&WITH_BUG[..], &["--jobs", "3"]].concat());
+    assert_eq!(serial, parallel);
+    assert_eq!(serial.0, Exit::Failed, "{}", serial.1);
 }
 
 #[test]
 fn the_command_of_a_failing_seed_shows_it_again() {
-    let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_MUTANT[..]].concat();
+    let verbose = [&["explore", "--no-failures", "--verbose"], &WITH_BUG[..]].concat();
     let (_, printed, _) = kraftsim_with_warnings(&verbose);
     let again = printed
         .lines()
@@ -123,13 +123,13 @@ fn an_upgrade_path_is_reported_with_its_cause_and_exported() {
     assert!(std::fs::read_to_string(file).unwrap().contains("\ntry "));
 }
 
-/// Explores with a mutant. The failure is written with a shorter scenario, and `shrink` finds the same scenario.
+/// Explores with an injected bug. The failure is written with a shorter scenario, and `shrink` finds the same scenario.
 #[test]
 fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().to_str().unwrap();
     let words = ["explore", "--failures", dir, "--effort", "200000", "--jobs"];
-    let (exit, printed) = kraftsim(&[&words[..], &["1"], &WITH_MUTANT].concat());
+    let (exit, printed) = kraftsim(&[&words[..], &["1"], &WITH_BUG].concat());
     assert_eq!(exit, Exit::Failed);
     assert!(
         printed.contains("BOOT-1, EXIT-1, LIVE-1, 1 seed: this is KAFKA-20839 "),
@@ -153,7 +153,7 @@ fn a_failure_is_written_once_and_named_by_its_known_bug() {
     let summary: serde_json::Value = serde_json::from_str(&read("failure.json")).unwrap();
     assert_eq!(summary["seeds"], serde_json::json!([448]));
 
-    let (_, again) = kraftsim(&[&words[..], &["2"], &WITH_MUTANT].concat());
+    let (_, again) = kraftsim(&[&words[..], &["2"], &WITH_BUG].concat());
     assert!(
         again.contains("exists already and was not changed"),
         "{again}"
@@ -193,10 +193,10 @@ fn a_table_has_a_line_for_each_situation_and_kind_of_cluster() {
         "--kafka",
         "4.3.1,4.4.0",
     ];
-    let alone = table(&[&chosen[..], &["--jobs", "1"]].concat());
-    let together = table(&[&chosen[..], &["--jobs", "2"]].concat());
-    assert_eq!(alone, together);
-    let (exit, lines) = alone;
+    let serial = table(&[&chosen[..], &["--jobs", "1"]].concat());
+    let parallel = table(&[&chosen[..], &["--jobs", "2"]].concat());
+    assert_eq!(serial, parallel);
+    let (exit, lines) = serial;
     assert_eq!(exit, Exit::Held, "{lines:#?}");
     let split = lines
         .iter()
@@ -252,7 +252,7 @@ fn bad_arguments_are_reported() {
 
 /// An unusable output path must be refused before a long run begins.
 #[test]
-fn paths_are_tried_before_the_first_seed() {
+fn output_paths_are_checked_before_the_first_seed() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let file = work.path().join("file");
     std::fs::write(&file, "kept").expect("a temporary folder can be written");
@@ -301,7 +301,7 @@ fn paths_are_tried_before_the_first_seed() {
 }
 
 #[test]
-fn it_says_whether_the_seeds_were_enough() {
+fn saturation_is_reported() {
     let tiny = ["--profile", "tiny", "--kafka", "4.4.0", "--until-saturated"];
     let (_, printed) = explore(&[&tiny[..], &["--seeds", "1"]].concat());
     assert!(
@@ -334,7 +334,7 @@ fn a_line_of_bench_is_the_sum_of_its_runs() {
 }
 
 /// Explores seeds with the counts of earlier runs in a folder.
-fn counted(folder: &std::path::Path, seeds: &str) -> (Exit, String, String) {
+fn explore_resumed(folder: &std::path::Path, seeds: &str) -> (Exit, String, String) {
     let (failures, coverage) = (folder.join("failures"), folder.join("reached.tsv"));
     let path = |path: &std::path::Path| path.display().to_string();
     let (failures, coverage) = (path(&failures), path(&coverage));
@@ -393,40 +393,40 @@ fn seeds_that_ran_without_rules_run_again_and_a_taken_rule_is_not_tried_again() 
 }
 
 #[test]
-fn the_largest_count_stays() {
+fn coverage_counts_saturate() {
     let work = tempfile::tempdir().expect("a temporary folder");
     let file = work.path().join("reached.tsv");
-    let most = format!("{}\taction\theal\n", u64::MAX);
-    std::fs::write(&file, &most).expect("a temporary folder can be written");
-    let (exit, _, printed) = counted(work.path(), "1..6");
+    let saturated_row = format!("{}\taction\theal\n", u64::MAX);
+    std::fs::write(&file, &saturated_row).expect("a temporary folder can be written");
+    let (exit, _, printed) = explore_resumed(work.path(), "1..6");
     assert_eq!(exit, Exit::Held, "{printed}");
     let reached = std::fs::read_to_string(&file).expect("it was there");
-    assert!(reached.contains(&most), "{reached}");
+    assert!(reached.contains(&saturated_row), "{reached}");
 }
 
 #[test]
 fn a_resumed_run_skips_finished_seeds_and_adds_its_counts() {
     let work = tempfile::tempdir().expect("a temporary folder");
-    let (exit, first, _) = counted(work.path(), "1..6");
+    let (exit, first, _) = explore_resumed(work.path(), "1..6");
     assert_eq!(exit, Exit::Held);
     assert!(
         first.starts_with("tiny, 4.4.0: 5 seeds: all passed\n"),
         "{first}"
     );
     assert!(first.contains("never reached: "), "{first}");
-    let (_, second, _) = counted(work.path(), "1..9");
+    let (_, second, _) = explore_resumed(work.path(), "1..9");
     assert!(
         second.starts_with("tiny, 4.4.0: 3 seeds: all passed\n"),
         "{second}"
     );
-    let (exit, _, printed) = counted(work.path(), "1..9");
+    let (exit, _, printed) = explore_resumed(work.path(), "1..9");
     assert_eq!(exit, Exit::Held);
     assert!(printed.contains("ran all of these seeds"), "{printed}");
     let reached = std::fs::read_to_string(work.path().join("reached.tsv"));
     let reached = reached.expect("the counts are written");
     assert!(reached.contains("8\taction\theal\n"), "{reached}");
     std::fs::write(work.path().join("reached.tsv"), "eight\n").expect("it can be written");
-    let (exit, _, printed) = counted(work.path(), "9..10");
+    let (exit, _, printed) = explore_resumed(work.path(), "9..10");
     assert_eq!(exit, Exit::BadInput, "{printed}");
 }
 

@@ -1,7 +1,5 @@
 //! Paths of `explore --from --to` agree with what `kafka-oracle explored-paths` recorded on real servers.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;

@@ -1,25 +1,23 @@
 //! Inputs that real operators had problems with. They must be refused like in Kafka, and the error must explain why.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::{Path, PathBuf};
 
 use kraftsim_tests::agree::Kraftsim;
-use kraftsim_tests::cli::{ask, golden_work, lived_work};
+use kraftsim_tests::cli::{ask, unpack_golden, unpack_history};
 use tempfile::TempDir;
 
 const CLUSTER: &str = "AAAAAAAAAAAAAAAAAAAAAQ";
 const OTHER_CLUSTER: &str = "BBBBBBBBBBBBBBBBBBBBBQ";
 
 /// A folder with configurations.
-struct Field {
+struct Fixture {
     folder: TempDir,
 }
 
-impl Field {
-    fn new() -> Field {
-        Field {
+impl Fixture {
+    fn new() -> Fixture {
+        Fixture {
             folder: tempfile::tempdir().unwrap(),
         }
     }
@@ -53,7 +51,7 @@ fn kraftsim(arguments: &[&str]) -> (i32, String) {
         .map(|argument| (*argument).to_owned())
         .collect();
     let answer = Kraftsim::in_process().ask(&arguments);
-    let printed = String::from_utf8(answer.out).unwrap() + &answer.complaint;
+    let printed = String::from_utf8(answer.out).unwrap() + &answer.stderr_tail;
     (answer.exit.expect("it does not panic"), printed)
 }
 
@@ -76,11 +74,11 @@ const VOTERS: &str = "1@localhost:29091,2@localhost:29092,3@localhost:29093";
 
 #[test]
 fn a_node_of_another_cluster_is_named() {
-    let field = Field::new();
+    let fixture = Fixture::new();
     let configs: Vec<String> = (1..=3)
         .map(|id| {
             let listeners = format!("listeners=CONTROLLER://localhost:2909{id}");
-            field.voter(id, &listeners, VOTERS)
+            fixture.voter(id, &listeners, VOTERS)
         })
         .collect();
     for (config, cluster) in configs.iter().zip([CLUSTER, CLUSTER, OTHER_CLUSTER]) {
@@ -94,11 +92,11 @@ fn a_node_of_another_cluster_is_named() {
 
 #[test]
 fn an_unreachable_voter_is_named() {
-    let field = Field::new();
+    let fixture = Fixture::new();
     let voters = "1@c1.example:9096,2@c2.example:9094,3@c3.example:9097";
     let configs: Vec<String> = (1..=3)
         .map(|id| {
-            field.voter(
+            fixture.voter(
                 id,
                 &format!("listeners=CONTROLLER://c{id}.example:9093"),
                 voters,
@@ -111,7 +109,7 @@ fn an_unreachable_voter_is_named() {
     let printed = rehearse(&configs, "4.0.1");
     let reason = "voter 2 is expected at c2.example:9094, and no configuration given has a controller listener there";
     assert!(printed.contains(reason), "{printed}");
-    let alone = field.voter(
+    let alone = fixture.voter(
         1,
         "listeners=CONTROLLER://c1.example:9093",
         "1@c1.example:9093,2@c2.example:9093,3@c3.example:9093",
@@ -124,14 +122,14 @@ fn an_unreachable_voter_is_named() {
 /// Docker and `NodePort`: the port of the process differs from the port that others use.
 #[test]
 fn mapped_ports_lead_to_a_leader() {
-    let field = Field::new();
+    let fixture = Fixture::new();
     let voters = "1@h:19091,2@h:19092,3@h:19093";
     let configs: Vec<String> = (1..=3)
         .map(|id| {
             let listeners = format!(
                 "listeners=CONTROLLER://:9093\nadvertised.listeners=CONTROLLER://h:1909{id}"
             );
-            field.voter(id, &listeners, voters)
+            fixture.voter(id, &listeners, voters)
         })
         .collect();
     for config in &configs {
@@ -146,9 +144,9 @@ fn mapped_ports_lead_to_a_leader() {
 }
 
 #[test]
-fn an_id_that_begins_with_a_dash_is_no_value_unless_it_is_joined() {
-    let field = Field::new();
-    let config = field.voter(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
+fn a_cluster_id_with_a_leading_dash_needs_an_equals_sign() {
+    let fixture = Fixture::new();
+    let config = fixture.voter(1, "listeners=CONTROLLER://localhost:29091", VOTERS);
     let id = "-abcdefghijklmnopqrstQ";
     for release in ["3.9.2", "4.4.0"] {
         let with =
@@ -156,12 +154,12 @@ fn an_id_that_begins_with_a_dash_is_no_value_unless_it_is_joined() {
         let (exit, printed) = with(&["-t", id]);
         assert_eq!(exit, 1, "{printed}");
         assert!(printed.contains("usage: argument --cluster-id: expected one argument"));
-        assert!(!field.path("data-1").exists(), "nothing is formatted");
+        assert!(!fixture.path("data-1").exists(), "nothing is formatted");
         let (exit, printed) = with(&[&format!("-t={id}")]);
         assert_eq!(exit, 0, "{printed}");
-        let meta = fs::read_to_string(field.path("data-1/meta.properties")).unwrap();
+        let meta = fs::read_to_string(fixture.path("data-1/meta.properties")).unwrap();
         assert!(meta.contains(&format!("cluster.id={id}")), "{meta}");
-        fs::remove_dir_all(field.path("data-1")).unwrap();
+        fs::remove_dir_all(fixture.path("data-1")).unwrap();
     }
 }
 
@@ -185,10 +183,10 @@ fn configurations_are_refused_by_the_releases_that_refuse_them() {
         (twice, &old[..]),
     ] {
         for release in &all {
-            let field = Field::new();
+            let fixture = Fixture::new();
             let rest = "node.id=1\ncontroller.listener.names=CONTROLLER\n\
                         controller.quorum.voters=1@h:9093\n";
-            let config = field.config("server.properties", &format!("{lines}{rest}"));
+            let config = fixture.config("server.properties", &format!("{lines}{rest}"));
             let refuses = refusing.contains(release);
             let formatted = kraftsim(&["format", "-c", &config, "-t", CLUSTER, "--kafka", release]);
             assert_eq!(
@@ -197,7 +195,7 @@ fn configurations_are_refused_by_the_releases_that_refuse_them() {
                 "{release}: {lines}{}",
                 formatted.1
             );
-            assert_eq!(field.path("data").exists(), !refuses);
+            assert_eq!(fixture.path("data").exists(), !refuses);
             let rehearsed = kraftsim(&["rehearse", "-c", &config, "--on", release]);
             let expected = if refuses { 2 } else { 0 };
             assert_eq!(rehearsed.0, expected, "{release}: {lines}{}", rehearsed.1);
@@ -207,15 +205,15 @@ fn configurations_are_refused_by_the_releases_that_refuse_them() {
 
 #[test]
 fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
-    let field = Field::new();
+    let fixture = Fixture::new();
     let listeners = "listeners=CONTROLLER://localhost:29091";
-    let config = field.voter(1, listeners, "1@localhost:29091");
+    let config = fixture.voter(1, listeners, "1@localhost:29091");
     format(&config, "4.4.0", CLUSTER);
     let lines = fs::read_to_string(&config).unwrap();
     let own = "my.reporter.url=x\nlistener.name.controller.sasl.jaas.config=x\nconfig.providers.mine.class=x\n";
-    let slip = format!("{lines}{own}metadata.max.idle.intreval.ms=0\n");
-    let line = slip.lines().count();
-    fs::write(&config, slip).unwrap();
+    let misspelled = format!("{lines}{own}metadata.max.idle.intreval.ms=0\n");
+    let line = misspelled.lines().count();
+    fs::write(&config, misspelled).unwrap();
     let printed = rehearse(std::slice::from_ref(&config), "4.4.0");
     assert!(printed.contains("node 1 is active"), "{printed}");
     let warnings: Vec<&str> = printed
@@ -231,7 +229,7 @@ fn a_misspelled_property_is_reported_and_ignored_as_in_kafka() {
 
 #[test]
 fn a_broker_without_controllers_is_refused() {
-    let work = golden_work("c-restart-static-4.4.0");
+    let work = unpack_golden("c-restart-static-4.4.0");
     let data = work.path().join("phase-2/node-1/data");
     let config = work.write(
         "broker.properties",
@@ -251,13 +249,13 @@ fn a_broker_without_controllers_is_refused() {
 #[test]
 fn a_damaged_log_breaks_no_invariant() {
     for from in [0, 91, 200] {
-        let work = golden_work("a-static-f4.3.1-s4.4.0");
+        let work = unpack_golden("a-static-f4.3.1-s4.4.0");
         let config = work.config("final/node-1");
         let log = work
             .path()
             .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
-        let sound = fs::read(&log).unwrap();
-        fs::write(&log, [&sound[..], &sound[from..from + 330]].concat()).unwrap();
+        let intact = fs::read(&log).unwrap();
+        fs::write(&log, [&intact[..], &intact[from..from + 330]].concat()).unwrap();
         let answer = ask(&["rehearse", "-c", &config, "--on", "4.4.0"]);
         assert!(!answer.out.contains("violated"), "{from}: {answer:?}");
         assert!(!answer.out.contains("LOG-2"), "{from}: {answer:?}");
@@ -325,8 +323,8 @@ fn other_host(work: &Path) {
 
 fn untouched(_: &Path) {}
 
-/// A lived-in cluster, the release that is started, the nodes that are given, the damage, and the reason that is named.
-type Damaged = (
+/// A recorded cluster history, the release that is started, the nodes that are given, the damage, and the reason that is named.
+type DamageCase = (
     &'static str,
     &'static str,
     &'static str,
@@ -337,8 +335,8 @@ type Damaged = (
 /// Directories of real clusters, damaged in different ways, and the reason that a rehearsal names.
 #[test]
 fn each_kind_of_damage_is_named() {
-    let (dynamic, fixed) = ("l2-snapshots-4.1.2", "l2-snapshots-static-4.0.2");
-    let cases: [Damaged; 7] = [
+    let (dynamic, static_quorum) = ("l2-snapshots-4.1.2", "l2-snapshots-static-4.0.2");
+    let cases: [DamageCase; 7] = [
         (
             dynamic,
             "4.1.2",
@@ -354,21 +352,21 @@ fn each_kind_of_damage_is_named() {
             "voter 1 is known under another directory id",
         ),
         (
-            fixed,
+            static_quorum,
             "4.0.2",
             "123",
             no_cluster_id,
             "node 2 exits on 4.0.2: meta.properties cannot be used",
         ),
         (
-            fixed,
+            static_quorum,
             "4.0.2",
             "123",
             swapped_addresses,
             ", where node 2 listens",
         ),
         (
-            fixed,
+            static_quorum,
             "4.0.2",
             "123",
             other_host,
@@ -389,9 +387,9 @@ fn each_kind_of_damage_is_named() {
             "kraft.version is 0, and controller.quorum.voters is not set",
         ),
     ];
-    for (cell, release, nodes, harm, reason) in cases {
-        let (work, configs) = lived_work(cell, "final");
-        harm(work.path());
+    for (cell, release, nodes, damage, reason) in cases {
+        let (work, configs) = unpack_history(cell, "final");
+        damage(work.path());
         let given = configs
             .iter()
             .zip('1'..)

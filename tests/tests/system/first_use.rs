@@ -1,17 +1,12 @@
 //! What an installed program does without the repository, and the flags that commands share.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
-use kraftsim_tests::cli::{Answer, ask};
+use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::Value;
 
 const PATH: &str = "../simulations/upgrades/restart.path";
 
-fn line(words: &str) -> Answer {
-    ask(&words.split(' ').collect::<Vec<_>>())
-}
-
-fn passed(words: &str) -> String {
-    let answer = line(words);
+fn stdout_of_success(words: &str) -> String {
+    let answer = run_line(words);
     assert_eq!(answer.code, 0, "{words}: {}{}", answer.out, answer.err);
     answer.out
 }
@@ -22,7 +17,7 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
     let dir = folder.path().join("my ä\\demo").display().to_string();
     assert_eq!(ask(&["examples", "write", &dir]).code, 0);
     assert_eq!(ask(&["examples", "write", &dir]).code, 2);
-    let listed: Value = serde_json::from_str(&passed("examples --json")).unwrap();
+    let listed: Value = serde_json::from_str(&stdout_of_success("examples --json")).unwrap();
     assert!(listed["examples"].as_array().unwrap().len() > 200);
     for example in listed["examples"].as_array().unwrap() {
         let text = std::fs::read_to_string(format!("{dir}/{}", example["name"].as_str().unwrap()))
@@ -56,22 +51,28 @@ fn written_examples_work_in_any_folder_and_overwrite_nothing() {
 fn examples_run_by_name_with_their_files() {
     let name = "activation/real-directory-cut-transaction";
     assert_eq!(
-        passed(&format!("examples run {name}")).lines().last(),
-        passed(&format!("run ../simulations/{name}.scenario"))
+        stdout_of_success(&format!("examples run {name}"))
+            .lines()
+            .last(),
+        stdout_of_success(&format!("run ../simulations/{name}.scenario"))
             .lines()
             .last()
     );
     assert_eq!(
-        line("examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD").code,
+        run_line("examples run kip-1170 --with MUTANT-BOOTSTRAP-LACKS-A-RECORD").code,
         1
     );
     assert!(
-        line("examples run kip-117")
+        run_line("examples run kip-117")
             .err
             .contains("did you mean `kip-1170`?")
     );
     for refused in ["run upgrades", "run tours --bless", "write x nothing"] {
-        assert_eq!(line(&format!("examples {refused}")).code, 2, "{refused}");
+        assert_eq!(
+            run_line(&format!("examples {refused}")).code,
+            2,
+            "{refused}"
+        );
     }
 }
 
@@ -83,46 +84,47 @@ fn kafka_and_on_are_the_same_flag() {
         "examples run kip-1170/state-4-static-on-4.3.1",
     ] {
         assert_eq!(
-            line(&format!("{command} --on 4.3.1")).out,
-            passed(&format!("{command} --kafka 4.3.1"))
+            run_line(&format!("{command} --on 4.3.1")).out,
+            stdout_of_success(&format!("{command} --kafka 4.3.1"))
         );
     }
     assert_eq!(
-        passed(&format!("rehearse --path {PATH} --seeds 1 --kafka 2=4.0.2")),
-        passed(&format!("rehearse --path {PATH} --seeds 1 --on 2=4.0.2"))
+        stdout_of_success(&format!("rehearse --path {PATH} --seeds 1 --kafka 2=4.0.2")),
+        stdout_of_success(&format!("rehearse --path {PATH} --seeds 1 --on 2=4.0.2"))
     );
 }
 
 #[test]
 fn a_range_of_seeds_is_a_first_seed_and_a_count() {
-    let counted = passed(&format!("rehearse --path {PATH} --seed 5 --seeds 2"));
+    let counted = stdout_of_success(&format!("rehearse --path {PATH} --seed 5 --seeds 2"));
     assert_eq!(
-        passed(&format!("rehearse --path {PATH} --seeds 5..7")),
+        stdout_of_success(&format!("rehearse --path {PATH} --seeds 5..7")),
         counted
     );
     assert_eq!(
-        passed(&format!("rehearse --path {PATH} --seeds=5..=6")),
+        stdout_of_success(&format!("rehearse --path {PATH} --seeds=5..=6")),
         counted
     );
     assert_ne!(
-        passed(&format!("rehearse --path {PATH} --seeds 6..8")),
+        stdout_of_success(&format!("rehearse --path {PATH} --seeds 6..8")),
         counted
     );
     for refused in ["7..7", "1..3 --seed 2", "a..b"] {
         assert_eq!(
-            line(&format!("rehearse --path {PATH} --seeds {refused}")).code,
+            run_line(&format!("rehearse --path {PATH} --seeds {refused}")).code,
             2,
             "{refused}"
         );
     }
-    let run =
-        passed("examples run activation/real-directory-cut-transaction --seeds 4..7 --jobs 1");
+    let run = stdout_of_success(
+        "examples run activation/real-directory-cut-transaction --seeds 4..7 --jobs 1",
+    );
     assert!(run.contains("with 3 other seeds"), "{run}");
 }
 
 #[test]
 fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
-    let answer = line("diagnose --path ../simulations/upgrades/to-4.4.path --seeds 1..3");
+    let answer = run_line("diagnose --path ../simulations/upgrades/to-4.4.path --seeds 1..3");
     assert!(
         answer.err.contains("roll, upgrade-feature"),
         "{}",
@@ -130,13 +132,13 @@ fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
     );
     assert_eq!(
         answer.out,
-        passed(&format!("diagnose --path {PATH} --seeds 2"))
+        stdout_of_success(&format!("diagnose --path {PATH} --seeds 2"))
     );
 }
 
 #[test]
 fn explore_has_defaults_and_says_that_a_number_is_one_seed() {
-    let Answer { out, err, .. } = line("explore --seeds 1000");
+    let Answer { out, err, .. } = run_line("explore --seeds 1000");
     assert!(out.contains("bootstrap, 4.4.0: 1 seed"), "{out}");
     assert!(err.contains("--seeds 1..=1000"), "{err}");
 }
@@ -146,7 +148,7 @@ fn upgrade_paths_resume_and_count_their_coverage() {
     let folder = tempfile::tempdir().unwrap();
     let dir = folder.path().display();
     let explore = |seeds| {
-        let out = passed(&format!(
+        let out = stdout_of_success(&format!(
             "explore --profile upgrade --seeds {seeds} --json --resume --failures {dir} --coverage {dir}/reached"
         ));
         serde_json::from_str::<Value>(&out).unwrap()["ran"].clone()
@@ -164,12 +166,15 @@ fn earlier_and_injected_failures_are_reported() {
         "{explore} --json --resume --effort 1 --failures {}",
         folder.path().display()
     );
-    assert_eq!(line(&resumed).code, 1);
-    let again: Value = serde_json::from_str(&line(&resumed).out).unwrap();
+    assert_eq!(run_line(&resumed).code, 1);
+    let again: Value = serde_json::from_str(&run_line(&resumed).out).unwrap();
     assert_eq!(
         (&again["ran"], &again["passed"]),
         (&0.into(), &false.into())
     );
     assert_eq!(again["failed_earlier"][0]["from"], 448);
-    assert_eq!(line(&format!("{explore} --new-only --no-failures")).code, 1);
+    assert_eq!(
+        run_line(&format!("{explore} --new-only --no-failures")).code,
+        1
+    );
 }

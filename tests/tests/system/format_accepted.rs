@@ -2,8 +2,6 @@
 //! as real kafka-storage. `tests/format-accepted` recorded the results in `tests/fixtures/format-accepted`. This test
 //! compares them with the cells and with the current kraftsim.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 

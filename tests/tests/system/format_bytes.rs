@@ -1,8 +1,6 @@
 //! Formats the directories of real Kafka again, with the recorded ids, times and salts. Every file must have the same
 //! bytes, including comment lines.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::VecDeque;
 use std::fmt::Write as _;
 use std::fs;
@@ -99,18 +97,18 @@ fn compare(cell: &UnpackedCell, folder: &Path, id: &str, node: &Path) -> Result<
     let mut disk = MemDisk::new();
     let mut replay = Replay {
         recorded: &recorded,
-        readings: VecDeque::new(),
+        timestamps: VecDeque::new(),
         salts: salts(&recorded),
     };
     let plan = plan(&rules, &config, &request, &mut disk, &mut replay)
         .map_err(|error| error.to_string())?;
-    replay.readings = readings(&plan, &recorded)?;
+    replay.timestamps = timestamps(&plan, &recorded)?;
     plan.write(&mut disk, &mut replay)
         .map_err(|error| error.to_string())?;
-    if !replay.readings.is_empty() {
+    if !replay.timestamps.is_empty() {
         return Err(format!(
             "{} readings of the clock are left",
-            replay.readings.len()
+            replay.timestamps.len()
         ));
     }
 
@@ -211,7 +209,7 @@ fn request(cell: &UnpackedCell, format: &Formatted, known: &Known) -> FormatRequ
 /// Returns the random values and the times that are in the recorded files.
 struct Replay<'a> {
     recorded: &'a [(String, Bytes)],
-    readings: VecDeque<i64>,
+    timestamps: VecDeque<i64>,
     salts: VecDeque<Vec<u8>>,
 }
 
@@ -230,7 +228,7 @@ impl Draws for Replay<'_> {
     }
 
     fn now_ms(&mut self) -> i64 {
-        self.readings
+        self.timestamps
             .pop_front()
             .expect("as many readings as Kafka took")
     }
@@ -270,8 +268,8 @@ fn salts(recorded: &[(String, Bytes)]) -> VecDeque<Vec<u8>> {
 }
 
 /// The times in the files, in the order in which the plan writes them.
-fn readings(plan: &FormatPlan, recorded: &[(String, Bytes)]) -> Result<VecDeque<i64>, String> {
-    let mut readings = VecDeque::new();
+fn timestamps(plan: &FormatPlan, recorded: &[(String, Bytes)]) -> Result<VecDeque<i64>, String> {
+    let mut timestamps = VecDeque::new();
     for directory in &plan.directories {
         for name in plan.files_of(&directory.path) {
             let path = format!("{}/{name}", directory.path);
@@ -280,19 +278,19 @@ fn readings(plan: &FormatPlan, recorded: &[(String, Bytes)]) -> Result<VecDeque<
                 .find(|(other, _)| *other == path)
                 .ok_or(format!("{path} is missing"))?;
             if name == "meta.properties" {
-                readings.push_back(date(bytes)?);
+                timestamps.push_back(parse_date_ms(bytes)?);
                 continue;
             }
             for batch in read_batches(&path, bytes, 0) {
                 let batch = batch.map_err(|error| error.to_string())?;
                 if name != "bootstrap.checkpoint" && batch.base_offset() == 0 {
-                    readings.extend(header_time(&batch));
+                    timestamps.extend(header_time(&batch));
                 }
-                readings.push_back(batch.base_timestamp());
+                timestamps.push_back(batch.base_timestamp());
             }
         }
     }
-    Ok(readings)
+    Ok(timestamps)
 }
 
 fn header_time(batch: &raft_log::batch::Batch) -> Option<i64> {
@@ -303,7 +301,7 @@ fn header_time(batch: &raft_log::batch::Batch) -> Option<i64> {
 }
 
 /// The time in the second line of a properties file, such as `#Sun Nov 29 21:25:48 UTC 2026`.
-fn date(bytes: &[u8]) -> Result<i64, String> {
+fn parse_date_ms(bytes: &[u8]) -> Result<i64, String> {
     let text = String::from_utf8_lossy(bytes);
     let line = text.lines().nth(1).unwrap_or_default();
     let words: Vec<&str> = line.split([' ', ':']).collect();

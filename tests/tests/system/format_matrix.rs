@@ -1,15 +1,13 @@
 //! Formats every case of `facts/format_matrix.tsv` again. The outcome, the metadata.version, the kinds of
 //! directories, the files with their sizes, and the reason for a refusal must be the same.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;
 use std::path::Path;
 
-use kraftsim::{Console, Style};
 use kraftsim_tests::agree::files_below;
+use kraftsim_tests::cli::{Answer, ask};
 use kraftsim_tests::repository;
 
 const CLUSTER: &str = "a3JhZnRzaW0tb3JhY2xlMQ";
@@ -24,13 +22,6 @@ struct Case<'a> {
     kinds: &'a str,
     files: &'a str,
     refusal: &'a str,
-}
-
-/// The result of the command line.
-struct Answer {
-    exit: u8,
-    out: String,
-    err: String,
 }
 
 /// Words in the table's reasons for a refusal, each with the corresponding word in our message.
@@ -143,20 +134,20 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
         "refused" | "usage-error" => 1,
         other => return Err(format!("outcome {other}?")),
     };
-    if answer.exit != exit {
+    if answer.code != exit {
         return Err(format!(
             "exit {exit} expected, got {}: {}",
-            answer.exit, answer.err
+            answer.code, answer.err
         ));
     }
     if case.files != "-" || case.outcome == "ok" {
-        equal("files", case.files, &files(case, folder))?;
+        check_equal("files", case.files, &files(case, folder))?;
     }
     if case.outcome == "ok" && case.metadata_version != "-" {
-        equal(
+        check_equal(
             "directories",
             case.kinds,
-            &formatted(&answer, case.metadata_version)?,
+            &directory_kinds(&answer, case.metadata_version)?,
         )?;
     }
     if case.outcome == "refused" {
@@ -174,7 +165,7 @@ fn check(case: &Case, folder: &Path) -> Result<(), String> {
     Ok(())
 }
 
-fn equal(what: &str, expected: &str, found: &str) -> Result<(), String> {
+fn check_equal(what: &str, expected: &str, found: &str) -> Result<(), String> {
     if expected == found {
         Ok(())
     } else {
@@ -199,15 +190,7 @@ fn format(case: &Case, config: &Path) -> Answer {
         case.release,
     ];
     args.extend(&case.flags);
-    let (mut out, mut err) = (Vec::new(), Vec::new());
-    let line = std::iter::once("kraftsim").chain(args);
-    let exit = kraftsim::run(line, &mut Console::new(&mut out, &mut err, Style::Plain));
-    let text = |bytes| String::from_utf8(bytes).unwrap();
-    Answer {
-        exit: exit.code(),
-        out: text(out),
-        err: text(err),
-    }
+    ask(&args)
 }
 
 /// The configuration for the name of a case.
@@ -216,10 +199,10 @@ fn server_properties(case: &Case, folder: &Path) -> String {
     if case.name == "zk" {
         return format!("zookeeper.connect=localhost:2181\nbroker.id=1\nlog.dirs={folder}/data\n");
     }
-    let is = |word: &str| case.name.split(['-', '#']).any(|part| part == word);
-    let (roles, listeners, node) = if is("broker") {
+    let has_tag = |word: &str| case.name.split(['-', '#']).any(|part| part == word);
+    let (roles, listeners, node) = if has_tag("broker") {
         ("broker", "PLAINTEXT://127.0.0.1:19192", 2)
-    } else if is("combined") {
+    } else if has_tag("combined") {
         (
             "broker,controller",
             "PLAINTEXT://127.0.0.1:19192,CONTROLLER://127.0.0.1:19193",
@@ -228,21 +211,21 @@ fn server_properties(case: &Case, folder: &Path) -> String {
     } else {
         ("controller", "CONTROLLER://127.0.0.1:19193", 1)
     };
-    let quorum = if is("dyn") {
+    let quorum = if has_tag("dyn") {
         "controller.quorum.bootstrap.servers=127.0.0.1:19193".to_owned()
     } else {
         "controller.quorum.voters=1@127.0.0.1:19193".to_owned()
     };
-    let dirs = if is("combined") {
+    let dirs = if has_tag("combined") {
         format!("{folder}/x,{folder}/y")
     } else {
         format!("{folder}/data")
     };
-    let more = if is("mld") {
+    let more = if has_tag("mld") {
         format!("metadata.log.dir={folder}/y")
-    } else if is("unstable") {
+    } else if has_tag("unstable") {
         "unstable.feature.versions.enable=true".to_owned()
-    } else if is("zkmig") {
+    } else if has_tag("zkmig") {
         "zookeeper.metadata.migration.enable=true\nzookeeper.connect=localhost:2181".to_owned()
     } else {
         String::new()
@@ -301,7 +284,7 @@ fn files(case: &Case, folder: &Path) -> String {
 }
 
 /// The kinds of the formatted directories in the output, sorted by their names.
-fn formatted(answer: &Answer, metadata_version: &str) -> Result<String, String> {
+fn directory_kinds(answer: &Answer, metadata_version: &str) -> Result<String, String> {
     let mut kinds = Vec::new();
     for line in answer
         .out
@@ -311,7 +294,7 @@ fn formatted(answer: &Answer, metadata_version: &str) -> Result<String, String> 
         let (directory, version) = line
             .split_once(" at metadata.version ")
             .ok_or_else(|| format!("no version in `{line}`"))?;
-        equal("metadata.version", metadata_version, version)?;
+        check_equal("metadata.version", metadata_version, version)?;
         kinds.push(
             directory
                 .rsplit_once(' ')

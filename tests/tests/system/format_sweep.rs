@@ -1,8 +1,6 @@
 //! Random configurations, arguments and directories, with the results of the real kafka-storage of each release.
 //! `tests/format-sweep` recorded them in `tests/fixtures/format-sweep`. This test compares them with kraftsim.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fs;
 use std::os::unix::fs::symlink;
@@ -62,12 +60,12 @@ fn kinds() -> Vec<Kind> {
 }
 
 /// The first row whose pattern matches an error message, with the captured text.
-fn kind_of(kinds: &[Kind], complaint: &str) -> String {
+fn kind_of(kinds: &[Kind], stderr: &str) -> String {
     let mut found = kinds
         .iter()
-        .filter_map(|kind| Some((kind, kind.kraftsim.captures(complaint)?)));
+        .filter_map(|kind| Some((kind, kind.kraftsim.captures(stderr)?)));
     let Some((kind, captures)) = found.next() else {
-        return format!("? {complaint}");
+        return format!("? {stderr}");
     };
     let keys = captures.iter().skip(1).flatten();
     let keys = keys.map(|key| format!(" {}", key.as_str()));
@@ -90,19 +88,19 @@ fn latin1(text: &str) -> Vec<u8> {
 }
 
 /// A working directory with the files that every case has, and a configuration next to it.
-struct Place {
+struct Sandbox {
     root: tempfile::TempDir,
 }
 
-impl Place {
-    fn of(case: &Case) -> Place {
-        let place = Place {
+impl Sandbox {
+    fn of(case: &Case) -> Sandbox {
+        let sandbox = Sandbox {
             root: tempfile::tempdir().unwrap(),
         };
-        let work = place.work();
+        let work = sandbox.work();
         fs::create_dir(&work).unwrap();
-        let properties = latin1(&place.filled(&case.properties));
-        fs::write(place.config(), &properties).unwrap();
+        let properties = latin1(&sandbox.expand_paths(&case.properties));
+        fs::write(sandbox.config(), &properties).unwrap();
         fs::write(work.join("server.properties"), &properties).unwrap();
         fs::write(work.join("file"), "a file").unwrap();
         symlink("loop", work.join("loop")).unwrap();
@@ -111,9 +109,9 @@ impl Place {
         symlink("target", work.join("link")).unwrap();
         for step in &case.before {
             // An earlier step may make this one impossible.
-            let _ = place.step(step);
+            let _ = sandbox.step(step);
         }
-        place
+        sandbox
     }
 
     fn step(&self, step: &Step) -> std::io::Result<()> {
@@ -124,7 +122,7 @@ impl Place {
             Step::File { write, text } => {
                 let path = work.join(write);
                 path.parent().map_or(Ok(()), fs::create_dir_all)?;
-                fs::write(path, latin1(&self.filled(text)))
+                fs::write(path, latin1(&self.expand_paths(text)))
             }
         }
     }
@@ -137,7 +135,7 @@ impl Place {
         self.root.path().join("server.properties")
     }
 
-    fn filled(&self, text: &str) -> String {
+    fn expand_paths(&self, text: &str) -> String {
         let (work, config) = (self.work(), self.config());
         text.replace("@W@", work.to_str().unwrap())
             .replace("@C@", config.to_str().unwrap())
@@ -169,12 +167,16 @@ fn collect(folder: &Path, prefix: &str, found: &mut BTreeMap<String, Vec<u8>>) {
 }
 
 fn compare(kinds: &[Kind], release: &str, case: &Case) -> Result<(), String> {
-    let place = Place::of(case);
-    let before = place.files();
+    let sandbox = Sandbox::of(case);
+    let before = sandbox.files();
     let mut args = vec!["format".to_owned()];
-    args.extend(case.args.iter().map(|argument| place.filled(argument)));
+    args.extend(
+        case.args
+            .iter()
+            .map(|argument| sandbox.expand_paths(argument)),
+    );
     args.extend(["--kafka".to_owned(), release.to_owned()]);
-    args.extend(case.given.iter().map(|option| place.filled(option)));
+    args.extend(case.given.iter().map(|option| sandbox.expand_paths(option)));
     let args: Vec<&str> = args.iter().map(String::as_str).collect();
     let answer = ask(&args);
     let printed = answer.out + &answer.err;
@@ -192,7 +194,7 @@ fn compare(kinds: &[Kind], release: &str, case: &Case) -> Result<(), String> {
     }
     let mut expected = before;
     expected.retain(|name, _| !case.gone.contains(name));
-    let mut found = place.files();
+    let mut found = sandbox.files();
     for (name, content) in &case.files {
         let content = content.as_ref().map(|text| STANDARD.decode(text).unwrap());
         // If the bytes depend on random numbers, any content is accepted.

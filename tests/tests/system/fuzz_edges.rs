@@ -6,8 +6,6 @@
 //! BOLERO_RANDOM_ITERATIONS=1000000000 cargo test --release -p kraftsim-tests --test system fuzz_edges::TARGET` runs one
 //! target for an hour. docs/validation.md#fuzzing contains the results.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 
@@ -19,7 +17,7 @@ use kraftsim_tests::tier::sample_or_whole;
 use releases::Release;
 
 /// Checks the rules for all results.
-fn judge(answer: &Answer, what: &str) {
+fn assert_well_behaved(answer: &Answer, what: &str) {
     assert!(answer.code <= 2, "{what}: {answer:?}");
     let shown = format!("{}{}", answer.out, answer.err);
     let control = |c: char| c.is_control() && !matches!(c, '\n' | '\t');
@@ -29,9 +27,9 @@ fn judge(answer: &Answer, what: &str) {
     }
 }
 
-fn ask_and_judge(args: &[&str]) -> Answer {
+fn run_checked(args: &[&str]) -> Answer {
     let answer = ask(args);
-    judge(&answer, &args.join(" "));
+    assert_well_behaved(&answer, &args.join(" "));
     answer
 }
 
@@ -67,16 +65,16 @@ fn archives() {
                 hostile::archive::archive(&mut Sampler::new(input)),
             )
             .unwrap();
-            let inspected = ask_and_judge(&["inspect", &path("x.tar")]);
-            ask_and_judge(&["inspect", &path("x.tar"), "--json"]);
-            let ran = ask_and_judge(&["run", &path("a.scenario"), "--keep", &path("keep")]);
+            let inspected = run_checked(&["inspect", &path("x.tar")]);
+            run_checked(&["inspect", &path("x.tar"), "--json"]);
+            let ran = run_checked(&["run", &path("a.scenario"), "--keep", &path("keep")]);
             // A directory with the name of a file is loaded without a change.
             let is_loaded = inspected.out.contains("a directory, not a regular file");
             if inspected.code == 2 && !is_loaded {
                 assert_eq!(ran.code, 2, "one reader of archives: {inspected:?} {ran:?}");
             }
             if unpack(&at("x.tar"), &at("unpacked")) {
-                ask_and_judge(&[
+                run_checked(&[
                     "rehearse",
                     "-c",
                     &path("server.properties"),
@@ -131,8 +129,8 @@ fn scenarios() {
         .with_max_len(1_024)
         .for_each(|input: &[u8]| {
             fs::write(&path, hostile::scenario::scenario(&mut Sampler::new(input))).unwrap();
-            let text = ask_and_judge(&["run", &given]);
-            let json = ask_and_judge(&["run", &given, "--json", "--trace"]);
+            let text = run_checked(&["run", &given]);
+            let json = run_checked(&["run", &given, "--json", "--trace"]);
             assert_eq!(text.code, json.code);
         });
 }
@@ -169,8 +167,8 @@ fn configurations() {
             let release = *sampler.pick(&releases);
             let bytes = hostile::properties::properties(&mut sampler, &data);
             fs::write(&path, bytes).unwrap();
-            ask_and_judge(&["info", "-c", &given, "--kafka", release]);
-            ask_and_judge(&[
+            run_checked(&["info", "-c", &given, "--kafka", release]);
+            run_checked(&[
                 "rehearse",
                 "-c",
                 &given,

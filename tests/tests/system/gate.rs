@@ -1,5 +1,4 @@
 //! The verdict of `explore`, as a pipeline uses it.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use kraftsim_tests::cli::{Answer, ask};
 use serde_json::{Value, json};

@@ -1,7 +1,5 @@
 //! Tests directories that were copied from several hosts, and configurations of containers and operators.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 
@@ -12,7 +10,7 @@ use tempfile::TempDir;
 
 /// The path of the log directory on every host.
 const ON_HOST: &str = "var/lib/kafka/data";
-const ACTIVE: &str = "the given metadata is kept";
+const METADATA_KEPT: &str = "the given metadata is kept";
 
 /// The directory of a real controller in the repository.
 fn data_of(node: u32) -> String {
@@ -48,19 +46,19 @@ fn rehearse(configs: &[String], data: &[String]) -> Answer {
     ask(&args)
 }
 
-fn assert_active(answer: &Answer) {
+fn assert_metadata_kept(answer: &Answer) {
     assert!(
         answer
             .out
             .lines()
             .next()
-            .is_some_and(|line| line.contains(ACTIVE)),
+            .is_some_and(|line| line.contains(METADATA_KEPT)),
         "{answer:?}"
     );
     assert_eq!(answer.code, 0, "{answer:?}");
 }
 
-/// Packs `from` with the name `name`, like `tar cz` on a host.
+/// Packs a node's log directory as `name`, like `tar cz` on a host.
 fn packed(folder: &Path, node: u32, name: &str) -> String {
     let path = folder.join(format!("{node}.tar.gz"));
     let gzip = flate2::write::GzEncoder::new(
@@ -77,11 +75,11 @@ fn packed(folder: &Path, node: u32, name: &str) -> String {
 fn hosts_whose_configurations_all_say_the_same_path() {
     let (folder, configs) = configurations("");
     let in_place = [1, 2, 3].map(|node| format!("{node}={}", data_of(node)));
-    assert_active(&rehearse(&configs, &in_place));
+    assert_metadata_kept(&rehearse(&configs, &in_place));
     // The archives were made in the root of the host, and in the parent directory.
     for name in [ON_HOST, "data"] {
         let archives = [1, 2, 3].map(|node| packed(folder.path(), node, name));
-        assert_active(&rehearse(&configs, &archives));
+        assert_metadata_kept(&rehearse(&configs, &archives));
     }
 }
 
@@ -110,7 +108,7 @@ fn mapped_ports() {
          controller.quorum.voters=1@outside:19091,2@outside:19092,3@outside:19093",
     );
     let data = [1, 2, 3].map(|node| format!("{node}={}", data_of(node)));
-    assert_active(&rehearse(&configs, &data));
+    assert_metadata_kept(&rehearse(&configs, &data));
 }
 
 #[test]
@@ -122,7 +120,7 @@ fn the_environment_of_a_container() {
                 KAFKA_CONTROLLER_QUORUM_VOTERS=1@controller-1:9093\nKAFKA_LOG_DIRS=/var/lib/kafka/data\n";
     fs::write(&path, text).unwrap();
     let data = format!("1={}", data_of(1));
-    assert_active(&rehearse(&[path.display().to_string()], &[data]));
+    assert_metadata_kept(&rehearse(&[path.display().to_string()], &[data]));
 }
 
 /// Keystores and passwords are in places that exist only in the pod.
@@ -146,6 +144,6 @@ fn the_properties_that_an_operator_generates() {
     fs::write(&path, text).unwrap();
     let data = format!("1={}", data_of(1));
     let answer = rehearse(&[path.display().to_string()], &[data]);
-    assert_active(&answer);
+    assert_metadata_kept(&answer);
     assert_eq!(answer.err, "");
 }

@@ -1,7 +1,5 @@
 //! Malicious `server.properties` files. They must quickly give a clear and short error, with exit status 2.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
@@ -9,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use kraftsim_tests::cli::{Answer, ask};
 
-const SOUND: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
+const VALID: &str = "process.roles=controller\nnode.id=1\ncontroller.listener.names=CONTROLLER\n\
                      listeners=CONTROLLER://:9093\ncontroller.quorum.voters=1@h:9093\n";
 
 fn rehearse(config: &str) -> Answer {
@@ -95,7 +93,7 @@ fn refused(folder: &Path) -> Vec<(String, &'static str)> {
 }
 
 #[test]
-fn harm_is_refused_soon_and_in_few_words() {
+fn hostile_input_is_refused_quickly_and_briefly() {
     let folder = tempfile::tempdir().unwrap();
     let config = folder.path().join("server.properties");
     fs::write(folder.path().join("large"), "#".repeat(1 << 20)).unwrap();
@@ -109,7 +107,7 @@ fn harm_is_refused_soon_and_in_few_words() {
         .into_iter()
         .map(|(lines, words)| (lines, words, 1));
     for (lines, words, format_exit) in cases.chain(refused) {
-        fs::write(&config, format!("{SOUND}{lines}\n")).unwrap();
+        fs::write(&config, format!("{VALID}{lines}\n")).unwrap();
         let path = config.to_str().unwrap();
         let begun = Instant::now();
         for (answer, exit) in [(rehearse(path), 2), (format(path), format_exit)] {

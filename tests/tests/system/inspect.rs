@@ -7,7 +7,7 @@ use std::path::Path;
 use bytes::Bytes;
 use kraftsim::limits::MAX_DIFFERENCES;
 use kraftsim::{Console, Exit, Style};
-use kraftsim_tests::cli::golden_work;
+use kraftsim_tests::cli::unpack_golden;
 use kraftsim_tests::kafka_files::{KafkaFile, distinct};
 use kraftsim_tests::repository::{files, golden, root};
 use raft_log::batch::{BatchBuilder, read_batches};
@@ -314,11 +314,11 @@ fn with_last_offset_delta(segment: &[u8], delta: i32) -> Vec<u8> {
 
 #[test]
 fn offsets_with_which_no_server_starts_are_damage() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let path = work
         .path()
         .join("final/node-1/data/__cluster_metadata-0/00000000000000000000.log");
-    let sound = fs::read(&path).expect("a cell has a log");
+    let intact = fs::read(&path).expect("a cell has a log");
     let path = path.to_str().expect("a temporary folder is UTF-8");
     let (exit, whole, _) = inspect(&[path, "--brief"]);
     assert_eq!(exit, Exit::Held, "{whole}");
@@ -327,7 +327,7 @@ fn offsets_with_which_no_server_starts_are_damage() {
         found.split(',').next().map(str::to_owned)
     };
     for delta in [-9, i32::MIN, i32::MAX, 1] {
-        fs::write(path, with_last_offset_delta(&sound, delta)).expect("it can be written");
+        fs::write(path, with_last_offset_delta(&intact, delta)).expect("it can be written");
         let (exit, out, _) = inspect(&[path, "--brief"]);
         assert_eq!(exit, Exit::Failed, "{delta}: {out}");
         assert!(out.contains("damage at byte"), "{delta}: {out}");

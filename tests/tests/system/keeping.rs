@@ -1,7 +1,5 @@
 //! The kept files of a run must be below the given folder, and must not overwrite anything.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
@@ -10,13 +8,13 @@ use kraftsim_tests::cli::{Answer, ask};
 use tar::{Builder, EntryType, Header};
 
 /// All paths below a folder. Links are not followed.
-fn everything(folder: &Path) -> Vec<String> {
+fn all_paths(folder: &Path) -> Vec<String> {
     let mut found = Vec::new();
     for entry in fs::read_dir(folder).unwrap().flatten() {
         let path = entry.path();
         found.push(path.display().to_string());
         if path.is_dir() && !path.is_symlink() {
-            found.extend(everything(&path));
+            found.extend(all_paths(&path));
         }
     }
     found.sort();
@@ -48,7 +46,7 @@ fn run_and_keep(scenario: &Path, keep: &Path) -> Answer {
 }
 
 #[test]
-fn names_in_an_archive_do_not_lead_out() {
+fn archive_members_cannot_escape() {
     let meta: (&str, EntryType, &[u8]) = ("meta.properties", EntryType::Regular, b"version=1\n");
     let file = EntryType::Regular;
     let long = format!("x\n{}\n", "a/".repeat(40));
@@ -72,10 +70,10 @@ fn names_in_an_archive_do_not_lead_out() {
         )
         .unwrap();
         fs::create_dir(at("in")).unwrap();
-        let before = everything(folder.path());
+        let before = all_paths(folder.path());
         let answer = run_and_keep(&at("a.scenario"), &at("in/keep"));
         assert_eq!(fs::read_to_string(at("outside")).unwrap(), "kept");
-        let after = everything(folder.path());
+        let after = all_paths(folder.path());
         let below = format!("{}/in/keep", folder.path().display());
         let new: Vec<&String> = after.iter().filter(|path| !before.contains(path)).collect();
         assert!(
@@ -92,7 +90,7 @@ fn names_in_an_archive_do_not_lead_out() {
 }
 
 #[test]
-fn the_name_of_a_scenario_does_not_lead_out() {
+fn a_scenario_name_cannot_escape() {
     for name in ["...scenario", "..scenario"] {
         let folder = tempfile::tempdir().unwrap();
         let at = |name: &str| folder.path().join(name);
@@ -100,13 +98,13 @@ fn the_name_of_a_scenario_does_not_lead_out() {
         fs::create_dir(at("in")).unwrap();
         let answer = run_and_keep(&at(name), &at("in/keep"));
         assert_eq!(answer.code, 2, "{name}: {answer:?}");
-        assert_eq!(everything(&at("in")), Vec::<String>::new(), "{name}");
+        assert_eq!(all_paths(&at("in")), Vec::<String>::new(), "{name}");
         assert!(!at("node-1").exists() && !at("in/node-1").exists());
     }
 }
 
 #[test]
-fn the_directories_of_a_configuration_do_not_lead_out() {
+fn log_dirs_cannot_escape() {
     for value in [
         "..",
         "/",
@@ -156,10 +154,10 @@ fn nothing_that_exists_is_touched() {
     fs::create_dir_all(at("target")).unwrap();
     symlink("../target", at("linked/a")).unwrap();
     for keep in ["file", "full", "linked", "dangling"] {
-        let before = everything(folder.path());
+        let before = all_paths(folder.path());
         let answer = run_and_keep(&at("a.scenario"), &at(keep));
         assert_eq!(answer.code, 2, "{keep}: {answer:?}");
-        assert_eq!(everything(folder.path()), before, "{keep}");
+        assert_eq!(all_paths(folder.path()), before, "{keep}");
     }
     assert_eq!(fs::read_to_string(at("file")).unwrap(), "kept");
 
@@ -215,7 +213,7 @@ fn a_configuration_that_is_kept_names_its_own_directories() {
 }
 
 #[test]
-fn blessing_asks_for_the_right_to_write_and_keeps_all_names_of_a_file() {
+fn blessing_respects_permissions_and_hard_links() {
     let folder = tempfile::tempdir().unwrap();
     let at = |name: &str| folder.path().join(name);
     let text = "controllers 1\nformat 1\n";
@@ -231,7 +229,7 @@ fn blessing_asks_for_the_right_to_write_and_keeps_all_names_of_a_file() {
     assert_eq!(bless().code, 0);
     let blessed = fs::read_to_string(at("other-name")).unwrap();
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");
-    assert_eq!(everything(folder.path()).len(), 2);
+    assert_eq!(all_paths(folder.path()).len(), 2);
 }
 
 #[test]
@@ -242,16 +240,16 @@ fn blessing_writes_the_scenario_whole_or_not_at_all() {
     let link = folder.path().join("link.scenario");
     symlink("a.scenario", &link).unwrap();
     let answer = ask(&["run", link.to_str().unwrap()]);
-    for said in [
+    for expected in [
         ":2: `format 1` printed lines that are not in the scenario\n  + node 1: formatted",
         "lines with + were printed; if they are right, `kraftsim run --bless ",
     ] {
-        assert!(answer.out.contains(said), "{answer:?}");
+        assert!(answer.out.contains(expected), "{answer:?}");
     }
     let answer = ask(&["run", "--bless", link.to_str().unwrap()]);
     assert_eq!(answer.code, 0, "{answer:?}");
     assert!(link.is_symlink());
     let blessed = fs::read_to_string(&scenario).unwrap();
     assert!(blessed.contains("| node 1: formatted"), "{blessed}");
-    assert_eq!(everything(folder.path()).len(), 2);
+    assert_eq!(all_paths(folder.path()).len(), 2);
 }

@@ -1,5 +1,4 @@
 //! The library fails when it should.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::time::Duration;
 
@@ -54,7 +53,7 @@ fn a_violation_is_an_error_of_the_typed_interface() {
     cluster.execute("format all\nstart all").unwrap();
     let result = cluster.wait_until(State::Quiet, LIMIT);
     assert!(
-        matches!(&result, Err(Error::Violated(one)) if one.id == "DUR-2"),
+        matches!(&result, Err(Error::Violated(violation)) if violation.id == "DUR-2"),
         "{result:?}"
     );
 }

@@ -1,153 +1,61 @@
 //! `docs/limits.md` must contain all constants for limits with their values.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fs;
 
-use kraftsim::limits as edge;
+use kraftsim::limits::GROWTH_ALLOWED_TIMES;
 use kraftsim_tests::repository::root;
 use simulator::scenario::limits as scenario;
 
-/// All limits with the names that the page uses.
-fn constants() -> BTreeMap<&'static str, u64> {
-    input_limits()
-        .into_iter()
-        .chain(scenario_limits())
-        .chain([
-            (
-                "live::limits::MAX_REQUEST_BYTES",
-                live::limits::MAX_REQUEST_BYTES as u64,
-            ),
-            (
-                "live::limits::MAX_RESPONSE_BYTES",
-                live::limits::MAX_RESPONSE_BYTES as u64,
-            ),
-            (
-                "live::limits::MAX_CONNECTIONS",
-                live::limits::MAX_CONNECTIONS as u64,
-            ),
-            ("live::limits::MAX_IDLE", live::limits::MAX_IDLE.as_secs()),
-            (
-                "live::limits::MAX_RECORDED_FILE_BYTES",
-                live::limits::MAX_RECORDED_FILE_BYTES,
-            ),
-        ])
-        .collect()
+/// Pairs the path of each constant with its value.
+macro_rules! by_path {
+    ($($limit:path,)*) => { BTreeMap::from([$((stringify!($limit), $limit.to_string())),*]) };
 }
 
-fn input_limits() -> BTreeMap<&'static str, u64> {
-    BTreeMap::from([
-        (
-            "disk::regular::MAX_FILE_BYTES",
-            disk::regular::MAX_FILE_BYTES,
-        ),
-        ("disk::tree::MAX_BYTES", disk::tree::MAX_BYTES),
-        ("disk::tree::MAX_ENTRIES", disk::tree::MAX_ENTRIES as u64),
-        ("disk::tree::MAX_DEPTH", disk::tree::MAX_DEPTH as u64),
-        (
-            "disk::path::MAX_PATH_BYTES",
-            disk::path::MAX_PATH_BYTES as u64,
-        ),
-        (
-            "disk::path::MAX_NAME_BYTES",
-            disk::path::MAX_NAME_BYTES as u64,
-        ),
-        ("kraftsim::limits::MAX_CONFIG_BYTES", edge::MAX_CONFIG_BYTES),
-        (
-            "kraftsim::limits::MAX_CONFIG_DEPTH",
-            edge::MAX_CONFIG_DEPTH as u64,
-        ),
-        ("kraftsim::limits::MAX_SERVICES", edge::MAX_SERVICES as u64),
-        (
-            "kraftsim::limits::MAX_INSPECTED_ENTRIES",
-            edge::MAX_INSPECTED_ENTRIES as u64,
-        ),
-        ("config::MAX_ITEMS", config::MAX_ITEMS as u64),
-        (
-            "config::providers::MAX_PROVIDED_BYTES",
-            config::providers::MAX_PROVIDED_BYTES as u64,
-        ),
-        (
-            "kraftsim::limits::MAX_SCENARIO_BYTES",
-            edge::MAX_SCENARIO_BYTES,
-        ),
-        (
-            "kraftsim::limits::MAX_RECORDING_BYTES",
-            edge::MAX_RECORDING_BYTES,
-        ),
-        (
-            "kraftsim::limits::MAX_UNPACKED_BYTES",
-            edge::MAX_UNPACKED_BYTES,
-        ),
-        (
-            "kraftsim::limits::GROWTH_ALLOWED_BYTES",
-            edge::GROWTH_ALLOWED_BYTES,
-        ),
-        (
-            "kraftsim::limits::MAX_XZ_MEMORY_KIB",
-            u64::from(edge::MAX_XZ_MEMORY_KIB),
-        ),
-        ("kraftsim::limits::MAX_LISTED", edge::MAX_LISTED as u64),
-        (
-            "kraftsim::limits::MAX_RECORDED_RUN_BYTES",
-            edge::MAX_RECORDED_RUN_BYTES,
-        ),
-        (
-            "kraftsim::limits::MAX_COVERAGE_BYTES",
-            edge::MAX_COVERAGE_BYTES,
-        ),
-        (
-            "kraftsim::limits::MAX_DIFFERENCES",
-            edge::MAX_DIFFERENCES as u64,
-        ),
-        ("kraftsim::limits::MAX_SHARD_BYTES", edge::MAX_SHARD_BYTES),
-        (
-            "kraftsim::limits::MAX_FAILURES_KEPT",
-            edge::MAX_FAILURES_KEPT as u64,
-        ),
-    ])
-}
-
-fn scenario_limits() -> BTreeMap<&'static str, u64> {
-    BTreeMap::from([
-        (
-            "simulator::scenario::limits::MAX_NODES",
-            scenario::MAX_NODES as u64,
-        ),
-        (
-            "simulator::scenario::limits::MAX_LINE_BYTES",
-            scenario::MAX_LINE_BYTES as u64,
-        ),
-        (
-            "simulator::scenario::limits::MAX_DEPTH",
-            scenario::MAX_DEPTH as u64,
-        ),
-        (
-            "simulator::scenario::limits::MAX_COMMANDS",
-            scenario::MAX_COMMANDS,
-        ),
-        (
-            "simulator::scenario::limits::MAX_WAITING",
-            scenario::MAX_WAITING as u64,
-        ),
-        (
-            "simulator::scenario::limits::MAX_TIME",
-            scenario::MAX_TIME.as_millis() / 1000,
-        ),
-        (
-            "simulator::scenario::limits::MAX_EVENTS",
-            scenario::MAX_EVENTS,
-        ),
-        (
-            "simulator::scenario::limits::MAX_TRACE_EVENTS",
-            scenario::MAX_TRACE_EVENTS,
-        ),
-        (
-            "simulator::scenario::limits::MAX_PRINTED_BYTES",
-            scenario::MAX_PRINTED_BYTES as u64,
-        ),
-    ])
+/// All limits with the names that the page uses. Times are in seconds.
+fn constants() -> BTreeMap<&'static str, String> {
+    let mut limits = by_path![
+        live::limits::MAX_REQUEST_BYTES,
+        live::limits::MAX_RESPONSE_BYTES,
+        live::limits::MAX_CONNECTIONS,
+        live::limits::MAX_RECORDED_FILE_BYTES,
+        disk::regular::MAX_FILE_BYTES,
+        disk::tree::MAX_BYTES,
+        disk::tree::MAX_ENTRIES,
+        disk::tree::MAX_DEPTH,
+        disk::path::MAX_PATH_BYTES,
+        disk::path::MAX_NAME_BYTES,
+        kraftsim::limits::MAX_CONFIG_BYTES,
+        kraftsim::limits::MAX_CONFIG_DEPTH,
+        kraftsim::limits::MAX_SERVICES,
+        kraftsim::limits::MAX_INSPECTED_ENTRIES,
+        config::MAX_ITEMS,
+        config::providers::MAX_PROVIDED_BYTES,
+        kraftsim::limits::MAX_SCENARIO_BYTES,
+        kraftsim::limits::MAX_RECORDING_BYTES,
+        kraftsim::limits::MAX_UNPACKED_BYTES,
+        kraftsim::limits::GROWTH_ALLOWED_BYTES,
+        kraftsim::limits::MAX_XZ_MEMORY_KIB,
+        kraftsim::limits::MAX_LISTED,
+        kraftsim::limits::MAX_RECORDED_RUN_BYTES,
+        kraftsim::limits::MAX_COVERAGE_BYTES,
+        kraftsim::limits::MAX_DIFFERENCES,
+        kraftsim::limits::MAX_SHARD_BYTES,
+        kraftsim::limits::MAX_FAILURES_KEPT,
+        simulator::scenario::limits::MAX_NODES,
+        simulator::scenario::limits::MAX_LINE_BYTES,
+        simulator::scenario::limits::MAX_DEPTH,
+        simulator::scenario::limits::MAX_COMMANDS,
+        simulator::scenario::limits::MAX_WAITING,
+        simulator::scenario::limits::MAX_EVENTS,
+        simulator::scenario::limits::MAX_TRACE_EVENTS,
+        simulator::scenario::limits::MAX_PRINTED_BYTES,
+    ];
+    let idle = live::limits::MAX_IDLE.as_secs();
+    let time = scenario::MAX_TIME.as_millis() / 1000;
+    limits.insert("live::limits::MAX_IDLE", idle.to_string());
+    limits.insert("simulator::scenario::limits::MAX_TIME", time.to_string());
+    limits
 }
 
 #[test]
@@ -168,7 +76,7 @@ fn the_page_says_what_the_constants_say() {
             .get(name)
             .unwrap_or_else(|| panic!("the page names {name}, which is none of the limits"));
         let digits: String = limit.chars().take_while(char::is_ascii_digit).collect();
-        assert_eq!(digits, value.to_string(), "{row}");
+        assert_eq!(digits, *value, "{row}");
         seen.push(name);
     }
     let unnamed = constants.keys().filter(|name| !seen.contains(name));
@@ -177,7 +85,7 @@ fn the_page_says_what_the_constants_say() {
         Vec::<&&str>::new(),
         "the page leaves these out"
     );
-    let times = format!("or {} times its size", edge::GROWTH_ALLOWED_TIMES);
+    let times = format!("or {} times its size", GROWTH_ALLOWED_TIMES);
     assert!(page.contains(&times), "{times}");
 }
 

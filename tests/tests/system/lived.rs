@@ -1,7 +1,5 @@
-//! Each lived-in cluster is a test. The page and the scenarios made from them must match the results. Injected
+//! Each recorded cluster history is a test. The page and the scenarios made from them must match the results. Injected
 //! differences must be found.
-
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::fs;
 use std::sync::OnceLock;
@@ -34,12 +32,12 @@ fn recording(id: &str) -> Recording {
 }
 
 #[test]
-fn lives_agree_or_differ_for_a_known_reason() {
+fn histories_agree_or_differ_for_a_known_reason() {
     let known = KnownDifferences::of_repository();
     let wrong: Vec<String> = verdicts()
         .iter()
         .filter_map(|(id, verdict)| {
-            let is_expected = known.stand_by(id, verdict);
+            let is_expected = known.check_verdict(id, verdict);
             is_expected.err().map(|why| format!("{id}: {why}"))
         })
         .collect();
@@ -59,7 +57,7 @@ fn the_page_is_the_output_of_the_command() {
 }
 
 #[test]
-fn the_scenarios_are_those_that_come_of_it() {
+fn generated_scenarios_are_current() {
     for (id, verdict) in verdicts() {
         let path = root().join(format!("simulations/lived/{id}.scenario"));
         let found = fs::read_to_string(&path).unwrap_or_default();
@@ -71,8 +69,8 @@ fn the_scenarios_are_those_that_come_of_it() {
     }
 }
 
-/// The verdict for a recorded cluster after a change to its recording.
-fn planted(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
+/// The new differences of a recorded cluster after a change to its recording.
+fn differences_after(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
     let original = recording(id);
     let mut changed = original.clone();
     change(&mut changed.outcome);
@@ -84,6 +82,14 @@ fn planted(id: &str, change: impl FnOnce(&mut Outcome)) -> Vec<String> {
         .collect()
 }
 
+#[track_caller]
+fn assert_mentions(differences: &[String], text: &str) {
+    assert!(
+        differences.iter().any(|what| what.contains(text)),
+        "{differences:?}"
+    );
+}
+
 fn batches(outcome: &mut Outcome) -> impl Iterator<Item = &mut Batch> {
     let actions = outcome.actions.iter_mut();
     actions.flat_map(|done| &mut done.records)
@@ -91,7 +97,7 @@ fn batches(outcome: &mut Outcome) -> impl Iterator<Item = &mut Batch> {
 
 #[test]
 fn a_record_that_is_gone_is_found() {
-    let found = planted("l3-membership-4.4.0", |outcome| {
+    let found = differences_after("l3-membership-4.4.0", |outcome| {
         let config = |batch: &Batch| batch.records[0].field("resourceName") == "m2-1";
         for done in &mut outcome.actions {
             done.records.retain(|batch| !config(batch));
@@ -107,7 +113,7 @@ fn a_record_that_is_gone_is_found() {
 
 #[test]
 fn another_voter_set_is_found() {
-    let found = planted("l3-membership-4.4.0", |outcome| {
+    let found = differences_after("l3-membership-4.4.0", |outcome| {
         for batch in batches(outcome) {
             let record = &mut batch.records[0];
             if record.kind == "KRaftVoters" {
@@ -115,27 +121,18 @@ fn another_voter_set_is_found() {
             }
         }
     });
-    assert!(
-        found.iter().any(|what| what.contains("KRaftVoters")),
-        "{found:?}"
-    );
-    assert!(
-        found.iter().any(|what| what.contains("voters [")),
-        "{found:?}"
-    );
+    assert_mentions(&found, "KRaftVoters");
+    assert_mentions(&found, "voters [");
 }
 
 #[test]
 fn another_leader_or_another_order_is_found() {
-    let found = planted("l5-failover-3.9.2", |outcome| {
+    let found = differences_after("l5-failover-3.9.2", |outcome| {
         let mut leaders = batches(outcome).filter(|batch| batch.leader().is_some());
         leaders.nth(4).unwrap().records[0].data["leaderId"] = json!(1);
     });
-    assert!(
-        found.iter().any(|what| what.contains("LeaderChange")),
-        "{found:?}"
-    );
-    let found = planted("l5-failover-3.9.2", |outcome| {
+    assert_mentions(&found, "LeaderChange");
+    let found = differences_after("l5-failover-3.9.2", |outcome| {
         let mut records = batches(outcome).filter(|batch| batch.records[0].kind == "CONFIG_RECORD");
         let (batch, other) = (records.next().unwrap(), records.next().unwrap());
         std::mem::swap(&mut batch.records, &mut other.records);
@@ -145,16 +142,13 @@ fn another_leader_or_another_order_is_found() {
 
 #[test]
 fn another_checkpoint_is_found() {
-    let found = planted("l2-snapshots-4.3.1", |outcome| {
+    let found = differences_after("l2-snapshots-4.3.1", |outcome| {
         let mut seen = outcome.checkpoints_seen.iter_mut();
         let file = seen.find(|file| file.name.contains("60-")).unwrap();
         "00000000000000000040-0000000001.checkpoint".clone_into(&mut file.name);
     });
-    assert!(
-        found.iter().any(|what| what.contains("not due")),
-        "{found:?}"
-    );
-    let found = planted("l2-snapshots-4.3.1", |outcome| {
+    assert_mentions(&found, "not due");
+    let found = differences_after("l2-snapshots-4.3.1", |outcome| {
         let (_, file) = outcome.checkpoints.iter_mut().next_back().unwrap();
         let data = file
             .batches
@@ -163,42 +157,26 @@ fn another_checkpoint_is_found() {
             .unwrap();
         data.records.pop();
     });
-    assert!(
-        found
-            .iter()
-            .any(|what| what.contains("holds something else")),
-        "{found:?}"
-    );
-    assert!(
-        found
-            .iter()
-            .any(|what| what.contains("does not hold the log")),
-        "{found:?}"
-    );
+    assert_mentions(&found, "holds something else");
+    assert_mentions(&found, "does not hold the log");
 }
 
 #[test]
 fn another_directory_or_end_is_found() {
-    let found = planted("l3-autojoin-4.4.0", |outcome| {
+    let found = differences_after("l3-autojoin-4.4.0", |outcome| {
         let node = outcome.directories.get_mut("final").unwrap();
         let mut files = node.get_mut("1").unwrap().iter_mut();
         let state = files.find(|file| file.name.ends_with("quorum-state"));
         state.unwrap().text =
             vec![r#"{"leaderId":3,"leaderEpoch":3,"votedId":-1,"data_version":0}"#.to_owned()];
     });
-    assert!(
-        found.iter().any(|what| what.contains("quorum-state")),
-        "{found:?}"
-    );
-    let found = planted("l6-interrupted-4.0.2", |outcome| {
+    assert_mentions(&found, "quorum-state");
+    let found = differences_after("l6-interrupted-4.0.2", |outcome| {
         for server in &mut outcome.servers {
             "kill9".clone_into(&mut server.ended_by);
         }
     });
-    assert!(
-        found.iter().any(|what| what.contains("ended by itself")),
-        "{found:?}"
-    );
+    assert_mentions(&found, "ended by itself");
 }
 
 #[test]
@@ -219,16 +197,8 @@ fn another_answer_is_found() {
         done.ok = true;
     }
     let found = judge(&changed).differences();
-    assert!(
-        found.iter().any(|what| what.contains("<dir-4.2>")),
-        "{found:?}"
-    );
-    assert!(
-        found
-            .iter()
-            .any(|what| what.contains("the answer was NONE there")),
-        "{found:?}"
-    );
+    assert_mentions(&found, "<dir-4.2>");
+    assert_mentions(&found, "the answer was NONE there");
 }
 
 #[test]

@@ -1,8 +1,6 @@
-//! Uses the directories that real controllers left in the lived-in clusters. Every suitable release must open them,
+//! Uses the directories that real controllers left in the recorded clusters. Every suitable release must open them,
 //! and find the log, the checkpoints, the epochs and the voters. A simulated cluster must be able to continue from
 //! them.
-
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -152,7 +150,7 @@ fn cell_of(archive: &Path) -> String {
 }
 
 #[test]
-fn every_release_finds_what_was_there() {
+fn every_release_opens_real_directories() {
     let opened: usize = archives()
         .par_iter()
         .flat_map_iter(|archive| {
@@ -167,7 +165,7 @@ fn every_release_finds_what_was_there() {
                 .into_iter()
                 .filter(|release| *release >= Release::V3_9_0)
             {
-                opens(&name, id, &saved, release);
+                assert_opens(&name, id, &saved, release);
             }
             1
         })
@@ -176,7 +174,7 @@ fn every_release_finds_what_was_there() {
 }
 
 /// Opens a directory with a process of this release, and checks it before any event.
-fn opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
+fn assert_opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
     let mut world = World::new(1);
     let mut saved = saved.clone();
     // An older release refuses the bootstrap records of a newer one before it reads the log.
@@ -191,10 +189,10 @@ fn opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
     let end = batches
         .last()
         .map_or(replica.log_end_offset(), Batch::next_offset);
-    let stands_alone = replica.voters().len() == 1;
+    let is_sole_voter = replica.voters().len() == 1;
     // A single voter leads immediately and writes.
     assert!(
-        replica.log_end_offset() == end || stands_alone && replica.log_end_offset() > end,
+        replica.log_end_offset() == end || is_sole_voter && replica.log_end_offset() > end,
         "{name} on {release}: the log ends at {}, not {end}",
         replica.log_end_offset()
     );
@@ -216,7 +214,7 @@ fn opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
     let epochs = &saved
         .files
         .get("__cluster_metadata-0/leader-epoch-checkpoint");
-    if let Some(epochs) = epochs.filter(|_| !stands_alone) {
+    if let Some(epochs) = epochs.filter(|_| !is_sole_voter) {
         let epochs = leader_epochs::parse("leader-epoch-checkpoint", epochs).unwrap();
         let last = epochs.last().map(|entry| entry.epoch);
         assert_eq!(batches.last().map(Batch::leader_epoch), last, "{name}");
@@ -226,7 +224,7 @@ fn opens(name: &str, id: NodeId, saved: &Saved, release: Release) {
 /// The last release of a cell's controllers.
 fn last_release(recording: &Recording) -> Release {
     let actions = recording.actions().iter().rev();
-    let mut named = actions.filter_map(|done| match &done.action.deed {
+    let mut named = actions.filter_map(|done| match &done.action.operation {
         Operation::Start(start) => start.version.as_deref(),
         _ => None,
     });
@@ -236,7 +234,7 @@ fn last_release(recording: &Recording) -> Release {
 
 #[test]
 fn a_simulated_cluster_starts_on_real_directories() {
-    let on: Vec<String> = archives()
+    let resumed: Vec<String> = archives()
         .par_iter()
         .filter_map(|archive| {
             let cell = cell_of(archive);
@@ -251,22 +249,22 @@ fn a_simulated_cluster_starts_on_real_directories() {
             if !led || last.leader.is_none() {
                 return None; // Real controllers did not come up on these either.
             }
-            go_on(&cell, &directories, last_release(&recording));
+            assert_cluster_resumes(&cell, &directories, last_release(&recording));
             if directories
                 .iter()
                 .all(|(_, saved)| saved.names_a_metadata_version())
             {
-                go_on(&cell, &directories, Release::V4_4_0);
+                assert_cluster_resumes(&cell, &directories, Release::V4_4_0);
             }
             Some(cell)
         })
         .collect();
-    assert!(on.len() >= 36, "only {on:?}");
+    assert!(resumed.len() >= 36, "only {resumed:?}");
 }
 
 /// All controllers must start, one must become active, all must register, and every log must get the content of the
 /// longest log.
-fn go_on(cell: &str, directories: &[(NodeId, Saved)], release: Release) {
+fn assert_cluster_resumes(cell: &str, directories: &[(NodeId, Saved)], release: Release) {
     let mut world = World::new(1);
     for (id, saved) in directories {
         saved.put_into(&mut world, *id, release);
@@ -321,8 +319,8 @@ fn go_on(cell: &str, directories: &[(NodeId, Saved)], release: Release) {
 /// The form of a `quorum-state`, without the leader, the epoch and the vote, which are random.
 fn form(state: &Bytes) -> serde_json::Value {
     let mut state: serde_json::Value = serde_json::from_slice(state).unwrap();
-    for chance in ["leaderId", "leaderEpoch", "votedId", "votedDirectoryId"] {
-        if let Some(value) = state.get_mut(chance) {
+    for field in ["leaderId", "leaderEpoch", "votedId", "votedDirectoryId"] {
+        if let Some(value) = state.get_mut(field) {
             *value = "-".into();
         }
     }
@@ -340,12 +338,12 @@ fn three_controllers_leave_what_real_ones_left() {
     let compared: usize = cells
         .collect::<Vec<_>>()
         .par_iter()
-        .map(|path| leaves_the_same(path))
+        .map(|path| compare_final_files(path))
         .sum();
     assert!(compared > 80, "only {compared} directories");
 }
 
-fn leaves_the_same(archive: &Path) -> usize {
+fn compare_final_files(archive: &Path) -> usize {
     let cell = cell_of(archive);
     let outcome: Outcome = recorded::read(&archive.with_file_name("result.json")).unwrap();
     let phases = &outcome.phases;
@@ -397,10 +395,10 @@ fn leaves_the_same(archive: &Path) -> usize {
                 batches_on(machine.disk()),
             ),
         ] {
-            let mut of_log: Vec<(i32, i64)> = Vec::new();
+            let mut log_epochs: Vec<(i32, i64)> = Vec::new();
             for batch in &batches {
-                if of_log.last().map(|(epoch, _)| *epoch) != Some(batch.leader_epoch()) {
-                    of_log.push((batch.leader_epoch(), batch.base_offset()));
+                if log_epochs.last().map(|(epoch, _)| *epoch) != Some(batch.leader_epoch()) {
+                    log_epochs.push((batch.leader_epoch(), batch.base_offset()));
                 }
             }
             let stored = epochs.map(|bytes| leader_epochs::parse("", &bytes).unwrap());
@@ -408,7 +406,10 @@ fn leaves_the_same(archive: &Path) -> usize {
             let stored: Vec<(i32, i64)> = stored
                 .map(|entry| (entry.epoch, entry.start_offset))
                 .collect();
-            assert_eq!(stored, of_log, "{cell}, node {id}: {whose} epochs and log");
+            assert_eq!(
+                stored, log_epochs,
+                "{cell}, node {id}: {whose} epochs and log"
+            );
         }
         compared += 1;
     }

@@ -1,12 +1,10 @@
 //! `load` must read exactly the requested directory completely, or fail. It must never read another one, and must
 //! never read nothing without an error.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask, golden_work};
+use kraftsim_tests::cli::{Answer, ask, unpack_golden};
 use tar::Builder;
 
 fn load(folder: &Path, named: &str) -> Answer {
@@ -28,7 +26,7 @@ fn pack(folder: &Path, from: &str) {
 
 #[test]
 fn of_several_directories_none_is_chosen() {
-    let work = golden_work("c-restart-static-4.4.0");
+    let work = unpack_golden("c-restart-static-4.4.0");
     let folder = work.path();
     let node = folder.join("phase-2/node-1");
     assert_eq!(load(folder, "phase-2/node-1").code, 0);
@@ -63,7 +61,7 @@ fn a_directory_in_the_place_of_a_file_is_not_an_absent_file() {
         "bootstrap.checkpoint",
         "meta.properties",
     ] {
-        let work = golden_work("c-restart-static-4.4.0");
+        let work = unpack_golden("c-restart-static-4.4.0");
         let folder = work.path();
         let path = folder.join("phase-2/node-1/data").join(place);
         let _ = fs::remove_file(&path);

@@ -1,5 +1,7 @@
 //! The tests of the whole system. They are one program, because linking one for each file takes minutes.
 
+#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
+
 mod agreement;
 mod attribution;
 mod batch_oracle;

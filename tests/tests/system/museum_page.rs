@@ -1,12 +1,10 @@
 //! `docs/generated/known-bugs.md` must name all scenarios of the museum, and no others. Each scenario must show its bug.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 use std::fs;
 
 use kraftsim_tests::bug_search::{Hit, read_searches};
-use kraftsim_tests::museum::{RESULTS, in_a_release, page, shows};
+use kraftsim_tests::museum::{RESULTS, page, search_target, shows};
 use kraftsim_tests::repository;
 use kraftsim_tests::tier::sample_or_whole;
 use simulator::search::{Failure, Signature};
@@ -25,11 +23,11 @@ fn the_page_and_the_folder_name_the_same_scenarios() {
         .filter(|name| !name.is_empty())
         .collect();
     let paths = repository::files(&root.join("simulations/museum"), &[".scenario"]);
-    let there: BTreeSet<&str> = paths
+    let on_disk: BTreeSet<&str> = paths
         .iter()
         .filter_map(|path| path.file_name()?.to_str())
         .collect();
-    assert_eq!(named, there);
+    assert_eq!(named, on_disk);
 }
 
 #[test]
@@ -96,7 +94,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             continue;
         };
         if !sample_or_whole(index % 8 == 0 && !is_stall(hit), true) {
-            if in_a_release(bug).violated_by(hit) != hit.invariants {
+            if search_target(bug).violated_by(hit) != hit.invariants {
                 wrong.push(format!(
                     "{}, {hit:?}: other invariants are violated",
                     bug.id
@@ -104,7 +102,7 @@ fn the_recorded_seeds_still_find_their_bugs() {
             }
             continue;
         }
-        let failures = in_a_release(bug).triage(hit);
+        let failures = search_target(bug).triage(hit);
         let is_same = failures
             .iter()
             .map(|(failure, _)| failure.id)

@@ -1,20 +1,18 @@
 //! Random runs must find mutants, and `docs/generated/mutants.md` must name all of them.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
 use kraftsim_tests::bug_search::{is_tested_by_mutants, read_searches};
-use kraftsim_tests::mutants::{RESULTS, caught_only_by, page, planted, searched};
+use kraftsim_tests::mutants::{RESULTS, caught_only_by, injected, page, searched};
 use kraftsim_tests::repository::root;
 use releases::Mutant;
 use simulator::invariants::Invariants;
 
 #[test]
 fn the_page_names_every_mutant() {
-    let there = fs::read_to_string(root().join("docs/generated/mutants.md")).unwrap();
+    let stored = fs::read_to_string(root().join("docs/generated/mutants.md")).unwrap();
     assert!(
-        there == page(&read_searches(RESULTS).unwrap()),
+        stored == page(&read_searches(RESULTS).unwrap()),
         "docs/generated/mutants.md is not what `mutants` prints; .ci/renew writes it anew"
     );
 }
@@ -27,7 +25,7 @@ fn some_mutants_are_found_soon() {
         (Mutant::EpochNotStored, "DUR-2"),
         (Mutant::CommittedWithoutMajority, "LOG-3"),
     ] {
-        let hit = planted(mutant).search(None, 1, 20).median.unwrap();
+        let hit = injected(mutant).search(None, 1, 20).median.unwrap();
         assert_eq!(hit.invariants[0], invariant, "{}", mutant.name());
     }
 }
@@ -39,7 +37,7 @@ fn every_mutant_fails_as_recorded() {
         let name = mutant.name();
         let hit = searches[name].median.as_ref().expect(name);
         assert_eq!(
-            planted(*mutant).violated_by(hit),
+            injected(*mutant).violated_by(hit),
             hit.invariants,
             "if the random runs have changed, run `mutants --search 10000 --only {name}`"
         );
@@ -54,6 +52,6 @@ fn every_invariant_catches_a_run_that_no_other_one_catches() {
         .filter(|(id, ..)| is_tested_by_mutants(id))
     {
         let (mutant, hit) = caught_only_by(id, &searches).expect(id);
-        assert_eq!(planted(mutant).violated_by(hit), [id], "{}", mutant.name());
+        assert_eq!(injected(mutant).violated_by(hit), [id], "{}", mutant.name());
     }
 }

@@ -1,8 +1,6 @@
 //! Compares kraftsim with the cases in `tests/releases`: samples of the releases that `tests/golden` does not cover,
 //! and restarts on directories of releases that are not modelled.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
 use kraftsim_tests::agree::{Cell, Kraftsim, Verdict, cells_in, judge, judge_last_phase};

@@ -2,8 +2,6 @@
 //! output must name it first, and must not draw conclusions from it. No file may make the program wait or use
 //! unlimited memory.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::os::unix::net::UnixListener;
@@ -13,20 +11,21 @@ use std::process::Command;
 use std::sync::mpsc;
 use std::time::Duration;
 
-use kraftsim_tests::cli::{Answer, Work, ask, golden_work};
+use kraftsim_tests::cli::{Answer, Work, ask, unpack_golden};
 use kraftsim_tests::repository::golden;
 use serde_json::Value;
 
 /// Maximum time, which is far more than any of these commands needs.
-const PATIENCE: Duration = Duration::from_mins(1);
+const TIMEOUT: Duration = Duration::from_mins(1);
 
 /// Runs a command in its own thread, so that the test fails if the command never ends.
-fn ask_in_time(args: &[&str]) -> Answer {
-    let (say, hear) = mpsc::channel();
+fn run_with_timeout(args: &[&str]) -> Answer {
+    let (sender, receiver) = mpsc::channel();
     let args: Vec<String> = args.iter().map(ToString::to_string).collect();
     let shown = args.join(" ");
-    std::thread::spawn(move || say.send(ask(&args)));
-    hear.recv_timeout(PATIENCE)
+    std::thread::spawn(move || sender.send(ask(&args)));
+    receiver
+        .recv_timeout(TIMEOUT)
         .unwrap_or_else(|_| panic!("`{shown}` does not end"))
 }
 
@@ -83,7 +82,7 @@ const OBSTACLES: [Obstacle; 8] = [
 const AS_NOBODY: &str = "KRAFTSIM_TEST_AS_NOBODY";
 
 /// Files of a controller that are replaced by such an object.
-const PLACES: [&str; 4] = [
+const REPLACED_FILES: [&str; 4] = [
     "__cluster_metadata-0/00000000000000000000.log",
     "__cluster_metadata-0/00000000000000000008-0000000001.checkpoint",
     "__cluster_metadata-0/quorum-state",
@@ -92,22 +91,22 @@ const PLACES: [&str; 4] = [
 
 /// A node with a log, and its data directory.
 fn node() -> (Work, String, PathBuf) {
-    let work = golden_work("c-restart-static-4.4.0");
+    let work = unpack_golden("c-restart-static-4.4.0");
     let config = work.config("phase-2/node-1");
     let data = work.path().join("phase-2/node-1/data");
-    assert!(data.join(PLACES[0]).is_file());
+    assert!(data.join(REPLACED_FILES[0]).is_file());
     (work, config, data)
 }
 
 fn rehearse(config: &str) -> Answer {
-    ask_in_time(&["rehearse", "-c", config, "--on", "4.4.0"])
+    run_with_timeout(&["rehearse", "-c", config, "--on", "4.4.0"])
 }
 
 #[test]
 fn a_node_that_cannot_be_read_whole_is_not_rehearsed() {
     let (_work, config, _) = node();
     assert_eq!(rehearse(&config).code, 0);
-    for place in PLACES {
+    for place in REPLACED_FILES {
         for (what, put, why) in OBSTACLES {
             let (_work, config, data) = node();
             let path = data.join(place);
@@ -144,14 +143,14 @@ fn a_metadata_log_that_leads_nowhere_is_not_an_empty_one() {
 
 #[test]
 fn inspect_names_what_it_did_not_read_first_and_fails() {
-    for place in PLACES {
+    for place in REPLACED_FILES {
         for (what, put, why) in OBSTACLES {
             let (_work, _, data) = node();
             let path = data.join(place);
             let _ = fs::remove_file(&path);
             put(&path);
             let data = data.display().to_string();
-            let answer = ask_in_time(&["inspect", &data]);
+            let answer = run_with_timeout(&["inspect", &data]);
             let case = format!("{what} at {place}: {answer:?}");
             assert_eq!(answer.code, 2, "{case}");
             assert!(answer.out.starts_with("NOT READ COMPLETELY"), "{case}");
@@ -159,13 +158,13 @@ fn inspect_names_what_it_did_not_read_first_and_fails() {
             assert!(second.contains(place) && second.contains(why), "{case}");
             assert!(!answer.out.contains("no damage"), "{case}");
 
-            let answer = ask_in_time(&["inspect", &data, "--json"]);
+            let answer = run_with_timeout(&["inspect", &data, "--json"]);
             let report: Value = serde_json::from_str(&answer.out).unwrap();
             assert_eq!((answer.code, &report["whole"]), (2, &Value::Bool(false)));
             assert_eq!(report["not_read"][0]["path"], place, "{case}");
 
             // Even in a comparison with itself, an unread file does not count as equal.
-            let answer = ask_in_time(&["inspect", &data, "--diff", &data]);
+            let answer = run_with_timeout(&["inspect", &data, "--diff", &data]);
             assert_eq!(answer.code, 2, "{case}: {answer:?}");
             assert!(answer.out.starts_with("NOT READ COMPLETELY"), "{case}");
             assert!(!answer.out.contains(&format!("{place}: same")), "{case}");
@@ -173,7 +172,7 @@ fn inspect_names_what_it_did_not_read_first_and_fails() {
             if what == "a link to the root" {
                 continue;
             }
-            let alone = ask_in_time(&["inspect", &format!("{data}/{place}")]);
+            let alone = run_with_timeout(&["inspect", &format!("{data}/{place}")]);
             assert!([1, 2].contains(&alone.code), "{case}: {alone:?}");
         }
     }
@@ -208,8 +207,8 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
         fs::set_permissions(folder, PermissionsExt::from_mode(0o000)).unwrap();
         let readable = fs::read_dir(folder).is_ok();
         let answers = [
-            ask_in_time(&["run", scenario.to_str().unwrap()]),
-            ask_in_time(&["info", "-c", &config, "--kafka", "4.4.0"]),
+            run_with_timeout(&["run", scenario.to_str().unwrap()]),
+            run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]),
         ];
         fs::set_permissions(folder, PermissionsExt::from_mode(0o755)).unwrap();
         (!readable).then_some(answers)
@@ -230,7 +229,7 @@ fn an_inaccessible_path_is_not_reported_as_missing() {
 #[test]
 fn a_file_without_the_right_to_read_it_is_not_absent() {
     let marks = ["meta.properties", "__cluster_metadata-0", ""];
-    for place in PLACES.into_iter().chain(marks) {
+    for place in REPLACED_FILES.into_iter().chain(marks) {
         let (_work, config, data) = node();
         let path = data.join(place);
         if !path.exists() {
@@ -243,9 +242,9 @@ fn a_file_without_the_right_to_read_it_is_not_absent() {
         let answers = (!readable).then(|| {
             [
                 rehearse(&config),
-                ask_in_time(&["inspect", &data]),
-                ask_in_time(&["inspect", &data, "--json"]),
-                ask_in_time(&["inspect", &data, "--diff", &data]),
+                run_with_timeout(&["inspect", &data]),
+                run_with_timeout(&["inspect", &data, "--json"]),
+                run_with_timeout(&["inspect", &data, "--diff", &data]),
             ]
         });
         fs::set_permissions(&path, before).unwrap();
@@ -271,7 +270,7 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
     let scenario = work.path().join("loads.scenario");
     fs::write(&scenario, "controllers 1\nload 1 from packed.tar\n").unwrap();
     let packed = work.path().join("packed.tar");
-    let segment = data.join(PLACES[0]);
+    let segment = data.join(REPLACED_FILES[0]);
     let pack = |options: &[&str]| {
         let tar = Command::new("tar")
             .arg("-C")
@@ -285,8 +284,8 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
         assert!(tar.status.success(), "{tar:?}");
     };
     let check = |what: &str, whole: bool| {
-        let inspected = ask_in_time(&["inspect", packed.to_str().unwrap()]);
-        let ran = ask_in_time(&["run", scenario.to_str().unwrap()]);
+        let inspected = run_with_timeout(&["inspect", packed.to_str().unwrap()]);
+        let ran = run_with_timeout(&["run", scenario.to_str().unwrap()]);
         let codes = if whole { (0, 0) } else { (2, 2) };
         // The output contains the loaded files, which the scenario does not expect.
         let ran_code = if ran.code == 1 { 0 } else { ran.code };
@@ -315,7 +314,7 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
     fs::remove_file(data.join("__cluster_metadata-0/copy.log")).unwrap();
 
     for (what, put, _) in OBSTACLES.into_iter().take(5) {
-        let path = data.join(PLACES[1]);
+        let path = data.join(REPLACED_FILES[1]);
         put(&path);
         pack(&[]);
         check(what, false);
@@ -327,7 +326,7 @@ fn an_archive_that_leaves_something_out_is_not_whole() {
 fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
     for (what, put, why) in OBSTACLES {
         let (work, _, data) = node();
-        let path = data.join(PLACES[0]);
+        let path = data.join(REPLACED_FILES[0]);
         fs::remove_file(&path).unwrap();
         put(&path);
         if path.is_dir() {
@@ -336,7 +335,7 @@ fn a_directory_that_load_cannot_read_whole_is_not_loaded() {
         let scenario = work.path().join("loads.scenario");
         let text = format!("controllers 1\nload 1 from {}\n", data.display());
         fs::write(&scenario, text).unwrap();
-        let answer = ask_in_time(&["run", scenario.to_str().unwrap()]);
+        let answer = run_with_timeout(&["run", scenario.to_str().unwrap()]);
         assert_eq!(answer.code, 2, "{what}: {answer:?}");
         assert!(answer.err.contains(why), "{what}: {answer:?}");
     }
@@ -355,7 +354,7 @@ fn a_link_to_the_root_and_loops_of_links_end() {
     symlink(".", root.join("itself")).unwrap();
     symlink("..", root.join("above")).unwrap();
     symlink(".", root.join("__cluster_metadata-0")).unwrap();
-    let answer = ask_in_time(&["inspect", root.to_str().unwrap()]);
+    let answer = run_with_timeout(&["inspect", root.to_str().unwrap()]);
     assert_eq!(answer.code, 2, "{answer:?}");
     for link in ["everything", "itself", "above"] {
         assert!(
@@ -365,7 +364,7 @@ fn a_link_to_the_root_and_loops_of_links_end() {
     }
     assert!(answer.out.contains("directories deep"), "{answer:?}");
     fs::write(root.join("a.scenario"), "controllers 1\n").unwrap();
-    let answer = ask_in_time(&["run", root.to_str().unwrap()]);
+    let answer = run_with_timeout(&["run", root.to_str().unwrap()]);
     assert_eq!(answer.code, 2, "{answer:?}");
     assert!(answer.err.contains("itself: a symbolic link"), "{answer:?}");
 }
@@ -398,7 +397,7 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
             if what == "a link to the root" && is_folder {
                 continue;
             }
-            let answer = ask_in_time(command);
+            let answer = run_with_timeout(command);
             assert_eq!(answer.code, 2, "{what}, {command:?}: {answer:?}");
         }
         if path.is_dir() && !path.is_symlink() {
@@ -411,16 +410,16 @@ fn configurations_and_scenarios_are_regular_files_of_a_reasonable_size() {
 
 #[test]
 fn formatting_never_blocks() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let meta = work.path().join("phase-1/node-1/data/meta.properties");
     fs::remove_file(&meta).unwrap();
     fifo(&meta);
     let cluster = ["-t", "a3JhZnRzaW0tb3JhY2xlMQ", "--kafka", "4.4.0"];
-    let answer = ask_in_time(&[&["format", "-c", &config][..], &cluster].concat());
+    let answer = run_with_timeout(&[&["format", "-c", &config][..], &cluster].concat());
     assert_eq!(answer.code, 1, "{answer:?}");
     assert!(answer.err.contains("a FIFO"), "{answer:?}");
-    let answer = ask_in_time(&["info", "-c", &config, "--kafka", "4.4.0"]);
+    let answer = run_with_timeout(&["info", "-c", &config, "--kafka", "4.4.0"]);
     assert_eq!(answer.code, 1, "{answer:?}");
     assert!(answer.out.contains("a FIFO"), "{answer:?}");
 }
@@ -441,7 +440,7 @@ fn a_small_archive_that_unpacks_to_much_is_refused_in_both_places() {
         assert!(made.unwrap().success());
         let bomb = at("bomb.tar.gz");
         assert!(fs::metadata(&bomb).unwrap().len() < 8 << 20);
-        let answer = ask_in_time(&["inspect", bomb.to_str().unwrap()]);
+        let answer = run_with_timeout(&["inspect", bomb.to_str().unwrap()]);
         assert_eq!(answer.code, 2, "{answer:?}");
         let printed = format!("{}{}", answer.out, answer.err);
         assert!(
@@ -449,7 +448,7 @@ fn a_small_archive_that_unpacks_to_much_is_refused_in_both_places() {
             "{answer:?}"
         );
         fs::write(at("a.scenario"), "controllers 1\nload 1 from bomb.tar.gz\n").unwrap();
-        let answer = ask_in_time(&["run", at("a.scenario").to_str().unwrap()]);
+        let answer = run_with_timeout(&["run", at("a.scenario").to_str().unwrap()]);
         assert_eq!(answer.code, 2, "{answer:?}");
         assert!(answer.err.contains("unpacks to more than"), "{answer:?}");
     }

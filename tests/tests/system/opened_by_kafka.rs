@@ -1,8 +1,6 @@
 //! Real Kafka opened the directories of three simulated controllers. `tests/opened-by-kafka/record` recorded the
 //! results in `tests/fixtures/opened-by-kafka`. This test compares them with the current kraftsim.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::fs;

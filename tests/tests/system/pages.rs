@@ -1,7 +1,5 @@
 //! `--report` writes a page that contains the runs as data. Its scripts have their own tests (`tests/page`).
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
 use base64::Engine as _;

@@ -1,7 +1,5 @@
 //! Rehearsals predict the outcomes of random upgrades on real servers, and the generated page is up to date.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::sync::OnceLock;
 
@@ -59,6 +57,9 @@ fn an_unpredicted_outcome_is_a_difference() {
     let mut other = verdict.real.clone();
     other.voters.push(NodeId(9));
     other.log.pop();
-    assert_eq!(verdict.real.unlike(&verdict.real), Vec::<String>::new());
-    assert_eq!(verdict.real.unlike(&other).len(), 2);
+    assert_eq!(
+        verdict.real.differences_from(&verdict.real),
+        Vec::<String>::new()
+    );
+    assert_eq!(verdict.real.differences_from(&other).len(), 2);
 }

@@ -1,8 +1,6 @@
 //! Failures that the configuration decides: the simulation against real controllers (`tests/fixtures/preflight.json`,
 //! recorded by `oracle/kafka-oracle preflight`), the fixes, and secure setups that must raise no alarm.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fs;
 

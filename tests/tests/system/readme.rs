@@ -1,5 +1,4 @@
 //! The commands that README.md names must exist, and its figures must equal their sources. `scenario_pages` checks its examples.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use std::collections::BTreeSet;
 use std::fs;

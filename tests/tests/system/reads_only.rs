@@ -1,12 +1,10 @@
 //! `rehearse` must not change the real directories that it reads, and must report if they are in use.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 use std::time::SystemTime;
 
-use kraftsim_tests::cli::{Session, ask, golden_work};
+use kraftsim_tests::cli::{Session, ask, unpack_golden};
 use serde_json::Value;
 
 /// All paths below a folder with their modification times and contents.
@@ -32,7 +30,7 @@ fn state(folder: &Path) -> Vec<(String, SystemTime, Vec<u8>)> {
 #[test]
 fn nothing_is_written() {
     for cell in ["b4-static-s4.4.0", "c-downgrade-static-4.4.0-4.3.1"] {
-        let work = golden_work(cell);
+        let work = unpack_golden(cell);
         let config = work.config("phase-1/node-1");
         let before = state(work.path());
         let mut session = Session::in_folder(&work);
@@ -46,7 +44,7 @@ fn nothing_is_written() {
 
 #[test]
 fn a_locked_directory_is_read_with_a_warning() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let lock = work.write("phase-1/node-1/data/.lock", "");
     let mut session = Session::in_folder(&work);
@@ -62,7 +60,7 @@ fn a_locked_directory_is_read_with_a_warning() {
 
 #[test]
 fn a_missing_directory_is_a_mistake_unless_the_node_is_said_to_be_unformatted() {
-    let work = golden_work("a-static-f4.3.1-s4.4.0");
+    let work = unpack_golden("a-static-f4.3.1-s4.4.0");
     let config = work.config("phase-1/node-1");
     let data = work.path().join("phase-1/node-1/data");
     let rehearse = ["rehearse", "-c", &config, "--on", "4.4.0", "--json"];

@@ -1,8 +1,6 @@
 //! The recovery procedures of `diagnose` against their results on real Kafka (`tests/recoveries`, recorded by
 //! `oracle/kafka-oracle recover`).
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 

@@ -1,7 +1,5 @@
 //! Reports on real directories: the verdict is the terminal's, secrets stay out, and the size is bounded.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;

@@ -1,7 +1,5 @@
 //! The table of `docs/rpcs.md` must agree with the APIs of the code, and the page's claims about `drive` must hold.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
 use kraftsim_tests::repository::root;

@@ -1,8 +1,6 @@
 //! Compares the rules of each release with the fact tables, which were read from the released jars or measured with
 //! them.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeMap;
 use std::fs;
 
@@ -49,11 +47,11 @@ fn lines() -> impl Iterator<Item = (RuleSet, Rules)> {
 
 /// The model must use every rule. An unused rule would have no effect.
 #[test]
-fn the_model_asks_every_rule() {
+fn the_model_uses_every_rule() {
     let crates = repository::files(&repository::root().join("crates"), &[".rs"]);
-    let asking =
+    let is_outside_releases =
         |path: &std::path::PathBuf| !path.components().any(|part| part.as_os_str() == "releases");
-    let crates = crates.iter().filter(|path| asking(path));
+    let crates = crates.iter().filter(|path| is_outside_releases(path));
     let code: String = crates
         .map(|path| fs::read_to_string(path).unwrap())
         .collect();
@@ -297,20 +295,20 @@ fn the_scenarios_that_quirks_name_are_there() {
                 quirk.id
             );
         }
-        let room_and_field = Release::V4_4_0.rules().rows();
-        let decides = room_and_field
+        let all_rules = Release::V4_4_0.rules().rows();
+        let is_rule = all_rules
             .iter()
             .any(|row| quirk.field == format!("{}.{}", row.room, row.name));
         assert!(
-            decides,
+            is_rule,
             "{} decides {}, which is no rule",
             quirk.id, quirk.field
         );
-        let planted = Release::V4_4_0.rules().with(quirk.id).unwrap().rows();
+        let injected = Release::V4_4_0.rules().with(quirk.id).unwrap().rows();
         let fixed = Release::V4_4_0.rules().without(quirk.id).unwrap().rows();
         let changed: Vec<String> = fixed
             .iter()
-            .zip(&planted)
+            .zip(&injected)
             .filter(|(before, after)| before.behaviour != after.behaviour)
             .map(|(before, _)| format!("{}.{}", before.room, before.name))
             .collect();

@@ -31,8 +31,7 @@ fn run(path: &Path, options: &[&str]) -> (Exit, Value) {
     (exit, document["scenarios"][0].clone())
 }
 
-/// Two runs must be equal, and encoding messages must change nothing if both sides use the newest versions, and must change no result that a
-/// scenario shows.
+/// Encoding the messages must not change a run.
 #[test]
 fn every_scenario_holds_twice_with_and_without_encoded_messages() {
     let differs = |(index, path): (usize, &PathBuf)| {
@@ -91,8 +90,8 @@ fn a_known_bug_shows_where_it_is_and_nowhere_else() {
         (&["--kafka", "4.4.0", "--with", "KAFKA-20839"], Exit::Held),
         (&["--without", "KAFKA-20839"], Exit::Failed),
     ] {
-        let (exit, stderr) = run(&museum, options);
-        assert_eq!(exit, holds, "{options:?}: {stderr:#}");
+        let (exit, document) = run(&museum, options);
+        assert_eq!(exit, holds, "{options:?}: {document:#}");
     }
 }
 
@@ -138,9 +137,9 @@ fn the_states_of_kip_1170_have_the_sources_of_its_table() {
             for (state, source) in table.into_iter().enumerate() {
                 let name =
                     format!("simulations/kip-1170/state-{state}-{kind}-on-{release}.scenario");
-                let (_, stderr) = run(&repository::root().join(&name), &[]);
+                let (_, document) = run(&repository::root().join(&name), &[]);
                 assert_eq!(
-                    stderr["activations"][0]["bootstrap_source"].as_str(),
+                    document["activations"][0]["bootstrap_source"].as_str(),
                     source,
                     "{name}"
                 );

@@ -1,10 +1,8 @@
 //! A possible credential must be hidden unless the user asks for it, whatever its key is.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
-use kraftsim_tests::cli::{ask, golden_work};
+use kraftsim_tests::cli::{ask, unpack_golden};
 use kraftsim_tests::repository::root;
 
 const SECRET: &str = "hunter2";
@@ -20,7 +18,7 @@ const KEYS: [&str; 5] = [
 
 #[test]
 fn properties_that_no_release_knows_are_hidden_in_every_report() {
-    let work = golden_work("c-restart-static-4.4.0");
+    let work = unpack_golden("c-restart-static-4.4.0");
     let config = work.config("phase-2/node-1");
     let given = fs::read_to_string(&config).unwrap();
     let lines = |value: &str| KEYS.map(|key| format!("{key}={value}\n")).concat();

@@ -1,7 +1,5 @@
 //! The frames of a live node, without sockets: the kafka-protocol crate as an independent client, and fuzzing.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use bytes::{Bytes, BytesMut};
 use config::ServerConfig;
 use determinism::Time;
@@ -20,14 +18,18 @@ use server::{Input, Output, Rejection, Server, served_apis};
 
 const CLUSTER_ID: &str = "a3JhZnRzaW0tdGVzdHMtMQ";
 
+const UNSUPPORTED_VERSION: i16 = 35;
+const INVALID_REQUEST: i16 = 42;
+const MISMATCHED_ENDPOINT_TYPE: i16 = 114;
+
 #[derive(Clone)]
-struct Bench {
+struct Harness {
     node: Node,
     disk: MemDisk,
     now: Time,
 }
 
-impl Bench {
+impl Harness {
     /// A sole voter is active after a second; a voter with absent peers never is.
     fn of(voters: &str) -> Self {
         let mut disk = MemDisk::new();
@@ -49,17 +51,17 @@ impl Bench {
         let rules = Release::V4_4_0.rules();
         let start = Start::default().node(ServerConfig::parse(&rules, properties).unwrap(), rules);
         let node = Node::start(start, Time::ZERO, &mut disk).unwrap();
-        let mut bench = Bench {
+        let mut harness = Harness {
             node,
             disk,
             now: Time::ZERO,
         };
-        bench.run(&mut Server::default(), Vec::new(), Time::from_secs(1));
-        bench
+        harness.run(&mut Server::default(), Vec::new(), Time::from_secs(1));
+        harness
     }
 
     fn leader() -> Self {
-        Bench::of("1@localhost:9093")
+        Harness::of("1@localhost:9093")
     }
 
     /// Returns the responses. The node's own requests come back to it, with the number of their connection.
@@ -158,14 +160,14 @@ fn envelope(inner: Bytes) -> theirs::EnvelopeRequest {
 
 #[test]
 fn api_versions_lists_exactly_what_is_served() {
-    let bench = Bench::leader();
-    let listed = bench.clone().ask(&api_versions(), 4);
+    let harness = Harness::leader();
+    let listed = harness.clone().ask(&api_versions(), 4);
     for (key, version) in
         (0..100_i16).flat_map(|key| (0..20_i16).map(move |version| (key, version)))
     {
         let prefix = [key.to_be_bytes(), version.to_be_bytes(), [0; 2], [0; 2]].concat();
         let is_served = !matches!(
-            bench.clone().exchange(prefix.into()),
+            harness.clone().exchange(prefix.into()),
             Err(Rejection::NotServed { .. })
         );
         let is_listed = listed.api_keys.iter().any(|api| {
@@ -179,7 +181,7 @@ fn api_versions_lists_exactly_what_is_served() {
     }
     assert_eq!(
         listed.api_keys.len(),
-        served_apis(bench.node.rules()).count()
+        served_apis(harness.node.rules()).count()
     );
     assert!(
         listed
@@ -193,20 +195,25 @@ fn api_versions_lists_exactly_what_is_served() {
             .iter()
             .any(|feature| &*feature.name == "kraft.version")
     };
-    assert!(has_kraft_version(listed) && !has_kraft_version(bench.clone().ask(&api_versions(), 3)));
-    let too_new = bench
+    assert!(
+        has_kraft_version(listed) && !has_kraft_version(harness.clone().ask(&api_versions(), 3))
+    );
+    let too_new = harness
         .clone()
         .exchange(Bytes::from_static(b"\0\x12\0\x63\0\0\0\x07\0\0\0"))
         .unwrap();
     let too_new = decoded::<theirs::ApiVersionsRequest>(too_new, 0);
-    assert_eq!((too_new.error_code, too_new.api_keys.len()), (35, 1));
+    assert_eq!(
+        (too_new.error_code, too_new.api_keys.len()),
+        (UNSUPPORTED_VERSION, 1)
+    );
 }
 
 #[test]
 fn tools_find_the_leader_and_brokers_forward_to_it() {
     let (mut leader, mut standby) = (
-        Bench::leader(),
-        Bench::of("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
+        Harness::leader(),
+        Harness::of("1@localhost:9093,2@localhost:9094,3@localhost:9095"),
     );
     let cluster = leader.ask(
         &theirs::DescribeClusterRequest::default().with_endpoint_type(2),
@@ -224,7 +231,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
         leader
             .ask(&theirs::DescribeClusterRequest::default(), 1)
             .error_code,
-        114
+        MISMATCHED_ENDPOINT_TYPE
     );
     let forwarded = envelope(frame(&create_topic(), 7));
     let inner = leader.ask(&forwarded, 0).response_data.unwrap();
@@ -240,9 +247,12 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
     );
     assert_eq!(standby.ask(&create_topic(), 7).topics[0].error_code, 41);
     for (inner, error) in [
-        (frame(&theirs::BrokerHeartbeatRequest::default(), 0), 42),
-        (frame(&create_topic(), 7).slice(..14), 35),
-        (Bytes::new(), 35),
+        (
+            frame(&theirs::BrokerHeartbeatRequest::default(), 0),
+            INVALID_REQUEST,
+        ),
+        (frame(&create_topic(), 7).slice(..14), UNSUPPORTED_VERSION),
+        (Bytes::new(), UNSUPPORTED_VERSION),
     ] {
         assert_eq!(leader.ask(&envelope(inner), 0).error_code, error);
     }
@@ -250,7 +260,7 @@ fn tools_find_the_leader_and_brokers_forward_to_it() {
 
 #[test]
 fn a_broker_gets_the_results_of_its_requests() {
-    let mut leader = Bench::leader();
+    let mut leader = Harness::leader();
     let listed = leader.ask(&api_versions(), 4).supported_features;
     let features = listed.into_iter().map(|feature| {
         theirs::broker_registration_request::Feature::default()
@@ -339,12 +349,12 @@ fn valid_frames() -> Vec<Bytes> {
 
 #[test]
 fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
-    for bench in [
-        Bench::leader(),
-        Bench::of("1@localhost:9093,2@localhost:9094"),
+    for harness in [
+        Harness::leader(),
+        Harness::of("1@localhost:9093,2@localhost:9094"),
     ] {
         for frame in valid_frames() {
-            assert!(bench.clone().exchange(frame.clone()).is_ok(), "{frame:?}");
+            assert!(harness.clone().exchange(frame.clone()).is_ok(), "{frame:?}");
         }
     }
 }
@@ -352,8 +362,8 @@ fn every_valid_request_gets_a_response_from_the_leader_and_from_a_standby() {
 /// Whatever a connection sends, each of its frames gets one response or is rejected, and a rejected one changes nothing.
 #[test]
 fn fuzzed_streams() {
-    let (bench, valid) = (
-        std::panic::AssertUnwindSafe(Bench::leader()),
+    let (harness, valid) = (
+        std::panic::AssertUnwindSafe(Harness::leader()),
         valid_frames(),
     );
     bolero::check!()
@@ -368,24 +378,24 @@ fn fuzzed_streams() {
                 stream[at] = sampler.below(256) as u8;
             }
             stream.extend_from_slice(sampler.raw(64));
-            let mut bench = bench.clone();
+            let mut harness = harness.clone();
             while let Ok(Some(frame)) =
                 FrameLimit(live::limits::MAX_REQUEST_BYTES).next_frame(&mut stream)
             {
-                let (mut server, waiting) = (Server::default(), bench.node.inbox_length());
+                let (mut server, waiting) = (Server::default(), harness.node.inbox_length());
                 let step = server.handle(
-                    &mut bench.node,
-                    bench.now,
+                    &mut harness.node,
+                    harness.now,
                     &Input::Request(0, frame),
-                    &mut bench.disk,
+                    &mut harness.disk,
                 );
                 match &step.outputs[..] {
                     [Output::Respond(0, Err(_))] => {
-                        return assert_eq!(bench.node.inbox_length(), waiting);
+                        return assert_eq!(harness.node.inbox_length(), waiting);
                     }
                     [Output::Respond(0, Ok(_))] => {}
                     _ => assert_eq!(
-                        bench
+                        harness
                             .run(&mut server, Vec::new(), Time::from_secs(40))
                             .len(),
                         1

@@ -1,4 +1,4 @@
-//! Compares `kraftsim drive` with recorded answers of Kafka's own classes, step by step.
+//! Compares `kraftsim drive` with recorded answers of real Kafka classes, step by step.
 
 use std::path::PathBuf;
 
@@ -94,7 +94,7 @@ fn a_known_bug_breaks_an_invariant_in_a_schedule_too() {
             session.line(&ScheduleLine::Whole(line.to_owned()));
         }
         let violations = session.violations().iter();
-        violations.map(|of| of.id).collect::<Vec<_>>()
+        violations.map(|violation| violation.id).collect::<Vec<_>>()
     };
     assert_eq!(broken(Release::V3_9_2), ["BOOT-1"]);
     assert!(broken(Release::V4_4_0).is_empty());

@@ -1,13 +1,11 @@
 //! Compares `version-mapping` and `feature-dependencies` with the fact tables, and the complete output of the
 //! kafka-storage commands with files.
 
-#![allow(clippy::unwrap_used, reason = "a test fails where it unwraps")]
-
 use std::collections::BTreeMap;
 use std::fs;
 
 use kraftsim::{Console, Exit, Style};
-use kraftsim_tests::cli::{Session, golden_work};
+use kraftsim_tests::cli::{Session, unpack_golden};
 use kraftsim_tests::repository;
 use snapbox::{Data, assert_data_eq};
 
@@ -135,7 +133,7 @@ fn table_output_matches_its_snapshot() {
 
 #[test]
 fn format_output_matches_its_snapshot() {
-    let work = golden_work("d-scram-dup-4.3.1");
+    let work = unpack_golden("d-scram-dup-4.3.1");
     let config = work.config("formatted/node-1");
     let fresh = fs::read_to_string(&config)
         .unwrap()

@@ -1,7 +1,5 @@
 //! Typing errors: an unknown word must be refused or cause a warning, with an explanation.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 
 use kraftsim::drive::{DrivenSchedule, ScheduleLine};
@@ -56,7 +54,7 @@ fn ineffective_input_gets_a_warning() {
 
 #[test]
 fn invalid_input_is_refused() {
-    for (command, said) in [
+    for (command, expected) in [
         (
             "format 1 metadata-version 4.0-IV0 metadata-version 4.4-IV2",
             "the metadata.version is given twice",
@@ -85,7 +83,7 @@ fn invalid_input_is_refused() {
             (2, ""),
             "{command}: {answer:?}"
         );
-        assert!(answer.err.contains(said), "{command}: {answer:?}");
+        assert!(answer.err.contains(expected), "{command}: {answer:?}");
     }
     let bug = "controllers 1\nexpect violation KAFKA-20839\n";
     assert!(
@@ -107,7 +105,7 @@ fn the_limit_of_commands_counts_commands() {
 #[test]
 fn an_option_that_would_do_nothing_is_refused() {
     let table = ["explore", "--profile", "quorum", "--table", "--seeds", "1"];
-    for (args, said) in [
+    for (args, expected) in [
         ([&table[..], &["--trace"]].concat(), "--table"),
         ([&table[..], &["--log", "raft=debug"]].concat(), "--table"),
         (
@@ -125,7 +123,7 @@ fn an_option_that_would_do_nothing_is_refused() {
             (2, ""),
             "{args:?}: {answer:?}"
         );
-        assert!(answer.err.contains(said), "{args:?}: {answer:?}");
+        assert!(answer.err.contains(expected), "{args:?}: {answer:?}");
     }
 }
 
@@ -140,12 +138,12 @@ fn a_situation_names_the_voters_that_it_takes() {
         "--seeds",
         "1",
     ];
-    for (situation, voters, said) in [
+    for (situation, voters, expected) in [
         ("leader-killed", "2", "needs 3, 4 or 5"),
         ("cut-while-led", "4", "needs 3 or 5"),
     ] {
         let answer = ask(&[&quorum[..], &["--situation", situation, "--voters", voters]].concat());
-        assert!(answer.err.contains(said), "{answer:?}");
+        assert!(answer.err.contains(expected), "{answer:?}");
     }
 }
 
@@ -153,7 +151,7 @@ fn a_situation_names_the_voters_that_it_takes() {
 #[test]
 fn typos_in_a_schedule_are_refused() {
     let init = r#"{"cmd":"init","nodes":[1],"quorum":"static"}"#;
-    for (lines, said) in [
+    for (lines, expected) in [
         (&[r#"{"cmd":"advance","mss":1}"#][..], "did you mean `ms`?"),
         (&[r#"{"cmd":"advance"}"#], "`ms` is missing"),
         (
@@ -191,6 +189,6 @@ fn typos_in_a_schedule_are_refused() {
         let answer = answers.last().flatten().unwrap();
         assert_eq!(answer["ok"], false, "{answer}");
         let error = answer["error"].as_str().unwrap();
-        assert!(error.contains(said), "{lines:?}: {error}");
+        assert!(error.contains(expected), "{lines:?}: {error}");
     }
 }

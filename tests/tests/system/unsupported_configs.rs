@@ -1,7 +1,5 @@
 //! Releases with KAFKA-19851 drop the dynamic configs that they do not define.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 

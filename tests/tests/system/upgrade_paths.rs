@@ -1,7 +1,5 @@
 //! `docs/library.md`, `docs/random-testing.md` and `docs/findings` say what the library does.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 use std::fs;
 
@@ -11,7 +9,7 @@ use serde_json::Value;
 use simulator::upgrade::FINDINGS;
 
 /// Paths that a debug build tries; `.ci/long` tries 1,000 in release.
-const DRAWS: u64 = 8;
+const SEEDS: u64 = 8;
 
 fn page(name: &str) -> String {
     fs::read_to_string(root().join("docs").join(name)).unwrap()
@@ -31,12 +29,12 @@ fn the_page_states_the_endings_that_the_library_states() {
     let page = page("random-testing.md");
     let columns = row(&page, "the operator");
     assert_eq!(columns, OutcomeKind::ALL.map(OutcomeKind::label));
-    for beyond in UnsupportedOperation::ALL {
-        let cells = row(&page, beyond.description());
+    for operation in UnsupportedOperation::ALL {
+        let cells = row(&page, operation.description());
         for (ending, cell) in OutcomeKind::ALL.into_iter().zip(cells) {
             let is_expected = !cell.is_empty();
-            let what = format!("somebody {}: {}", beyond.name(), ending.name());
-            assert_eq!(is_expected, beyond.allows(ending), "{what}");
+            let what = format!("somebody {}: {}", operation.name(), ending.name());
+            assert_eq!(is_expected, operation.allows(ending), "{what}");
         }
     }
     for ending in OutcomeKind::ALL {
@@ -46,7 +44,7 @@ fn the_page_states_the_endings_that_the_library_states() {
 
 #[test]
 fn unsupported_paths_have_the_documented_outcome() {
-    for seed in 1..=DRAWS {
+    for seed in 1..=SEEDS {
         let outcome = run(&Path::generate(seed, Scope::Beyond), seed);
         let is_known = outcome.is_expected() || !outcome.causes().is_empty();
         assert!(is_known, "seed {seed}: {outcome}");
@@ -131,12 +129,12 @@ fn the_pages_of_findings_agree_with_their_recorded_runs() {
 }
 
 /// Whether a process exited with a fatal fault, which every kind of recording has under `fatal`.
-fn has_ended(answer: &Value) -> bool {
+fn has_fatal_exit(answer: &Value) -> bool {
     match answer {
         Value::Object(fields) => fields
             .iter()
-            .any(|(name, value)| (name == "fatal" && value.is_object()) || has_ended(value)),
-        Value::Array(values) => values.iter().any(has_ended),
+            .any(|(name, value)| (name == "fatal" && value.is_object()) || has_fatal_exit(value)),
+        Value::Array(values) => values.iter().any(has_fatal_exit),
         _ => false,
     }
 }
@@ -148,7 +146,7 @@ fn real_kafka_exits_in_the_recordings_of_findings() {
     for path in answers {
         let answer = fs::read_to_string(&path).unwrap();
         let answer: Value = serde_json::from_str(&answer).unwrap();
-        assert!(has_ended(&answer), "{}", path.display());
+        assert!(has_fatal_exit(&answer), "{}", path.display());
         let name = path.parent().unwrap().file_name().unwrap();
         let page = format!("docs/findings/{}.md", name.to_string_lossy());
         let page = fs::read_to_string(root().join(page)).unwrap();

@@ -1,18 +1,16 @@
 //! Tests upgrade paths with directories of real controllers: the first lines of the output, and the results for
 //! scripts.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 
-use kraftsim_tests::cli::{Answer, ask, lived_work};
+use kraftsim_tests::cli::{Answer, ask, unpack_history};
 use serde_json::Value;
 use tempfile::TempDir;
 
 /// Three controllers of 3.9.2 from a cluster with a broker.
 fn three() -> (TempDir, Vec<String>) {
-    lived_work("l4-upgrade-static", "at-3.9.2")
+    unpack_history("l4-upgrade-static", "at-3.9.2")
 }
 
 fn rehearse(configs: &[String], more: &[&str]) -> Answer {
@@ -53,9 +51,9 @@ fn a_rolling_upgrade_fits_on_one_screen_and_names_the_point_of_no_return() {
         "{}",
         answer.out
     );
-    let barred =
+    let no_rollback =
         "cannot roll back to 4.0.2: metadata.version 4.4-IV2: 4.0.2 supports 3.3-IV3 to 4.0-IV3";
-    assert!(answer.out.contains(barred), "{}", answer.out);
+    assert!(answer.out.contains(no_rollback), "{}", answer.out);
     assert!(
         answer
             .out
@@ -143,7 +141,7 @@ fn every_order_of_a_roll_is_a_run_of_its_own() {
 }
 
 /// A static quorum that grows from one node to three, as in published reports.
-fn grown() -> (TempDir, Vec<String>) {
+fn grown_quorum() -> (TempDir, Vec<String>) {
     let work = tempfile::tempdir().unwrap();
     let config = |id: u8, voters: &str| {
         let text = format!(
@@ -191,7 +189,7 @@ fn grown() -> (TempDir, Vec<String>) {
 
 #[test]
 fn a_loss_comes_first_and_fails() {
-    let (_work, configs) = grown();
+    let (_work, configs) = grown_quorum();
     let answer = rehearse(&configs, &["--on", "4.0.2"]);
     assert_eq!(answer.code, 1, "{}", answer.err);
     let mut lines = answer.out.lines();
@@ -216,7 +214,7 @@ fn a_loss_comes_first_and_fails() {
 
 #[test]
 fn the_start_order_decides_who_leads() {
-    let (_work, configs) = grown();
+    let (_work, configs) = grown_quorum();
     let answer = rehearse(
         &configs,
         &[
@@ -239,7 +237,7 @@ fn the_start_order_decides_who_leads() {
 
 #[test]
 fn each_outcome_exports_as_a_scenario_with_the_same_hash() {
-    let (work, configs) = grown();
+    let (work, configs) = grown_quorum();
     let kept = work.path().join("kept-scenarios");
     let page = work.path().join("rehearsal.html");
     let (folder, file) = (kept.to_str().unwrap(), page.to_str().unwrap());

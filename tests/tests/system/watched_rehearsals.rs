@@ -1,13 +1,11 @@
 //! A rehearsal checks the invariants. If a mutant violates one, the output must say so, and the exit status must
 //! be 1.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::collections::BTreeSet;
 
 use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::agree::{Cell, cells_in};
-use kraftsim_tests::cli::saved_work;
+use kraftsim_tests::cli::unpack_saved;
 use kraftsim_tests::kafka_files::in_archive;
 use kraftsim_tests::recorded::{self, lived::Spec};
 use kraftsim_tests::repository::root;
@@ -45,14 +43,14 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     let scenario = folder.path().join("died-twice.scenario");
     std::fs::write(&scenario, DIED_TWICE).unwrap();
     let kept = folder.path().join("kept");
-    let made = [
+    let setup = [
         "run",
         scenario.to_str().unwrap(),
         "--keep",
         kept.to_str().unwrap(),
     ];
     // The text above does not contain the expected output, so the status is 1. Only the directories are needed here.
-    assert_eq!(kraftsim(&made).0, Exit::Failed);
+    assert_eq!(kraftsim(&setup).0, Exit::Failed);
     let config = kept.join("died-twice/node-1/server.properties");
     let config = config.to_str().unwrap();
     let rehearse = ["rehearse", "--verbose", "-c", config, "--on", "4.4.0"];
@@ -65,8 +63,8 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
     );
     assert!(printed.contains("\nhash "), "{printed}");
 
-    let planted = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
-    let (exit, printed) = kraftsim(&planted);
+    let injected = [&rehearse[..], &["--with", "KAFKA-20839"]].concat();
+    let (exit, printed) = kraftsim(&injected);
     assert_eq!(exit, Exit::Failed, "{printed}");
     assert!(
         printed.starts_with("an invariant does not hold"),
@@ -77,7 +75,7 @@ fn a_mutant_that_violates_an_invariant_is_reported() {
         "{printed}"
     );
 
-    let (exit, printed) = kraftsim(&[&planted[..], &["--json"]].concat());
+    let (exit, printed) = kraftsim(&[&injected[..], &["--json"]].concat());
     assert_eq!(exit, Exit::Failed, "{printed}");
     let document: serde_json::Value = serde_json::from_str(&printed).unwrap();
     assert_eq!(document["violations"][0]["id"], "BOOT-1", "{printed}");
@@ -94,7 +92,7 @@ const WITHOUT_METADATA_VERSION: [&str; 3] = [
 #[test]
 fn directories_of_healthy_clusters_violate_nothing() {
     let cells = cells_in(&root().join("tests/lived")).unwrap();
-    let moments: Vec<(&Cell, String)> = cells
+    let saved_states: Vec<(&Cell, String)> = cells
         .iter()
         .flat_map(|cell| {
             let saved = in_archive(&cell.folder().join("controllers.tar.xz"));
@@ -105,10 +103,10 @@ fn directories_of_healthy_clusters_violate_nothing() {
             labels.into_iter().map(move |label| (cell, label))
         })
         .collect();
-    assert!(moments.len() > 80, "{}", moments.len());
-    moments.par_iter().for_each(|(cell, label)| {
+    assert!(saved_states.len() > 80, "{}", saved_states.len());
+    saved_states.par_iter().for_each(|(cell, label)| {
         let spec: Spec = recorded::read(&cell.folder().join("spec.json")).unwrap();
-        let (_work, configs) = saved_work(cell.folder(), label);
+        let (_work, configs) = unpack_saved(cell.folder(), label);
         let mut words = vec![
             "rehearse",
             "--seeds",

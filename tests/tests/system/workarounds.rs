@@ -1,5 +1,4 @@
 //! The workarounds of `docs/findings` work in the simulator.
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
 
 use kraftsim_tests::cli::ask;
 use kraftsim_tests::repository::root;

@@ -1,7 +1,5 @@
 //! Scenarios, pages and recordings that commands write: they work where they are written, and overwrite nothing.
 
-#![allow(clippy::unwrap_used, reason = "a test fails by panicking")]
-
 use std::fs;
 use std::path::Path;
 
@@ -30,7 +28,7 @@ fn folders() -> TempDir {
         "controllers 1\nquorum dynamic\nformat 1 with 3.9.2 standalone\n",
     )
     .unwrap();
-    let kept = at(root, &["run", "make.scenario", "--keep", "some data"]);
+    let kept = run_in(root, &["run", "make.scenario", "--keep", "some data"]);
     assert!(root.join("some data/make/node-1").is_dir(), "{kept:?}");
     for folder in ["one", "other/deep"] {
         fs::create_dir_all(root.join(folder)).unwrap();
@@ -40,7 +38,7 @@ fn folders() -> TempDir {
 }
 
 /// Runs a command line in which words that name something below `root` are paths from there.
-fn at(root: &Path, line: &[&str]) -> Answer {
+fn run_in(root: &Path, line: &[&str]) -> Answer {
     let word = |word: &&str| {
         if word.contains('/') || word.contains('.') || word.contains(' ') {
             root.join(word).display().to_string()
@@ -55,7 +53,7 @@ fn at(root: &Path, line: &[&str]) -> Answer {
 fn a_written_scenario_finds_its_data_from_where_it_is() {
     let work = folders();
     let root = work.path();
-    let swept = at(
+    let swept = run_in(
         root,
         &[
             "sweep",
@@ -72,7 +70,7 @@ fn a_written_scenario_finds_its_data_from_where_it_is() {
         text.contains("load 1 from \"../../../one/../some data/make/node-1/data\""),
         "{text}"
     );
-    let again = at(root, &["run", "other/deep/swept/1.scenario"]);
+    let again = run_in(root, &["run", "other/deep/swept/1.scenario"]);
     assert_eq!(again.code, 1, "{again:?}");
     let first = swept.out.lines().nth(2).unwrap();
     let ending = first.trim_start().split_once("  ").unwrap().1;
@@ -91,14 +89,14 @@ fn an_existing_target_is_refused_before_the_run() {
         ("shrink", "--write"),
         ("run", "--report"),
     ] {
-        let answer = at(root, &[command, "idle.scenario", option, "kept.txt"]);
+        let answer = run_in(root, &[command, "idle.scenario", option, "kept.txt"]);
         assert_eq!((answer.code, answer.out.as_str()), (2, ""), "{answer:?}");
         assert!(
             answer.err.contains("kept.txt") && answer.err.contains("hint:"),
             "{answer:?}"
         );
     }
-    let nowhere = at(
+    let nowhere = run_in(
         root,
         &["run", "idle.scenario", "--report", "no/such/page.html"],
     );
@@ -117,9 +115,9 @@ fn a_recording_of_another_scenario_is_refused() {
     fs::write(root.join("one.scenario"), text).unwrap();
     fs::write(root.join("same.scenario"), format!("# The same.\n{text}")).unwrap();
     fs::write(root.join("other.scenario"), text.replace("2s", "3s")).unwrap();
-    let recorded = at(root, &["run", "--trace", "--json", "one.scenario"]);
+    let recorded = run_in(root, &["run", "--trace", "--json", "one.scenario"]);
     fs::write(root.join("run.json"), recorded.out).unwrap();
-    let replay = |file| at(root, &["replay", file, "--recorded", "run.json"]);
+    let replay = |file| run_in(root, &["replay", file, "--recorded", "run.json"]);
     assert_eq!(replay("same.scenario").code, 0);
     let other = replay("other.scenario");
     assert_eq!(other.code, 2);
@@ -139,9 +137,9 @@ fn a_replay_compares_what_the_recording_contains_and_names_other_releases() {
         "--trace=disk",
         "--trace=messages,disk",
     ] {
-        let recorded = at(root, &["run", trace, "--json", "one.scenario"]);
+        let recorded = run_in(root, &["run", trace, "--json", "one.scenario"]);
         fs::write(root.join("run.json"), recorded.out).unwrap();
-        let replayed = at(root, &["replay", "one.scenario", "--recorded", "run.json"]);
+        let replayed = run_in(root, &["replay", "one.scenario", "--recorded", "run.json"]);
         assert_eq!(replayed.code, 0, "{trace}: {replayed:?}");
         let count = replayed.out.strip_prefix("identical: ").unwrap();
         let count: u64 = count.split(' ').next().unwrap().parse().unwrap();
@@ -165,7 +163,7 @@ fn a_scenario_that_cannot_be_shorter_stays_as_it_is() {
     let museum = kraftsim_tests::repository::root().join("simulations/museum");
     let text = fs::read_to_string(museum.join("KAFKA-20839.scenario")).unwrap();
     fs::write(root.join("given.scenario"), &text).unwrap();
-    let shrunk = at(root, &["shrink", "given.scenario", "--effort", "0"]);
+    let shrunk = run_in(root, &["shrink", "given.scenario", "--effort", "0"]);
     assert_eq!((shrunk.code, &shrunk.out), (0, &text), "{shrunk:?}");
     assert!(
         shrunk.err.contains("a larger --effort tries more"),

@@ -44,7 +44,7 @@ fn broken() -> Release {
 }
 
 #[test]
-fn a_scenario_cannot_expect_it() {
+fn a_driver_failure_is_not_an_expected_refusal() {
     for (command, is_error) in [
         ("refused start 1", false),
         ("refused start 1 on 4.4.0+jars", true),

@@ -90,9 +90,9 @@ impl Invariant for FewLevels {
 fn an_invariant_of_the_caller_judges_the_records_of_a_path() {
     let path = roll().upgrade_metadata_version("4.4-IV2").build().unwrap();
     let quirks = BugOverrides::default();
-    let held = run_with_invariants(&path, 1, &quirks, &[&FewLevels(2)]);
-    assert!(held.is_as_requested(), "{held}");
-    assert_eq!(held.rehearsal.hash, run(&path, 1).rehearsal.hash);
+    let passed = run_with_invariants(&path, 1, &quirks, &[&FewLevels(2)]);
+    assert!(passed.is_as_requested(), "{passed}");
+    assert_eq!(passed.rehearsal.hash, run(&path, 1).rehearsal.hash);
 
     let with_brokers = BrokerPath::new(path.clone(), Topology::default());
     for failed in [

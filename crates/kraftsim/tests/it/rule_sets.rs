@@ -199,9 +199,9 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
         ("a.scenario", &format!("{STATE_4}{START}")),
         ("state.scenario", STATE_4),
     ]);
-    let idle = "bootstrap.both_files=ZeroCheckpoint";
+    let redundant_rule = "bootstrap.both_files=ZeroCheckpoint";
     for base in ["3.9.2", "4.3.1"] {
-        let [plain, custom] = [String::new(), format!("+{idle}")].map(|rules| {
+        let [plain, custom] = [String::new(), format!("+{redundant_rule}")].map(|rules| {
             folder.run(&format!("explore --profile full --seeds 1..13 --new-only --no-failures --kafka {base}{rules}")).1
         });
         assert!(plain["events"].as_u64() > Some(1_000));
@@ -209,7 +209,7 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
             (&plain["events"], &plain["messages"]),
             (&custom["events"], &custom["messages"])
         );
-        assert_eq!(custom["rules_not_consulted"], json!([idle]));
+        assert_eq!(custom["rules_not_consulted"], json!([redundant_rule]));
     }
     let path = "rehearse --path simulations/upgrades/to-4.4.path --seeds 1";
     for line in [
@@ -220,10 +220,14 @@ fn a_rule_set_that_repeats_its_base_runs_like_it_and_is_reported() {
     ] {
         let reported = folder
             .run(&format!(
-                "{line} --rule {idle} --rule legacy_file_deletion=AfterCommit"
+                "{line} --rule {redundant_rule} --rule legacy_file_deletion=AfterCommit"
             ))
             .1;
-        assert_eq!(reported["rules_not_consulted"], json!([idle]), "{line}");
+        assert_eq!(
+            reported["rules_not_consulted"],
+            json!([redundant_rule]),
+            "{line}"
+        );
     }
 }
 
@@ -370,7 +374,7 @@ fn explain_lists_only_the_rules_that_differ() {
 #[test]
 fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
     let folder = Folder::with(&[]);
-    let special = |options: &str| -> Vec<(String, bool)> {
+    let lossy_or_exiting = |options: &str| -> Vec<(String, bool)> {
         let (status, document) = folder.run(&format!("run simulations/deletion {options}"));
         assert_eq!(status, 0);
         let outcomes = document["scenarios"]
@@ -388,13 +392,13 @@ fn deleting_the_legacy_file_matters_only_for_a_lost_log_and_a_stale_file() {
         outcomes.collect()
     };
     assert_eq!(
-        special(""),
+        lossy_or_exiting(""),
         [("rollback-4.0.0-stale-file.scenario".to_owned(), true)]
     );
     for rules in ["after-commit", "after-snapshot"] {
         let options = format!("--with simulations/deletion/{rules}.toml");
         assert_eq!(
-            special(&options),
+            lossy_or_exiting(&options),
             [("only-log-lost.scenario".to_owned(), false)]
         );
     }
@@ -459,13 +463,13 @@ fn a_sweep_without_runs_does_not_pass() {
 #[test]
 fn a_restored_log_with_another_bootstrap_is_not_as_formatted() {
     let source = |backup: &str| {
-        let life = |user: &str| {
+        let run_with_user = |user: &str| {
             format!("format 1 scram {user} again\nstart 1\nrun 2s\nstop 1\nback-up 1 as {user}\n")
         };
         let text = format!(
             "version 2\ncontrollers 1\n{}{}restore {backup} to 1\n{START}",
-            life("bob"),
-            life("alice")
+            run_with_user("bob"),
+            run_with_user("alice")
         );
         Folder::with(&[("a.scenario", &text)]).outcome("run a.scenario")["bootstrap_source"].clone()
     };

@@ -90,7 +90,7 @@ fn the_terminal_is_as_before_at_the_end() {
 /// When the window of the terminal is closed, the program must exit, and not read the end of its input forever.
 #[test]
 #[cfg(target_os = "linux")]
-fn it_ends_with_its_terminal() {
+fn step_exits_when_its_terminal_closes() {
     use std::io::Read as _;
     use std::path::Path;
     use std::time::{Duration, Instant};
@@ -145,7 +145,7 @@ fn a_run_that_is_killed_loses_only_its_last_seconds() {
         command
     };
     let mut running = explore("1..1000000000000").spawn().expect("it runs");
-    let healed = || {
+    let finished_seeds = || {
         let text = std::fs::read_to_string(work.path().join("reached.tsv")).unwrap_or_default();
         let mut lines = text.lines();
         let line = lines.find_map(|line| line.strip_suffix("\taction\theal"));
@@ -153,13 +153,13 @@ fn a_run_that_is_killed_loses_only_its_last_seconds() {
             .unwrap_or_default()
     };
     let began = std::time::Instant::now();
-    while healed() == 0 {
+    while finished_seeds() == 0 {
         assert!(began.elapsed().as_secs() < 120, "nothing is counted");
         std::thread::sleep(std::time::Duration::from_millis(50));
     }
     running.kill().expect("it runs");
     running.wait().expect("it ends");
-    let ran = healed();
+    let ran = finished_seeds();
     let seeds = format!("1..{}", ran + 3);
     let output = explore(&seeds).output().expect("it runs");
     let printed = String::from_utf8_lossy(&output.stdout);
@@ -167,7 +167,7 @@ fn a_run_that_is_killed_loses_only_its_last_seconds() {
         printed.contains("tiny, 4.4.0: 2 seeds: "),
         "{ran}: {printed}"
     );
-    assert_eq!(healed(), ran + 2);
+    assert_eq!(finished_seeds(), ran + 2);
 }
 
 /// Ctrl-C ends the runs, which would take minutes.

@@ -1,4 +1,4 @@
-//! Invented logs and checkpoints that are long enough to be observed as ranges.
+//! Synthetic logs and checkpoints, long enough that runs process their batches in bulk.
 
 use bytes::Bytes;
 use config::ServerConfig;

@@ -35,7 +35,7 @@ fn whole_logs(history: &History) -> [PlannedNode; 3] {
 }
 
 /// Everything in a rehearsal as text, with the checksums of the files instead of the disks.
-fn described(mut rehearsal: Rehearsal) -> String {
+fn describe(mut rehearsal: Rehearsal) -> String {
     // Shared batches are not replayed one by one, and the remarks say so.
     rehearsal.remarks.skipped.clear();
     rehearsal.remarks.checked.clear();
@@ -51,7 +51,7 @@ fn described(mut rehearsal: Rehearsal) -> String {
 }
 
 /// Rehearses two seeds without sharing, with sharing for each node, and with sharing between nodes. Returns the last rehearsal.
-fn compared(case: &str, plan: &Plan) -> Rehearsal {
+fn assert_sharing_is_neutral(case: &str, plan: &Plan) -> Rehearsal {
     let (mut unshared, mut deduplicated) = (plan.clone(), plan.clone());
     for node in &mut unshared.nodes {
         node.disk = node.disk.without_sharing();
@@ -65,9 +65,9 @@ fn compared(case: &str, plan: &Plan) -> Rehearsal {
             })
         };
         let expected = run(&unshared);
-        let text = described(expected.clone());
+        let text = describe(expected.clone());
         for shared in [plan, &deduplicated] {
-            for (found, expected) in described(run(shared)).lines().zip(text.lines()) {
+            for (found, expected) in describe(run(shared)).lines().zip(text.lines()) {
                 assert_eq!(found, expected, "{case}, seed {seed}");
             }
         }
@@ -131,7 +131,7 @@ fn damaged_and_diverged_logs_give_equal_results() {
             1 => plan.way_back = RollbackCheck::Tried,
             _ => {}
         }
-        let rehearsal = compared(&format!("case {case}"), &plan);
+        let rehearsal = assert_sharing_is_neutral(&format!("case {case}"), &plan);
         let first = &rehearsal.phases[0];
         reached.extend(violated(&rehearsal));
         reached.extend(
@@ -162,7 +162,7 @@ fn damaged_and_diverged_logs_give_equal_results() {
 #[test]
 fn mutants_are_found_after_a_correct_run_on_the_same_files() {
     let mut plan = upgrade(whole_logs(&History::new(1000)));
-    let healthy = compared("healthy", &plan);
+    let healthy = assert_sharing_is_neutral("healthy", &plan);
     assert_eq!(healthy.violations, []);
     assert!(healthy.phases[1].leader.is_some());
     for (mutant, invariant) in [
@@ -171,7 +171,7 @@ fn mutants_are_found_after_a_correct_run_on_the_same_files() {
     ] {
         plan.quirks.with = vec![mutant.to_owned()];
         assert!(
-            violated(&compared(mutant, &plan)).contains(&invariant),
+            violated(&assert_sharing_is_neutral(mutant, &plan)).contains(&invariant),
             "{mutant}"
         );
     }
@@ -182,14 +182,17 @@ fn one_wrong_batch_deep_in_a_log_is_found() {
     let with = |record| History::new(500).append(&[record]).idle(1500).clone();
     let mut nodes = whole_logs(&with(isr_change(0, 1, vec![11])));
     nodes[2] = with(isr_change(0, 2, vec![11])).node(3, &[0], None);
-    let found = violated(&compared("another batch", &upgrade(nodes)));
+    let found = violated(&assert_sharing_is_neutral("another batch", &upgrade(nodes)));
     assert!(
         found.contains(&"LOG-1") && found.contains(&"LOG-2"),
         "{found:?}"
     );
 
     let too_new = upgrade(whole_logs(&with(isr_change(2, 1, vec![11]))));
-    assert_eq!(violated(&compared("record version", &too_new)), ["FEAT-2"]);
+    assert_eq!(
+        violated(&assert_sharing_is_neutral("record version", &too_new)),
+        ["FEAT-2"]
+    );
 }
 
 #[test]
@@ -218,7 +221,7 @@ fn a_loss_excludes_the_no_op_records_around_it() {
         StartEvent::Wait(determinism::Time::from_secs(8)),
         StartEvent::Start(NodeId(3)),
     ]);
-    let losses = &compared("late start", &plan).phases[0].losses;
+    let losses = &assert_sharing_is_neutral("late start", &plan).phases[0].losses;
     let offsets: Vec<_> = losses.iter().map(|loss| loss.offsets).collect();
     assert_eq!(offsets, [(common_end + 50, common_end + 54)]);
 }
@@ -239,7 +242,10 @@ fn a_file_that_changes_after_a_run_is_read_again() {
     plan.nodes[2]
         .disk
         .put(&format!("{PARTITION_DIR}/{name}"), content.into());
-    assert_ne!(compared("changed file", &plan).phases[0].losses, []);
+    assert_ne!(
+        assert_sharing_is_neutral("changed file", &plan).phases[0].losses,
+        []
+    );
 }
 
 #[test]

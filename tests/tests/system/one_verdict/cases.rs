@@ -22,14 +22,17 @@ fn counts(sweep: &Value) -> [u64; 2] {
 #[test]
 fn an_unexpected_exit_is_a_warning_in_version_2_and_fails_in_version_3() {
     let file = File::new(&format!("version 2\n{THREE}{ROLLBACK}"));
-    assert_eq!(file.agreed().with_status(Status::Warning).count(), 1);
+    assert_eq!(
+        file.agreed_verdict().with_status(Status::Warning).count(),
+        1
+    );
     assert_eq!(
         ["run", "run --deny-warnings"].map(|line| file.ask(line).0),
         [0, 1]
     );
     assert!(
         !File::new(&format!("version 3\n{THREE}{ROLLBACK}"))
-            .agreed()
+            .agreed_verdict()
             .passed()
     );
 }
@@ -59,7 +62,7 @@ fn an_injected_exit_and_an_expected_refusal_pass() {
         "fail 3 at append 1 of *.log\nrun 5s\nexpect down 3\n",
         "stop 3\nwipe 3\nrefused start 3\n",
     ] {
-        let judgement = File::new(&format!("version 3\n{THREE}{lines}")).agreed();
+        let judgement = File::new(&format!("version 3\n{THREE}{lines}")).agreed_verdict();
         assert!(
             judgement.passed() && judgement.exits().len() == 1,
             "{judgement}"

@@ -101,7 +101,7 @@ impl File {
     }
 
     /// The verdict of the library, after comparing it with those of `run`, `step`, `shrink`, `verify` and `Cluster`.
-    pub(super) fn agreed(&self) -> Judgement {
+    pub(super) fn agreed_verdict(&self) -> Judgement {
         let text = &self.text;
         let judgement = kraftsim::judge(text).unwrap();
         let compare = |name: &str, passed: bool, found: Results| {
@@ -127,10 +127,10 @@ impl File {
 
 /// Gives the declarations of a scenario to a `Cluster`, and then its other commands.
 fn driven(scenario: &Scenario, policy: Policy) -> Judgement {
-    let acts = |line: &ScenarioLine| matches!(line, ScenarioLine::Statement(statement) if !matches!(statement.command.value, Command::Declaration(_)));
+    let is_command = |line: &ScenarioLine| matches!(line, ScenarioLine::Statement(statement) if !matches!(statement.command.value, Command::Declaration(_)));
     let (header, commands) = scenario
         .lines
-        .split_at(scenario.lines.iter().position(acts).unwrap());
+        .split_at(scenario.lines.iter().position(is_command).unwrap());
     let text = |lines: &[ScenarioLine]| {
         Scenario {
             lines: lines.to_vec(),

@@ -6,7 +6,7 @@ use campaign::{Accepted, Campaign, Summary};
 use kraftsim::judge::{AddedFaults, Judgement, Status};
 use kraftsim::{EventData, Release};
 use kraftsim_tests::bug_search::read_searches;
-use kraftsim_tests::mutants::{RESULTS, planted, searched};
+use kraftsim_tests::mutants::{RESULTS, injected, searched};
 use kraftsim_tests::tier;
 use releases::Mutant;
 use simulator::explore::{Exploration, Profile};
@@ -57,7 +57,7 @@ fn agreed_with_explore(exploration: Exploration, seed: u64) -> Judgement {
         .to_string();
     let campaign =
         Campaign::of_faults(exploration, false).accepting(Accepted::Only(BTreeSet::new()));
-    let (result, judgement) = (campaign.seed(seed, &[]), File::new(&text).agreed());
+    let (result, judgement) = (campaign.seed(seed, &[]), File::new(&text).agreed_verdict());
     assert_eq!(
         result.has_failed(),
         !judgement.passed(),
@@ -78,7 +78,7 @@ fn every_mutant_fails_alike_everywhere() {
         let search = &searches[mutant.name()];
         let hits = search.median.iter().chain(search.alone.values());
         let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
-        let exploration = planted(mutant).exploration(&hit.profile, Some(mutant.name()));
+        let exploration = injected(mutant).exploration(&hit.profile, Some(mutant.name()));
         let judgement = agreed_with_explore(exploration, hit.seed);
         assert!(
             !judgement.passed() && judgement.causes().is_empty(),
@@ -117,7 +117,7 @@ fn written_scenarios_have_one_verdict() {
     } in with_mutants(size(80), ANY_SIZE, 2)
     {
         let file = File::new(&text);
-        let judgement = file.agreed();
+        let judgement = file.agreed_verdict();
         assert!(judgement.passed() || !is_healthy, "{text}{judgement}");
         causes.extend(judgement.causes());
 

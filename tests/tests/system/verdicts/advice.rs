@@ -1,6 +1,6 @@
 //! Faults for which an obvious procedure is harmful, and another one is lossless.
 
-use super::site::{Site, assert_says, change, each, files, list, set};
+use super::site::{Site, assert_output, change, files, list, set, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 3.9.2 --seeds 2";
 
@@ -14,8 +14,8 @@ fn assert_repaired_by(site: &Site, kind: &str) {
         "{}",
         site.run(DIAGNOSE).out
     );
-    site.follow(first);
-    assert_says(&site.run(DIAGNOSE), 0, &["no problem found"]);
+    site.apply_procedure(first);
+    assert_output(&site.run(DIAGNOSE), 0, &["no problem found"]);
 }
 
 #[test]
@@ -32,15 +32,15 @@ fn no_procedure_lets_an_empty_majority_start_alone() {
     // All metadata of these nodes is in a checkpoint.
     let mut site = Site::case("live-copies");
     site.shell("tar xf live-copies.tar.xz && mv live/node-* .");
-    (1..=3).for_each(|id| site.adopt(&format!("node-{id}")));
+    (1..=3).for_each(|id| site.add_configs(&format!("node-{id}")));
     site.shell("rm -r node-[23]/data/__cluster_metadata-0");
-    let ways = &site.json("diagnose --on 4.4.0")["ways_out"];
-    assert!(each(ways, "kind").contains(&"copy-log"));
-    for way in list(ways) {
-        let first = list(&way["commands"])
+    let procedures = &site.json("diagnose --on 4.4.0")["ways_out"];
+    assert!(strings_at(procedures, "kind").contains(&"copy-log"));
+    for procedure in list(procedures) {
+        let first = list(&procedure["commands"])
             .iter()
             .find(|command| command["action"] == "start");
-        assert_eq!(first.unwrap()["node"], 1, "{}", way["do"]);
+        assert_eq!(first.unwrap()["node"], 1, "{}", procedure["do"]);
     }
 }
 
@@ -65,7 +65,7 @@ fn a_directory_with_partitions_returns_to_log_dirs() {
 fn a_renamed_log_gets_its_name_back() {
     let site = Site::combined();
     site.shell("cd data-1 && mv __cluster_metadata-0 __cluster_metadata-0.bak");
-    assert_says(&site.run(DIAGNOSE), 1, &["LOSS", "topic orders"]);
+    assert_output(&site.run(DIAGNOSE), 1, &["LOSS", "topic orders"]);
     assert_repaired_by(&site, "move-directory");
 }
 
@@ -75,6 +75,6 @@ fn stray_bytes_behind_one_log_are_damage_without_loss() {
     change(&files(&site.log(2), ".log")[0], |bytes| {
         bytes.extend([7; 100]);
     });
-    assert_says(&site.run(DIAGNOSE), 1, &["DAMAGE"]);
+    assert_output(&site.run(DIAGNOSE), 1, &["DAMAGE"]);
     assert_repaired_by(&site, "copy-log");
 }

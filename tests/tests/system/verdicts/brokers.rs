@@ -9,7 +9,7 @@ use rayon::prelude::*;
 use releases::Release;
 use serde_json::{Value, json};
 
-use super::site::{Site, assert_says, files, get, list, set};
+use super::site::{Site, assert_output, files, get, list, set};
 
 fn recorded(name: &str) -> Vec<Value> {
     let path = root()
@@ -161,23 +161,23 @@ fn a_broker_that_is_only_in_the_metadata_is_rolled_like_a_given_one() {
         "below min.insync.replicas while a broker is down: 3 partitions",
     ];
     for configs in [&site.configs[..], &site.configs[..1]] {
-        assert_says(
+        assert_output(
             &site.run_with(&format!("{line} --require healthy"), configs, &[]),
             0,
             &phrases,
         );
-        assert_says(
+        assert_output(
             &site.run_with(&format!("{line} --require available"), configs, &[]),
             1,
             &phrases,
         );
     }
-    assert_says(&site.run("rehearse --on 3.9.2 --require available"), 0, &[]);
+    assert_output(&site.run("rehearse --on 3.9.2 --require available"), 0, &[]);
 
     let site = Site::with_brokers("path-003");
     for configs in [&site.configs[..], &site.configs[..1]] {
         let answer = site.run_with(&format!("{line} --require healthy"), configs, &[]);
-        assert_says(&answer, 1, &["segment.bytes=10000"]);
+        assert_output(&answer, 1, &["segment.bytes=10000"]);
     }
 }
 
@@ -190,7 +190,7 @@ fn a_fenced_broker_is_not_healthy() {
         "1@nowhere:9093",
     );
     let answer = site.run("rehearse --on 3.9.2 --require healthy");
-    assert_says(
+    assert_output(
         &answer,
         1,
         &["12", "below min.insync.replicas at the end of this step"],
@@ -201,7 +201,7 @@ fn a_fenced_broker_is_not_healthy() {
 fn a_broker_cannot_go_back_behind_a_finalized_level() {
     let line = "rehearse --on 3.9.2 --roll 4.4.0 --upgrade-feature metadata.version=4.4-IV2";
     let site = Site::with_brokers("path-002");
-    assert_says(
+    assert_output(
         &site.run(line),
         0,
         &["3a. roll brokers 11, 12 to 4.4.0", "3b. upgrade"],
@@ -214,7 +214,7 @@ fn a_broker_cannot_go_back_behind_a_finalized_level() {
         "finalized at level 33",
         "wrong metadata",
     ];
-    assert_says(&site.run(&line), 0, &phrases);
+    assert_output(&site.run(&line), 0, &phrases);
 }
 
 #[test]
@@ -240,7 +240,7 @@ fn doubtful_settings_and_directories_of_a_broker_are_named() {
         "(single-0): the copy does not show whether the broker stopped cleanly (node 11)",
         "broker 11: fenced repeatedly",
     ];
-    assert_says(&site.run(line), 1, &phrases);
+    assert_output(&site.run(line), 1, &phrases);
 }
 
 #[test]
@@ -252,7 +252,7 @@ fn a_new_configuration_of_a_broker_comes_with_its_roll() {
         &site.configs,
         &[&config, "--roll-brokers=4.4.0"],
     );
-    assert_says(&answer, 0, &["2. roll", "3. roll brokers to 4.4.0"]);
+    assert_output(&answer, 0, &["2. roll", "3. roll brokers to 4.4.0"]);
     assert!(!answer.out.contains("all nodes are down"), "{answer:?}");
 }
 
@@ -266,7 +266,7 @@ fn a_rehearsal_continues_from_its_own_directories() {
         .map(|id| format!("{}/ending-1/node-{id}/server.properties", kept.display()))
         .into();
     let answer = site.run(&format!("{line} --keep {}", site.path("again").display()));
-    assert_says(&answer, 0, &[]);
+    assert_output(&answer, 0, &[]);
     let log = ask(&[
         "inspect",
         site.path("again/ending-1/node-1").to_str().unwrap(),

@@ -1,22 +1,25 @@
 //! The folders of `tests/operators` that test a verdict or its advice.
 
-use super::site::{Site, assert_says, each, get, list, set};
+use super::site::{Site, assert_output, get, list, set, strings_at};
 
 /// Follows the procedure at this index, after which nothing may be wrong.
 fn assert_repairs(case: &str, release: &str, at: usize) -> Site {
     let (site, line) = (Site::case(case), format!("diagnose --on {release}"));
-    site.follow(&site.json(&line)["ways_out"][at]);
-    assert_says(&site.run(&line), 0, &["no problem found", "not checked: "]);
+    site.apply_procedure(&site.json(&line)["ways_out"][at]);
+    assert_output(&site.run(&line), 0, &["no problem found", "not checked: "]);
     site
 }
 
 #[test]
 fn moved_metadata_dir() {
-    let ways = &Site::case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
-    assert_eq!(each(ways, "kind"), ["change-config", "move-directory"]);
+    let procedures = &Site::case("moved-metadata-dir").json("diagnose --on 3.9.2")["ways_out"];
+    assert_eq!(
+        strings_at(procedures, "kind"),
+        ["change-config", "move-directory"]
+    );
     for (at, dir) in ["data-1", "meta"].into_iter().enumerate() {
         assert_eq!(
-            each(&ways[at]["commands"], "action")[..2],
+            strings_at(&procedures[at]["commands"], "action")[..2],
             ["stop", "backup"]
         );
         let site = assert_repairs("moved-metadata-dir", "3.9.2", at);
@@ -29,10 +32,10 @@ fn moved_metadata_dir() {
 fn changed_node_id() {
     let site = Site::case("changed-node-id");
     assert_eq!(
-        each(&site.json("diagnose --on 3.9.2")["ways_out"], "kind"),
+        strings_at(&site.json("diagnose --on 3.9.2")["ways_out"], "kind"),
         ["change-config"]
     );
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2"),
         1,
         &["set node.id back to 1"],
@@ -49,7 +52,7 @@ fn a_property_over_several_lines_is_replaced_whole() {
         "controller.quorum.voters",
         "\\\n  2@127.0.0.1:17101",
     );
-    site.follow(&site.json("diagnose --on 3.9.2")["ways_out"][0]);
+    site.apply_procedure(&site.json("diagnose --on 3.9.2")["ways_out"][0]);
     assert_eq!(
         site.shell("grep @ 1.properties"),
         "controller.quorum.voters=1@127.0.0.1:17101\n"
@@ -61,7 +64,7 @@ fn damaged_log_is_green() {
     let site = Site::case("damaged-log-is-green");
     for command in ["rehearse", "diagnose"] {
         let answer = site.run(&format!("{command} --on 3.9.2"));
-        assert_says(
+        assert_output(
             &answer,
             1,
             &[
@@ -72,7 +75,7 @@ fn damaged_log_is_green() {
                 "before any start",
             ],
         );
-        assert_says(&answer, 1, &["is damaged"]);
+        assert_output(&answer, 1, &["is damaged"]);
         assert!(!answer.out.contains("nothing is"), "{}", answer.out);
     }
 }
@@ -82,17 +85,17 @@ fn bootstrap_dropped() {
     let site = Site::case("bootstrap-dropped");
     let format = "format -t MkU3OEVBNTcwNTJENDM2Qg --kafka 4.4.0 -r 4.3 -S SCRAM-SHA-256=[name=alice,password=dummy]";
     assert_eq!(site.run(format).code, 0);
-    assert_says(
+    assert_output(
         &site.run("rehearse --on 4.3.1"),
         1,
         &["LOSS", "the SCRAM user alice; 5 feature levels"],
     );
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 4.3.1"),
         1,
         &["LOSS", "start all nodes on 4.4.0"],
     );
-    assert_says(
+    assert_output(
         &site.run("rehearse --on 4.4.0"),
         0,
         &["starts as a new cluster"],
@@ -108,8 +111,8 @@ fn removed_topic_configs() {
         "message.timestamp.difference.max.ms of topic",
         "step 2",
     ];
-    assert_says(&site.run("rehearse --on 3.9.2 --then 4.4.0"), 1, &named);
-    assert_says(
+    assert_output(&site.run("rehearse --on 3.9.2 --then 4.4.0"), 1, &named);
+    assert_output(
         &site.run("rehearse --on 3.9.2 --then 4.1.2"),
         0,
         &["metadata is kept"],
@@ -120,19 +123,19 @@ fn removed_topic_configs() {
 fn live_copies() {
     let mut site = Site::case("live-copies");
     site.shell("tar xf live-copies.tar.xz && mv live/node-* .");
-    (1..=3).for_each(|id| site.adopt(&format!("node-{id}")));
+    (1..=3).for_each(|id| site.add_configs(&format!("node-{id}")));
     let phrases = [
         "LOSS",
         "prefixes of each other in one epoch",
         "3 minutes apart",
         "add --live-copies",
     ];
-    assert_says(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
+    assert_output(&site.run("rehearse --on 3.9.2 --seeds 8"), 1, &phrases);
     let live = "rehearse --on 3.9.2 --roll 4.4.0 --seeds 8 --live-copies --require healthy";
-    assert_says(&site.run(live), 0, &["metadata is kept", "catch up"]);
+    assert_output(&site.run(live), 0, &["metadata is kept", "catch up"]);
     // The option does not excuse logs that are gone.
     site.shell("rm -r node-[12]/data/__cluster_metadata-0");
-    assert_says(
+    assert_output(
         &site.run("rehearse --on 4.4.0 --seeds 8 --live-copies --require healthy"),
         1,
         &["--live-copies extends no metadata log"],
@@ -148,7 +151,7 @@ fn two_voters() {
         "no quorum while node 1 is down",
         "no quorum while any one of nodes 1 and 2 is down",
     ];
-    assert_says(&answer, 0, &phrases);
+    assert_output(&answer, 0, &phrases);
     let three = Site::lived("l4-upgrade-static", "at-3.9.2")
         .json("rehearse --on 3.9.2 --kill 1 --roll 4.0.2");
     assert_eq!(three["verdict"]["status"], "passed");
@@ -158,18 +161,19 @@ fn two_voters() {
 fn a_procedure_must_not_crash_nodes() {
     let site = Site::case("way-out-kills-nodes");
     let answer = site.run("diagnose --on 3.9.1 --verbose --seeds 32");
-    assert_says(&answer, 1, &["copy __cluster_metadata-0 of node 1"]);
+    assert_output(&answer, 1, &["copy __cluster_metadata-0 of node 1"]);
     for wrong in ["are missing", "with --verbose"] {
         assert!(!answer.out.contains(wrong), "{}", answer.out);
     }
-    let ways = &site.json("diagnose --on 3.9.1")["ways_out"];
+    let procedures = &site.json("diagnose --on 3.9.1")["ways_out"];
     assert!(
-        list(ways)
+        list(procedures)
             .iter()
-            .all(|way| way["lossless"] == true && list(&way["then"]["left_out"]).is_empty())
+            .all(|procedure| procedure["lossless"] == true
+                && list(&procedure["then"]["left_out"]).is_empty())
     );
-    assert!(!each(ways, "kind").contains(&"shrink-quorum"));
-    let copy = each(ways, "kind")
+    assert!(!strings_at(procedures, "kind").contains(&"shrink-quorum"));
+    let copy = strings_at(procedures, "kind")
         .iter()
         .position(|kind| *kind == "copy-log");
     assert_repairs("way-out-kills-nodes", "3.9.1", copy.unwrap());
@@ -178,7 +182,7 @@ fn a_procedure_must_not_crash_nodes() {
 #[test]
 fn authorizer_blocks_votes() {
     let answer = Site::case("authorizer-blocks-votes").run("diagnose --on 3.9.2");
-    assert_says(
+    assert_output(
         &answer,
         1,
         &["there is no leader", "ANONYMOUS", "super.users"],
@@ -189,13 +193,13 @@ fn authorizer_blocks_votes() {
 #[test]
 fn scram_between_controllers() {
     let answer = Site::case("scram-between-controllers").run("diagnose --on 4.0.2");
-    assert_says(&answer, 1, &["there is no leader", "why: ", "SCRAM"]);
+    assert_output(&answer, 1, &["there is no leader", "why: ", "SCRAM"]);
 }
 
 #[test]
 fn voters_share_an_address() {
     let answer = Site::case("voters-share-an-address").run("diagnose --on 3.9.2");
-    assert_says(
+    assert_output(
         &answer,
         1,
         &["there is no leader", "why: ", "127.0.0.1:9093", "own"],
@@ -206,7 +210,7 @@ fn voters_share_an_address() {
 fn removed_class() {
     let answer =
         Site::case("removed-class").run("rehearse --on 3.9.2 --roll 4.0.2 --require active");
-    assert_says(
+    assert_output(
         &answer,
         1,
         &[
@@ -227,7 +231,7 @@ fn old_broker_feature() {
         "roll broker 11 to 4.4.0",
         "broker 11 is registered with metadata.version up to 3.9-IV0",
     ];
-    assert_says(&Site::case("old-broker-feature").run(line), 0, &phrases);
+    assert_output(&Site::case("old-broker-feature").run(line), 0, &phrases);
 }
 
 #[test]
@@ -235,7 +239,7 @@ fn small_segments_upgrade() {
     let answer = Site::case("small-segments-upgrade")
         .run("rehearse --on 3.9.2 --roll 4.4.0 --require active");
     let phrases = "topic small segment.bytes=10000, below the minimum of 1048576";
-    assert_says(&answer, 1, &["2. roll to 4.4.0", phrases]);
+    assert_output(&answer, 1, &["2. roll to 4.4.0", phrases]);
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Every form of output shows the same verdict.
 
-use super::site::{Site, assert_says, each};
+use super::site::{Site, assert_output, strings_at};
 
 #[test]
 fn all_forms_and_the_exit_status_agree() {
@@ -23,13 +23,13 @@ fn all_forms_and_the_exit_status_agree() {
             (&status.into(), &code.into()),
             "{steps}"
         );
-        let mut parts = each(&verdict["not_checked"], "text");
+        let mut parts = strings_at(&verdict["not_checked"], "text");
         assert!(!parts.is_empty());
         parts.insert(0, verdict["headline"].as_str().unwrap());
         let [text, markdown, junit] =
             ["", " --markdown", " --junit"].map(|form| site.run(&format!("{line}{form}")));
         for answer in [&text, &markdown, &junit] {
-            assert_says(answer, code, &parts);
+            assert_output(answer, code, &parts);
         }
         let is_red = !["passed", "warning"].contains(&status);
         assert_eq!(junit.out.contains("<failure"), is_red, "{steps}");
@@ -43,7 +43,7 @@ fn without_a_leader_no_requirement_is_met() {
     let site = Site::case("moved-metadata-dir");
     for requirement in ["active", "no-loss", "way-back", "healthy"] {
         let answer = site.run(&format!("rehearse --on 3.9.2 --require {requirement}"));
-        assert_says(&answer, 1, &["no controller is active", "is not met"]);
+        assert_output(&answer, 1, &["no controller is active", "is not met"]);
     }
 }
 
@@ -76,7 +76,7 @@ fn the_number_of_jobs_changes_nothing() {
             "rehearse --on 4.0.2 --seeds 8 --json --jobs {jobs}"
         ))
     };
-    assert_says(&with(1), 1, &["LOSS"]);
+    assert_output(&with(1), 1, &["LOSS"]);
     assert_eq!(with(1), with(3));
 }
 
@@ -84,7 +84,7 @@ fn the_number_of_jobs_changes_nothing() {
 fn an_unmet_requirement_is_named_once() {
     let site = Site::with_brokers("path-002");
     let answer = site.run("rehearse --on 3.9.2 --seeds 1 --roll-brokers 4.4.0 --require available --require available");
-    assert_says(&answer, 1, &["--require available is not met", "why: "]);
+    assert_output(&answer, 1, &["--require available is not met", "why: "]);
     assert_eq!(
         answer.out.matches("is not met").count(),
         1,
@@ -98,5 +98,5 @@ fn a_cause_quotes_few_zero_bytes() {
     let site = Site::lived("l4-upgrade-static", "at-3.9.2");
     std::fs::write(site.log(0).join("leader-epoch-checkpoint"), [0; 200]).unwrap();
     let answer = site.run("diagnose --on 3.9.2 --seeds 1");
-    assert_says(&answer, 1, &["found `\\u0000\\u0000…`"]);
+    assert_output(&answer, 1, &["found `\\u0000\\u0000…`"]);
 }

@@ -4,7 +4,7 @@ use std::fs;
 
 use raft_log::batch::read_batches;
 
-use super::site::{Site, assert_says, change, each, files, set};
+use super::site::{Site, assert_output, change, files, set, strings_at};
 
 #[test]
 fn recorded_clusters_lose_nothing() {
@@ -47,7 +47,7 @@ fn every_kind_of_entity_is_found_behind_damage() {
     site.shell("rm node-1/data/*/*-0000000001.checkpoint");
     change(&files(&site.log(0), ".log")[0], |bytes| bytes[100] ^= 1);
     let document = site.json("rehearse --on 4.4.0 --seeds 1");
-    let kinds = each(&document["verdict"]["missing"], "kind");
+    let kinds = strings_at(&document["verdict"]["missing"], "kind");
     for kind in [
         "topic",
         "acl",
@@ -75,7 +75,7 @@ fn a_changed_byte_is_never_taken_for_a_torn_write() {
             let at = bytes.len() - last.size() + field;
             bytes[at] ^= 1;
         });
-        assert_says(
+        assert_output(
             &site.run("rehearse --on 3.9.2 --seeds 1"),
             1,
             &["is damaged"],
@@ -89,7 +89,7 @@ fn a_torn_append_is_a_warning() {
     change(&files(&site.log(0), ".log")[0], |bytes| {
         bytes.extend_from_within(..70);
     });
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2"),
         0,
         &["the quorum works, but", "incomplete batch"],
@@ -100,7 +100,7 @@ fn a_torn_append_is_a_warning() {
 fn damage_that_the_leader_repairs_still_fails() {
     let site = Site::lived("l4-upgrade-static", "at-3.9.2");
     change(&files(&site.log(1), ".log")[0], |bytes| bytes[1_000] ^= 1);
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2"),
         1,
         &["DAMAGE in the files of node 2", "copy __cluster_metadata-0"],
@@ -111,7 +111,7 @@ fn damage_that_the_leader_repairs_still_fails() {
 fn a_deleted_segment_is_loss() {
     let site = Site::lived("l4-upgrade-static", "final");
     site.shell("rm node-*/data/*/*.log");
-    assert_says(
+    assert_output(
         &site.run("rehearse --on 4.4.0"),
         1,
         &["LOSS", "shows that it reached"],
@@ -130,13 +130,13 @@ fn partition_folders_need_their_topic_and_their_broker() {
         (wiped, "starts as a new cluster"),
         (renumbered, "broker 1 has such a directory"),
     ] {
-        assert_says(
+        assert_output(
             &site.run("rehearse --on 3.9.2"),
             1,
             &["LOSS", "partition folder orders-0"],
         );
         site.shell("mv data-1/orders-0 data-1/orders-0.1f-delete");
-        assert_says(&site.run("rehearse --on 3.9.2"), 0, &[at_last]);
+        assert_output(&site.run("rehearse --on 3.9.2"), 0, &[at_last]);
     }
 }
 
@@ -161,7 +161,7 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
                 0
             );
         }
-        assert_says(
+        assert_output(
             &site.run("rehearse --on 4.4.0 --seeds 8"),
             code,
             &[headline],
@@ -173,8 +173,8 @@ fn a_user_that_only_one_node_was_formatted_with_can_be_lost() {
 fn a_lucky_seed_does_not_hide_a_majority_without_the_records() {
     let site = Site::case("way-out-kills-nodes");
     let lucky = "rehearse --on 3.9.1 --seeds 1 --leader 1 --require no-loss";
-    assert_says(&site.run(lucky), 1, &["loss is possible: nodes 2 and 3"]);
-    assert_says(
+    assert_output(&site.run(lucky), 1, &["loss is possible: nodes 2 and 3"]);
+    assert_output(
         &site.run(&format!("{lucky} --start-order 1,2,+20s,3")),
         0,
         &["metadata is kept"],
@@ -205,7 +205,7 @@ fn renamed_and_forgotten_files_are_never_green() {
     ] {
         let site = Site::combined();
         site.shell(&mistake);
-        assert_says(&site.run("diagnose --on 3.9.2 --seeds 1"), 1, &[words]);
+        assert_output(&site.run("diagnose --on 3.9.2 --seeds 1"), 1, &[words]);
     }
 }
 
@@ -222,7 +222,7 @@ fn a_log_directory_that_the_configuration_forgets_is_found_in_a_copy() {
             &site.configs,
             &["--data", &data],
         );
-        assert_says(&answer, 1, &["orders-0"]);
+        assert_output(&answer, 1, &["orders-0"]);
     }
 }
 
@@ -230,7 +230,7 @@ fn a_log_directory_that_the_configuration_forgets_is_found_in_a_copy() {
 fn stray_folders_are_named() {
     let site = Site::combined();
     site.shell("mkdir data-1/old-0.5c8f1d2e9a7b4c3d8e6f0a1b2c3d4e5f-stray");
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2 --seeds 1"),
         0,
         &["not checked: the messages in folders named -stray"],
@@ -247,7 +247,7 @@ fn three_hosts() -> Site {
         input.display()
     ));
     site.configs.clear();
-    site.adopt("");
+    site.add_configs("");
     for (id, config) in (1..).zip(&site.configs) {
         set(
             config,
@@ -265,7 +265,7 @@ fn three_hosts() -> Site {
             "1@kafka-1:9093,2@kafka-2:9093,3@kafka-3:9093",
         );
     }
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2 --seeds 1"),
         0,
         &["no problem found"],
@@ -284,7 +284,7 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
             "1@kafka-1:9092,2@kafka-2:9092,3@kafka-3:9092",
         );
     }
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 3.9.2 --seeds 1"),
         1,
         &["no leader"],
@@ -308,7 +308,7 @@ fn voters_must_lead_to_the_controller_listener_of_their_node() {
 fn partitions_need_a_broker_among_their_replicas() {
     let site = three_hosts();
     site.shell("sed -i -e 's/=broker,controller/=controller/' -e '/^advertised/d' -e 's/PLAINTEXT:[^,]*,//' ?.properties");
-    assert_says(&site.run("rehearse --on 3.9.2 --seeds 1"), 1, &["orders-0"]);
+    assert_output(&site.run("rehearse --on 3.9.2 --seeds 1"), 1, &["orders-0"]);
 }
 
 #[test]
@@ -319,7 +319,7 @@ fn logs_that_are_all_torn_may_hide_a_loss() {
             bytes.extend_from_within(..70);
         });
         let answer = site.run("rehearse --on 3.9.2 --seeds 2 --require no-loss");
-        assert_says(&answer, code, &["incomplete batch"]);
+        assert_output(&answer, code, &["incomplete batch"]);
     }
 }
 
@@ -333,13 +333,13 @@ fn every_verdict_says_that_all_logs_are_torn() {
     }
     let headline = "a loss cannot be ruled out: the logs of nodes 1, 2 and 3";
     let run = |line: &str| site.run(&format!("{line} --on 3.9.2 --seeds 2"));
-    assert_says(&run("diagnose"), 1, &[headline]);
-    assert_says(&run("rehearse"), 0, &[headline]);
+    assert_output(&run("diagnose"), 1, &[headline]);
+    assert_output(&run("rehearse"), 0, &[headline]);
     for name in ["healthy", "no-loss"] {
         let line = format!("--require {name} is not met: {headline}");
-        assert_says(&run(&format!("rehearse --require {name}")), 1, &[&line]);
+        assert_output(&run(&format!("rehearse --require {name}")), 1, &[&line]);
     }
-    assert_says(&run("rehearse --live-copies --require healthy"), 0, &[]);
+    assert_output(&run("rehearse --live-copies --require healthy"), 0, &[]);
 
     fs::write(site.log(2).join("quorum-state"), "garbage").unwrap();
     let diagnosis = site.json("diagnose --on 3.9.2 --seeds 2");
@@ -353,7 +353,7 @@ fn an_emptied_log_has_no_epoch() {
         change(&segment, Vec::clear);
     }
     let answer = site.run("rehearse --on 3.9.2 --seeds 1");
-    assert_says(&answer, 1, &["LOSS", " gone: "]);
+    assert_output(&answer, 1, &["LOSS", " gone: "]);
     assert!(!answer.out.contains("epoch 0"), "{}", answer.out);
 }
 
@@ -369,17 +369,17 @@ fn messages_are_unchecked_without_a_registered_broker() {
         );
         fs::write(site.path(&format!("{id}.properties")), text).unwrap();
     }
-    site.adopt("");
+    site.add_configs("");
     let keep = site.path("kept").display().to_string();
     let line = "rehearse --on 3.9.2 --seeds 1";
     let first = site.run_with(line, &site.configs, &["--new-cluster", "--keep", &keep]);
-    assert_says(&first, 0, &["starts as a new cluster"]);
+    assert_output(&first, 0, &["starts as a new cluster"]);
     let kept = site.shell("find \"$PWD/kept\" -name server.properties | sort");
     site.configs = kept.lines().map(str::to_owned).collect();
     let line = format!("{line} --require messages");
-    assert_says(&site.run(&line), 0, &["nothing is lost"]);
+    assert_output(&site.run(&line), 0, &["nothing is lost"]);
     let answer = site.run_with(&line, &site.configs[..1], &[]);
-    assert_says(&answer, 1, &["messages were not checked", "broker 2"]);
+    assert_output(&answer, 1, &["messages were not checked", "broker 2"]);
 }
 
 #[test]
@@ -387,11 +387,11 @@ fn a_wrong_epoch_checkpoint_fails_whichever_node_leads() {
     let site = Site::lived("l5-failover-4.4.0", "final");
     fs::write(site.log(1).join("leader-epoch-checkpoint"), "0\n1\n99 0\n").unwrap();
     let gate = "rehearse --on 4.4.0 --seeds 1 --leader 1 --require healthy";
-    assert_says(&site.run(gate), 1, &[]);
+    assert_output(&site.run(gate), 1, &[]);
     let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
-    assert!(each(&diagnosis["findings"], "cause").contains(&"damaged-file"));
-    site.follow(&diagnosis["procedures"][0]);
-    assert_says(&site.run(gate), 0, &[]);
+    assert!(strings_at(&diagnosis["findings"], "cause").contains(&"damaged-file"));
+    site.apply_procedure(&diagnosis["procedures"][0]);
+    assert_output(&site.run(gate), 0, &[]);
 }
 
 #[test]
@@ -413,8 +413,8 @@ fn the_procedure_for_diverged_logs_repairs_them() {
         "../../../../simulations/museum/MISSING-EPOCHS.scenario"
     ));
     let line = "diagnose --on 4.4.0 --seeds 4";
-    site.follow(&site.json(line)["procedures"][0]);
-    assert_says(&site.run(line), 0, &[]);
+    site.apply_procedure(&site.json(line)["procedures"][0]);
+    assert_output(&site.run(line), 0, &[]);
 }
 
 /// Node 1 has another ACL than the others, at the same offset and in the same epoch.
@@ -426,7 +426,7 @@ const FORK: &str = "version 2\ncontrollers 1 2 3\nformat all\nstart all\nrun unt
 #[test]
 fn a_fork_within_an_epoch_needs_another_log() {
     let diagnosis = Site::after(FORK).json("diagnose --on 4.4.0 --seeds 4");
-    let mut kinds = each(&diagnosis["procedures"], "kind");
+    let mut kinds = strings_at(&diagnosis["procedures"], "kind");
     kinds.dedup();
     assert_eq!(kinds, ["copy-log", "resync"]);
 }
@@ -451,5 +451,5 @@ fn a_log_from_before_the_oldest_snapshot_is_compared_and_never_copied_over_it() 
     let diagnosis = site.json("diagnose --on 4.4.0 --seeds 2");
     assert_eq!(diagnosis["verdict"]["lossless"], false);
     assert_eq!(diagnosis["verdict"]["metadata"]["state"], "lost");
-    assert!(!each(&diagnosis["procedures"], "kind").contains(&"copy-log"));
+    assert!(!strings_at(&diagnosis["procedures"], "kind").contains(&"copy-log"));
 }

@@ -133,7 +133,7 @@ fn start(
     site: &Site,
     configs: &[String],
     options: &str,
-    truth: &BTreeSet<String>,
+    expected: &BTreeSet<String>,
 ) -> (Value, bool) {
     let folder = tempfile::tempdir().unwrap();
     let kept = folder.path().join("kept");
@@ -149,7 +149,7 @@ fn start(
                 .is_none_or(|leader| {
                     let config =
                         kept.join(format!("ending-{number}/node-{leader}/server.properties"));
-                    entities(&metadata_dir(config).join(LOG)).is_superset(truth)
+                    entities(&metadata_dir(config).join(LOG)).is_superset(expected)
                 })
         });
     (document["verdict"].clone(), is_whole)
@@ -160,7 +160,7 @@ fn start_after(
     site: &Site,
     ids: &[String],
     procedure: &Value,
-    truth: &BTreeSet<String>,
+    expected: &BTreeSet<String>,
 ) -> (Value, bool) {
     let (mut configs, mut order, mut release) = (Vec::new(), Vec::new(), "");
     let commands = list(&procedure["commands"])
@@ -184,7 +184,7 @@ fn start_after(
         site,
         &configs,
         &format!("--on {release} --start-order {}", order.join(",")),
-        truth,
+        expected,
     )
 }
 
@@ -197,8 +197,8 @@ fn check(seed: u64) -> Vec<String> {
         3 => (Site::lived("l2-snapshots-static-4.0.2", "final"), "4.0.2"),
         _ => (Site::lived("l4-upgrade-static", "final"), "4.4.0"),
     };
-    let (truth, mut rng) = (entities(&site.log(0)), Rng::from_seed(seed));
-    assert!(!truth.is_empty());
+    let (expected, mut rng) = (entities(&site.log(0)), Rng::from_seed(seed));
+    assert!(!expected.is_empty());
     let second = rng.chance(1, 3).then(|| rng.below(MISTAKES));
     for kind in std::iter::once(seed % MISTAKES).chain(second) {
         let first = rng.below(site.configs.len() as u64) as usize;
@@ -206,7 +206,7 @@ fn check(seed: u64) -> Vec<String> {
             mistake(kind, config, at > 0 || seed.is_multiple_of(5), &mut rng);
         }
     }
-    let (verdict, is_whole) = start(&site, &site.configs, &format!("--on {release}"), &truth);
+    let (verdict, is_whole) = start(&site, &site.configs, &format!("--on {release}"), &expected);
     assert!(
         is_whole || (verdict["lossless"] == false && verdict["exit_status"] == 1),
         "seed {seed}: {verdict:#}"
@@ -231,10 +231,10 @@ fn check(seed: u64) -> Vec<String> {
             "seed {seed}"
         );
         site.shell("rm -rf ./* && cp -R .broken/* .");
-        site.follow(procedure);
+        site.apply_procedure(procedure);
         assert_eq!(messages(), before, "seed {seed}: {procedure:#}");
         if procedure["lossless"] == true {
-            let (verdict, is_whole) = start_after(&site, &ids, procedure, &truth);
+            let (verdict, is_whole) = start_after(&site, &ids, procedure, &expected);
             assert!(
                 is_whole && verdict["lossless"] == true,
                 "seed {seed}: {procedure:#}\n{verdict:#}"

@@ -4,7 +4,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use kraftsim_tests::cli::{Answer, ask, lived_work};
+use kraftsim_tests::cli::{Answer, ask, unpack_history};
 use kraftsim_tests::repository::root;
 use serde_json::Value;
 use tempfile::TempDir;
@@ -60,7 +60,7 @@ pub(super) fn list(value: &Value) -> &[Value] {
 }
 
 /// One key of each object in a list.
-pub(super) fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
+pub(super) fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
         .filter_map(|entry| entry[key].as_str())
@@ -68,7 +68,7 @@ pub(super) fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
 }
 
 #[track_caller]
-pub(super) fn assert_says(answer: &Answer, code: u8, parts: &[&str]) {
+pub(super) fn assert_output(answer: &Answer, code: u8, parts: &[&str]) {
     assert_eq!(answer.code, code, "{}{}", answer.out, answer.err);
     let mut rest = answer.out.as_str();
     for part in parts {
@@ -100,7 +100,7 @@ impl Site {
             folder,
             configs: Vec::new(),
         };
-        site.adopt("");
+        site.add_configs("");
         site
     }
 
@@ -131,12 +131,12 @@ impl Site {
             .join("input.tar.gz");
         fs::copy(archive, site.path("input.tar.gz")).unwrap();
         site.shell("tar -xzf input.tar.gz && rm input.tar.gz");
-        site.adopt("");
+        site.add_configs("");
         site
     }
 
     /// Adds the configurations in a folder, with their relative paths made absolute.
-    pub(super) fn adopt(&mut self, folder: &str) {
+    pub(super) fn add_configs(&mut self, folder: &str) {
         for config in files(&self.path(folder), ".properties") {
             for key in ["log.dirs", "metadata.log.dir"] {
                 if let Some(dirs) = get(&config, key) {
@@ -163,7 +163,7 @@ impl Site {
     }
 
     pub(super) fn lived(cell: &str, label: &str) -> Site {
-        let (folder, configs) = lived_work(cell, label);
+        let (folder, configs) = unpack_history(cell, label);
         Site { folder, configs }
     }
 
@@ -212,7 +212,7 @@ impl Site {
     }
 
     /// Runs the commands of a procedure, up to its first start. `kraftsim format` stands in for the storage tool.
-    pub(super) fn follow(&self, procedure: &Value) {
+    pub(super) fn apply_procedure(&self, procedure: &Value) {
         for command in list(&procedure["commands"])
             .iter()
             .take_while(|command| command["action"] != "start")

@@ -5,7 +5,7 @@ use std::fs;
 use kraftsim_tests::cli::Answer;
 use serde_json::{Value, json};
 
-use super::site::{Site, assert_says, each, list, set};
+use super::site::{Site, assert_output, list, set, strings_at};
 
 const LEFTOVER: &str = "leftover-registration";
 const DYNAMIC: &str = "dynamic-quorum";
@@ -61,7 +61,7 @@ fn report(site: &Site, path: &str) -> Value {
 
 /// Leaves out the outages of a single voter or replica.
 fn problems(report: &Value) -> Vec<&str> {
-    let mut kinds = each(&report["verdict"]["problems"], "kind");
+    let mut kinds = strings_at(&report["verdict"]["problems"], "kind");
     kinds.retain(|kind| !["quorum-unavailable", "partitions-unavailable"].contains(kind));
     kinds
 }
@@ -125,7 +125,7 @@ fn every_form_says_that_the_change_cannot_be_undone() {
             &site,
             &format!("{TO_4_4}; reformat 3; require healthy; {form}"),
         );
-        assert_says(&answer, 1, &[words, "KAFKA-21426"]);
+        assert_output(&answer, 1, &[words, "KAFKA-21426"]);
     }
     assert!(fs::read_to_string(page).unwrap().contains(words));
 }
@@ -161,8 +161,8 @@ fn a_retired_observer_is_named_and_its_remedy_works() {
         "--no-initial-controllers",
         "unregister-controller --id 2",
     ];
-    assert_says(&site.run("diagnose --on 4.4.0"), 0, &remedy);
-    assert_says(&run(&site, TO_4_4), 0, &remedy);
+    assert_output(&site.run("diagnose --on 4.4.0"), 0, &remedy);
+    assert_output(&run(&site, TO_4_4), 0, &remedy);
     assert_problems(&site, TO_4_4, &[LEFTOVER, "refused"]);
     assert_problems(
         &site,
@@ -204,7 +204,7 @@ fn the_remedy_works_in_a_static_quorum() {
             "1@node-1:9093,2@node-2:9093",
         );
     }
-    assert_says(
+    assert_output(
         &site.run("diagnose --on 4.1.2"),
         0,
         &["controller 3", "raise kraft.version"],

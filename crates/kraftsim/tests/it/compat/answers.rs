@@ -39,8 +39,8 @@ impl Answer {
     }
 
     /// The frozen values that differ in another output of the command.
-    fn changed_values(&self, now: &str) -> Vec<String> {
-        let (old, new) = (json::flatten(&self.out), json::flatten(now));
+    fn changed_values(&self, current: &str) -> Vec<String> {
+        let (old, new) = (json::flatten(&self.out), json::flatten(current));
         let paths = self.same.iter().filter(|path| *path != "status");
         let changed = paths.filter_map(|path| {
             let (old, new) = (&old[path], new.get(path).map_or(&[][..], Vec::as_slice));
@@ -62,13 +62,17 @@ impl Answer {
 }
 
 /// Gives the commands to today's program, and lists where it is incompatible.
-pub(crate) fn breaks(release: &Release, files: &Files, mut answers: Vec<Answer>) -> Vec<String> {
-    let mut breaks = Vec::new();
+pub(crate) fn incompatibilities(
+    release: &Release,
+    files: &Files,
+    mut answers: Vec<Answer>,
+) -> Vec<String> {
+    let mut incompatibilities = Vec::new();
     // Keys are compared per subcommand, because a corrected result can empty a list in one answer.
     let mut printed: BTreeMap<&str, (String, String)> = BTreeMap::new();
     for answer in &mut answers {
         if answer.line == ALL_SCENARIOS {
-            answer.out = without_needless_scenarios(release, files, &answer.out);
+            answer.out = drop_redundant_scenarios(release, files, &answer.out);
         }
     }
     for answer in &answers {
@@ -80,30 +84,34 @@ pub(crate) fn breaks(release: &Release, files: &Files, mut answers: Vec<Answer>)
         {
             continue;
         }
-        let now = files.run(line);
-        if !now.status.code().is_some_and(|code| answer.allows(code)) {
-            let error = String::from_utf8_lossy(&now.stderr);
-            breaks.push(format!("{line}: {}: {error}", now.status));
+        let current = files.run(line);
+        if !current
+            .status
+            .code()
+            .is_some_and(|code| answer.allows(code))
+        {
+            let error = String::from_utf8_lossy(&current.stderr);
+            incompatibilities.push(format!("{line}: {}: {error}", current.status));
         }
         if !answer.out.is_empty() {
-            let now = String::from_utf8(now.stdout).unwrap();
-            breaks.extend(answer.changed_values(&now));
+            let current = String::from_utf8(current.stdout).unwrap();
+            incompatibilities.extend(answer.changed_values(&current));
             let both = printed.entry(line.split(' ').next().unwrap()).or_default();
             both.0.push_str(&answer.out);
-            both.1.push_str(&now);
+            both.1.push_str(&current);
         }
     }
     for (command, (old, new)) in printed {
         for path in json::missing(&json::flatten(&old), &json::flatten(&new)) {
-            breaks.push(format!("{command}: {path} is gone, or has another type"));
+            incompatibilities.push(format!("{command}: {path} is gone, or has another type"));
         }
     }
-    breaks
+    incompatibilities
 }
 
 /// Removes scenarios from the copy and from the release's answer: the corrected ones, and those that the test of an earlier release
 /// runs with the same text and holds to the same hash.
-fn without_needless_scenarios(release: &Release, files: &Files, out: &str) -> String {
+fn drop_redundant_scenarios(release: &Release, files: &Files, out: &str) -> String {
     let text_and_hash = |files: &Files, scenario: &Value| {
         let text = files.read(scenario["file"].as_str().unwrap());
         (text, scenario["hash"].clone())

@@ -8,7 +8,7 @@ use crate::compat::release::RELEASES;
 
 #[test]
 fn the_programs_of_each_release_pass() {
-    let mut breaks = Vec::new();
+    let mut incompatibilities = Vec::new();
     for release in &RELEASES {
         let failed = release
             .programs
@@ -26,13 +26,13 @@ fn the_programs_of_each_release_pass() {
                 at.unwrap_or_else(|| panic!("{name} does not fail, so it is no exception")),
             );
         }
-        breaks.extend(
+        incompatibilities.extend(
             failed
                 .iter()
                 .map(|name| format!("{}: {name}", release.name)),
         );
     }
-    assert_eq!(breaks, [""; 0]);
+    assert_eq!(incompatibilities, [""; 0]);
 }
 
 /// Compiles the frozen uses of one type against changed copies of it.

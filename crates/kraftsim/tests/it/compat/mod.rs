@@ -17,7 +17,7 @@ use clap::CommandFactory as _;
 use kraftsim::cli::Cli;
 use sha2::{Digest as _, Sha256};
 
-use answers::{Answer, breaks};
+use answers::{Answer, incompatibilities};
 use files::{Files, frozen};
 use release::{RELEASES, Release};
 
@@ -26,26 +26,30 @@ const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87
 
 /// Runs the commands of a group for each release that has it, and returns the files that they leave.
 fn assert_compatible(group: &str) -> Vec<(&'static Release, Files)> {
-    let mut left = Vec::new();
+    let mut results = Vec::new();
     for release in &RELEASES {
         let files = Files::of(release);
         let mut answers = Answer::all(&files);
         answers.retain(|answer| answer.group == group);
         if answers.is_empty() {
-            assert!(left.is_empty(), "{} lacks the group {group}", release.name);
+            assert!(
+                results.is_empty(),
+                "{} lacks the group {group}",
+                release.name
+            );
             continue;
         }
-        let breaks = breaks(release, &files, answers);
+        let incompatibilities = incompatibilities(release, &files, answers);
         assert!(
-            breaks.is_empty(),
+            incompatibilities.is_empty(),
             "{}:\n{}",
             release.name,
-            breaks.join("\n")
+            incompatibilities.join("\n")
         );
-        left.push((release, files));
+        results.push((release, files));
     }
-    assert!(!left.is_empty(), "no release has the group {group}");
-    left
+    assert!(!results.is_empty(), "no release has the group {group}");
+    results
 }
 
 #[test]
@@ -225,6 +229,9 @@ fn a_misread_file_is_noticed() {
         fs::write(files.path(file), text.replace(from, to)).unwrap();
         let mut answers = Answer::all(&files);
         answers.retain(|answer| answer.line.contains(command));
-        assert!(!breaks(&RELEASES[0], &files, answers).is_empty(), "{file}");
+        assert!(
+            !incompatibilities(&RELEASES[0], &files, answers).is_empty(),
+            "{file}"
+        );
     }
 }

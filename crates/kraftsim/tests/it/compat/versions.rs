@@ -10,7 +10,7 @@ use crate::compat::files::Files;
 use crate::compat::release::RELEASES;
 
 /// Scenarios of version 0 whose expectations held only under the schedule that their seed gave then.
-const LUCKY: [&str; 3] = [
+const TIMING_DEPENDENT: [&str; 3] = [
     "simulations/activation/crash-4-sync.scenario",
     "simulations/lived/l5-failover-3.9.2.scenario",
     "simulations/museum/KAFKA-15911.scenario",
@@ -42,7 +42,7 @@ fn commands(text: &str) -> Vec<&str> {
 #[test]
 fn scenarios_of_version_0_pass_after_migration() {
     let (old, new) = (Files::of_version_0(), Files::of_version_0());
-    let with = |text: &str, words: &str| -> BTreeSet<String> {
+    let files_reported = |text: &str, words: &str| -> BTreeSet<String> {
         let lines = text.lines().filter_map(|line| line.split_once(": "));
         lines
             .filter(|(_, what)| what.starts_with(words))
@@ -52,20 +52,28 @@ fn scenarios_of_version_0_pass_after_migration() {
     let wrong = WRONGLY_PASSED.map(|(name, _)| name);
     let (status, first) = new.output("migrate simulations");
     assert_eq!(status, Some(1), "{first}");
-    let left = with(&first, "NOT migrated");
+    let unmigrated = files_reported(&first, "NOT migrated");
     assert_eq!(
-        left,
-        LUCKY.into_iter().chain(wrong).map(str::to_owned).collect()
+        unmigrated,
+        TIMING_DEPENDENT
+            .into_iter()
+            .chain(wrong)
+            .map(str::to_owned)
+            .collect()
     );
-    assert!(left.iter().all(|name| old.read(name) == new.read(name)));
+    assert!(
+        unmigrated
+            .iter()
+            .all(|name| old.read(name) == new.read(name))
+    );
 
     let (_, second) = new.output(&format!(
         "migrate --reseed {} {}",
-        LUCKY.join(" "),
+        TIMING_DEPENDENT.join(" "),
         wrong.join(" ")
     ));
     assert_eq!(
-        with(&second, "NOT migrated"),
+        files_reported(&second, "NOT migrated"),
         wrong.map(str::to_owned).into()
     );
     assert!(

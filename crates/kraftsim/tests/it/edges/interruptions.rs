@@ -9,35 +9,39 @@ use simulator::explore::{BugOverrides, Exploration, Profile};
 use simulator::run::until_stopped;
 
 thread_local! {
-    static ASKED: Cell<u64> = const { Cell::new(0) };
+    static POLLS: Cell<u64> = const { Cell::new(0) };
     static STOP_AT: Cell<u64> = const { Cell::new(0) };
 }
 
 /// Requests a stop after a given number of polls. A loop that outlives its run fails here, instead of blocking the tests.
-fn stops() -> bool {
-    ASKED.set(ASKED.get() + 1);
+fn should_stop() -> bool {
+    POLLS.set(POLLS.get() + 1);
     assert!(
-        ASKED.get() < STOP_AT.get().saturating_add(5_000),
+        POLLS.get() < STOP_AT.get().saturating_add(5_000),
         "the run goes on"
     );
-    ASKED.get() > STOP_AT.get()
+    POLLS.get() > STOP_AT.get()
 }
 
-/// Stops a run at several points, in both ways. `hash` runs it, and returns the hash of its events.
-fn is_stopped_everywhere(name: &str, hash: impl Fn() -> u64) {
-    let stop_at = |question| {
-        ASKED.set(0);
-        STOP_AT.set(question);
+/// Stops a run at several points, with `unless_stopped` and `until_stopped`. `hash` runs it, and returns the hash of its events.
+fn assert_stoppable(name: &str, hash: impl Fn() -> u64) {
+    let stop_at = |poll| {
+        POLLS.set(0);
+        STOP_AT.set(poll);
     };
     stop_at(u64::MAX);
-    let whole = unless_stopped(stops, &hash).unwrap();
-    let questions = ASKED.get();
-    for question in [0, 1, questions / 8, questions / 3, questions / 2] {
-        stop_at(question);
-        assert_eq!(unless_stopped(stops, &hash), None, "{name}, {question}");
-        assert_eq!(ASKED.get(), question + 1, "{name}");
-        stop_at(question);
-        assert_ne!(until_stopped(stops, &hash), whole, "{name}, {question}");
+    let full_hash = unless_stopped(should_stop, &hash).unwrap();
+    let polls = POLLS.get();
+    for poll in [0, 1, polls / 8, polls / 3, polls / 2] {
+        stop_at(poll);
+        assert_eq!(unless_stopped(should_stop, &hash), None, "{name}, {poll}");
+        assert_eq!(POLLS.get(), poll + 1, "{name}");
+        stop_at(poll);
+        assert_ne!(
+            until_stopped(should_stop, &hash),
+            full_hash,
+            "{name}, {poll}"
+        );
     }
 }
 
@@ -46,14 +50,14 @@ fn a_seed_of_every_profile_can_be_stopped() {
     for profile in Profile::all() {
         let exploration =
             Exploration::new(profile, &[Release::V4_4_0], BugOverrides::default()).unwrap();
-        is_stopped_everywhere(profile.name(), || exploration.seed(1).hash);
+        assert_stoppable(profile.name(), || exploration.seed(1).hash);
     }
 }
 
 #[test]
 fn an_upgrade_can_be_stopped() {
     let path = Path::generate(2, Scope::Supported);
-    is_stopped_everywhere("upgrade", || run(&path, 7).rehearsal.hash);
+    assert_stoppable("upgrade", || run(&path, 7).rehearsal.hash);
 }
 
 #[cfg(target_os = "linux")]
@@ -71,6 +75,7 @@ mod signals {
     fn state(pid: &str) -> (bool, u64) {
         let stat = fs::read_to_string(format!("/proc/{pid}/stat")).unwrap();
         let fields: Vec<&str> = stat.rsplit_once(") ").unwrap().1.split(' ').collect();
+        // In proc(5), field 14 is `utime` and field 34 is `sigcatch`.
         let number = |field: usize| fields[field - 3].parse::<u64>().unwrap();
         (
             stat.contains("(kraftsim)") && number(34) & (1 << 14) != 0,
@@ -81,14 +86,14 @@ mod signals {
     /// Sends SIGTERM in the middle of a command, once it handles the signal if `is_handled`.
     fn terminated(work: &Work, arguments: &str, is_handled: bool) -> ExitStatus {
         // The limit of CPU time ends a process that spins.
-        let mut command = work.after("ulimit -t 30; exec >stdout", arguments);
+        let mut command = work.command_after("ulimit -t 30; exec >stdout", arguments);
         let mut child = command.stdin(Stdio::null()).spawn().unwrap();
-        let (pid, mut began) = (child.id().to_string(), None);
+        let (pid, mut start_ticks) = (child.id().to_string(), None);
         loop {
             assert_eq!(child.try_wait().unwrap(), None, "{arguments}");
             if let (handles, ticks) = state(&pid)
                 && (handles || !is_handled)
-                && ticks >= *began.get_or_insert(ticks) + 10
+                && ticks >= *start_ticks.get_or_insert(ticks) + 10
             {
                 break;
             }

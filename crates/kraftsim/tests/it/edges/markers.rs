@@ -1,4 +1,4 @@
-//! Puts a marker in every password, through every carrier, and searches all outputs for its parts.
+//! Puts a marker in every password, in every kind of input, and searches all outputs for its parts.
 
 use std::fmt::Write as _;
 use std::io::Read as _;
@@ -42,7 +42,7 @@ fn from_base64(text: &str) -> Vec<u8> {
 }
 
 /// The surroundings of a part of the marker, also within base64 and gzip.
-fn found(bytes: &[u8], depth: u8) -> Option<String> {
+fn find_marker(bytes: &[u8], depth: u8) -> Option<String> {
     let mut unpacked = Vec::new();
     let is_packed = flate2::read::GzDecoder::new(bytes)
         .read_to_end(&mut unpacked)
@@ -63,7 +63,7 @@ fn found(bytes: &[u8], depth: u8) -> Option<String> {
     let depth = depth.checked_sub(1)?;
     words()
         .filter(is_encoded)
-        .find_map(|word| found(&from_base64(word), depth))
+        .find_map(|word| find_marker(&from_base64(word), depth))
 }
 
 /// Searches both streams of a command, and the page if it asks for one.
@@ -78,7 +78,7 @@ fn leak(work: &Work, arguments: &str) -> Option<String> {
         all.extend(work.read("page.html").into_bytes());
         std::fs::remove_file(work.0.path().join("page.html")).unwrap();
     }
-    found(&all, 3)
+    find_marker(&all, 3)
 }
 
 fn assert_hidden(work: &Work, command: &str, forms: &[&str]) {
@@ -154,7 +154,7 @@ fn a_page_has_the_password_of_a_request_only_on_demand() {
             "run a.scenario --kafka 4.4.0 --report {page}{flag}"
         ));
         assert_eq!(
-            found(work.read(page).as_bytes(), 3).is_some(),
+            find_marker(work.read(page).as_bytes(), 3).is_some(),
             !flag.is_empty()
         );
     }
@@ -186,7 +186,10 @@ fn properties_and_scram() {
         &lines,
         " --add-scram SCRAM-SHA-256=[name=a,password=ZQXJ,salt=WlFYSi1XVktZLUpYUVo=]",
     );
-    assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
+    assert_eq!(
+        find_marker(&[output.stdout, output.stderr].concat(), 3),
+        None
+    );
     assert_shown_on_demand(&work, "inspect server.properties");
     assert_shown_on_demand(&work, "inspect data --json");
     let input = "-c server.properties --on 4.4.0 --seeds 1";
@@ -330,7 +333,7 @@ fn mistyped_lines() {
         {
             let output = work.run(&format!("{command} {file}"));
             let all = [output.stdout, output.stderr].concat();
-            assert_eq!(found(&all, 3), None, "{command}: {line}");
+            assert_eq!(find_marker(&all, 3), None, "{command}: {line}");
         }
     }
 }
@@ -345,7 +348,10 @@ fn a_credential_behind_another_option() {
             super::CLUSTER_ID
         ));
         assert!(!output.status.success(), "{option}");
-        assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
+        assert_eq!(
+            find_marker(&[output.stdout, output.stderr].concat(), 3),
+            None
+        );
     }
 }
 
@@ -359,5 +365,8 @@ fn a_joined_line_in_a_scenario() {
     );
     let output = work.run("run a.scenario");
     assert_eq!(output.status.code(), Some(2));
-    assert_eq!(found(&[output.stdout, output.stderr].concat(), 3), None);
+    assert_eq!(
+        find_marker(&[output.stdout, output.stderr].concat(), 3),
+        None
+    );
 }

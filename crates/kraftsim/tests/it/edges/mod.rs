@@ -32,7 +32,7 @@ impl Work {
     }
 
     /// The program, which replaces a shell after `before` and so has its process id.
-    fn after(&self, before: &str, arguments: &str) -> Command {
+    fn command_after(&self, before: &str, arguments: &str) -> Command {
         let mut command = Command::new("sh");
         command.args(["-c", &format!("{before}; exec \"$0\" \"$@\""), PROGRAM]);
         command.args(arguments.split(' ')).current_dir(&self.0);
@@ -40,7 +40,7 @@ impl Work {
     }
 
     fn run(&self, arguments: &str) -> Output {
-        self.after(":", arguments).output().unwrap()
+        self.command_after(":", arguments).output().unwrap()
     }
 
     #[track_caller]

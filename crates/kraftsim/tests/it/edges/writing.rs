@@ -10,7 +10,7 @@ fn a_shard_is_saved_beside_the_leftover_of_a_process_with_the_same_id() {
             "explore --profile tiny --kafka 4.4.0 --seeds 1..5 --new-only --shard {shard}/2 --out {shard}.json"
         );
         let output = work
-            .after(&format!(": > {shard}.json.$$.tmp"), &explore)
+            .command_after(&format!(": > {shard}.json.$$.tmp"), &explore)
             .output()
             .unwrap();
         assert!(output.status.success(), "{output:?}");

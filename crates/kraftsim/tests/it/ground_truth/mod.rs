@@ -13,26 +13,26 @@ use tempfile::TempDir;
 use self::history::{History, KINDS, Kind, RETENTION, SNAPSHOTS};
 
 /// The archives that `collect` takes at the end of a history.
-struct Site<'a> {
+struct Archives<'a> {
     history: &'a History,
     folder: TempDir,
 }
 
-impl<'a> Site<'a> {
+impl<'a> Archives<'a> {
     fn after(history: &'a History) -> Self {
         let folder = TempDir::new().unwrap();
         let text = history.lines.join("\n");
         std::fs::write(folder.path().join("past.scenario"), &text).unwrap();
-        let site = Site { history, folder };
-        let output = site.run("run past.scenario --keep kept");
+        let archives = Archives { history, folder };
+        let output = archives.run("run past.scenario --keep kept");
         assert!(output.status.success(), "{text}\n{output:?}");
         for id in history.nodes() {
-            let output = site.run(&format!(
+            let output = archives.run(&format!(
                 "collect -c kept/past/node-{id}/server.properties -o {id}.tar.gz"
             ));
             assert!(output.status.success(), "{output:?}");
         }
-        site
+        archives
     }
 
     fn run(&self, line: &str) -> Output {
@@ -93,7 +93,7 @@ impl Sampler {
     }
 
     /// Changes, restarts, new disks, and time for the retention, which runs once a minute.
-    fn live(&mut self, history: &mut History, seed: u8) {
+    fn add_random_steps(&mut self, history: &mut History, seed: u8) {
         for _ in 0..=self.below(5) {
             match self.below(10) {
                 0 => history.restart(),
@@ -126,7 +126,7 @@ fn cluster(seed: u8, sampler: &mut Sampler) -> History {
     for kind in KINDS.into_iter().filter(|_| sampler.below(2) == 0) {
         history.change(kind);
     }
-    sampler.live(&mut history, seed);
+    sampler.add_random_steps(&mut history, seed);
     history
 }
 
@@ -135,7 +135,7 @@ fn a_healthy_history_is_kept_and_unknown_without_a_node() {
     for seed in seeds(16) {
         let mut sampler = Sampler::new(seed);
         let mut history = cluster(seed, &mut sampler);
-        sampler.live(&mut history, seed);
+        sampler.add_random_steps(&mut history, seed);
         // This broker has no disk that could be given.
         if history.value(Kind::Broker).is_some() {
             history.change(Kind::Broker);
@@ -148,9 +148,9 @@ fn a_healthy_history_is_kept_and_unknown_without_a_node() {
             history.add("run 90s");
         }
         history.add("try kill all");
-        let (site, text) = (Site::after(&history), history.lines.join("\n"));
-        assert_eq!(site.state(&history.nodes()), "kept", "{text}");
-        assert_eq!(site.state_without(seed.into()), "unknown", "{text}");
+        let (archives, text) = (Archives::after(&history), history.lines.join("\n"));
+        assert_eq!(archives.state(&history.nodes()), "kept", "{text}");
+        assert_eq!(archives.state_without(seed.into()), "unknown", "{text}");
     }
 }
 
@@ -163,13 +163,13 @@ fn a_kept_log_loses_no_acknowledged_change() {
         let first = history.back_up();
         history.start();
         history.change(KINDS[usize::from(seed) % KINDS.len()]);
-        sampler.live(&mut history, seed);
+        sampler.add_random_steps(&mut history, seed);
         history.back_up();
         if sampler.below(4) > 0 {
             history.restore_all(first);
         }
         history.start();
-        sampler.live(&mut history, seed);
+        sampler.add_random_steps(&mut history, seed);
         history.back_up();
         for node in history.nodes() {
             match sampler.below(12) {
@@ -184,9 +184,9 @@ fn a_kept_log_loses_no_acknowledged_change() {
         for node in history.nodes() {
             kinds.extend(history.undone(node, 1).iter().map(|change| change.kind));
         }
-        let site = Site::after(&history);
-        *states.entry(site.state(&history.nodes())).or_default() += 1;
-        assert_ne!(site.state_without(seed.into()), "kept", "seed {seed}");
+        let archives = Archives::after(&history);
+        *states.entry(archives.state(&history.nodes())).or_default() += 1;
+        assert_ne!(archives.state_without(seed.into()), "kept", "seed {seed}");
     }
     assert_eq!((states.len(), kinds.len()), (3, KINDS.len()), "{states:?}");
 }
@@ -234,7 +234,8 @@ fn no_fork_is_kept() {
     ] {
         for kind in [Kind::User, Kind::Acl, Kind::Config] {
             for (changes, restarts) in [(1, 0), (1, 2), (2, 0), (2, 2)] {
-                let state = Site::after(&fork(kind, changes, shape, restarts)).state(&[1, 2, 3]);
+                let state =
+                    Archives::after(&fork(kind, changes, shape, restarts)).state(&[1, 2, 3]);
                 let has_gap = !matches!(shape, Shape::Whole | Shape::Overlapping);
                 assert!(
                     state == "lost" || has_gap && state == "unknown",
@@ -248,13 +249,13 @@ fn no_fork_is_kept() {
 #[test]
 fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
     let history = fork(Kind::User, 1, Shape::EndsBeforeTheOthers, 2);
-    let site = Site::after(&history);
+    let archives = Archives::after(&history);
     for command in [
         "rehearse --require no-loss",
         "diagnose",
         "diagnose --live-copies",
     ] {
-        let verdict = &site.json(command, &[1, 2, 3])["verdict"];
+        let verdict = &archives.json(command, &[1, 2, 3])["verdict"];
         let log = &verdict["metadata"]["obligations"][2];
         assert_eq!(
             json!([
@@ -272,7 +273,7 @@ fn a_gap_names_what_is_in_doubt_and_fails_only_the_requirement_metadata() {
                 .contains("a loss cannot be ruled out")
         );
     }
-    assert_eq!(site.state(&[1, 2, 3]), "unknown");
+    assert_eq!(archives.state(&[1, 2, 3]), "unknown");
 }
 
 #[test]
@@ -280,7 +281,7 @@ fn an_unreplicated_tail_counts_only_if_it_changes_more_than_liveness() {
     for (request, is_kept) in [("", true), ("try set-credential bob SCRAM-SHA-256", false)] {
         let mut history = History::new(0, "brokers 11 12", "format all");
         history.add(format!("create-topic orders on 11 12\nrun 1s\nkill followers\ntry broker-heartbeat 11 shutdown\n{request}\nrun 1s\ntry kill all"));
-        let document = Site::after(&history).json("diagnose", &history.nodes());
+        let document = Archives::after(&history).json("diagnose", &history.nodes());
         let verdict = &document["verdict"];
         assert_eq!(verdict["metadata"]["state"] == "kept", is_kept, "{verdict}");
         assert_eq!(
@@ -304,7 +305,7 @@ fn an_election_between_two_copies_is_no_problem() {
             history.restore(before, node);
         }
         let configs = [1, 2, 3].map(|id| format!("-c kept/past/node-{id}/server.properties"));
-        let output = Site::after(&history).run(&format!(
+        let output = Archives::after(&history).run(&format!(
             "diagnose --live-copies --on 4.4.0 --now 2025-01-02 --seeds 8 {}",
             configs.join(" ")
         ));

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Incident, each, list};
+use super::{Incident, list, strings_at};
 
 const ON: &str = "--on 4.4.0 --seeds 2";
 
@@ -36,7 +36,7 @@ fn every_checkpoint_that_a_broker_reads_is_checked() {
         let incident = healthy_after(&format!("printf '{content}\\n' > data-1/{name}-checkpoint"));
         let line = format!("diagnose {ON}");
         assert_eq!(
-            each(&incident.json(&line)["findings"], "cause"),
+            strings_at(&incident.json(&line)["findings"], "cause"),
             ["damaged-file"],
             "{name}"
         );
@@ -116,7 +116,7 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
         let incident = healthy_after(script);
         let document = incident.json(&format!("diagnose {ON}"));
         assert!(
-            each(&document["findings"], "cause").contains(&"configuration"),
+            strings_at(&document["findings"], "cause").contains(&"configuration"),
             "{script}"
         );
         assert!(
@@ -126,7 +126,7 @@ fn brokers_that_cannot_replicate_are_unhealthy() {
     }
     let forwarded = diagnosed("echo advertised.listeners=PLAINTEXT://127.0.0.1:9 >> 1.properties");
     assert_eq!(
-        each(&forwarded["verdict"]["assumptions"], "kind"),
+        strings_at(&forwarded["verdict"]["assumptions"], "kind"),
         ["broker-addresses"]
     );
 }
@@ -148,7 +148,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         let (incident, line) = (healthy_after(script), format!("diagnose {ON}"));
         let document = incident.json(&line);
         assert!(
-            each(&document["findings"], "cause").contains(&cause),
+            strings_at(&document["findings"], "cause").contains(&cause),
             "{script}"
         );
         assert_eq!(document["ways_out"][0]["kind"], kind, "{script}");
@@ -160,7 +160,7 @@ fn a_file_or_a_setting_that_stops_a_node_gets_the_smallest_repair() {
         "sed -i s/29621/29602/ 1.properties",
     ] {
         assert!(
-            each(&diagnosed(script)["findings"], "cause").contains(&"configuration"),
+            strings_at(&diagnosed(script)["findings"], "cause").contains(&"configuration"),
             "{script}"
         );
     }
@@ -180,13 +180,13 @@ fn messages_are_not_kept_after_a_change_of_retention_or_without_their_segment() 
 
 #[test]
 fn addresses_that_work_only_on_one_machine_do_not_pass_on_several() {
-    let apart = "for id in 1 2 3; do printf 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\\nadvertised.listeners=PLAINTEXT://10.0.0.%s:9092,CONTROLLER://10.0.0.%s:9093\\n' $id $id >> $id.properties
+    let separate_hosts = "for id in 1 2 3; do printf 'listeners=PLAINTEXT://:9092,CONTROLLER://:9093\\nadvertised.listeners=PLAINTEXT://10.0.0.%s:9092,CONTROLLER://10.0.0.%s:9093\\n' $id $id >> $id.properties
         echo controller.quorum.voters=1@10.0.0.1:9093,2@10.0.0.2:9093,3@10.0.0.3:9093 >> $id.properties; done";
-    assert_eq!(diagnosed(apart)["verdict"]["status"], "passed");
+    assert_eq!(diagnosed(separate_hosts)["verdict"]["status"], "passed");
     let local = diagnosed(&format!(
-        "{apart}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties"
+        "{separate_hosts}; sed -i s,//10.0.0.2:9092,//localhost:9092, 2.properties"
     ));
-    assert!(each(&local["findings"], "cause").contains(&"configuration"));
+    assert!(strings_at(&local["findings"], "cause").contains(&"configuration"));
 }
 
 #[test]
@@ -223,7 +223,7 @@ fn an_address_or_a_principal_that_one_connection_cannot_use_does_not_pass() {
     ] {
         let document = diagnosed(script);
         assert!(
-            each(&document["findings"], "cause").contains(&cause),
+            strings_at(&document["findings"], "cause").contains(&cause),
             "{script}"
         );
         assert!(!meets(&healthy_after(script), "available"), "{script}");
@@ -254,7 +254,7 @@ fn no_procedure_spreads_the_cluster_id_of_one_node() {
 fn folders_that_the_metadata_does_not_assign_are_a_cause() {
     let document = diagnosed("cp -a data-1/logs-0 data-1/logs-7");
     assert_eq!(
-        each(&document["findings"], "cause"),
+        strings_at(&document["findings"], "cause"),
         ["partitions-elsewhere"]
     );
 }
@@ -287,7 +287,7 @@ fn links_and_swap_files_in_partition_folders_do_not_pass() {
     let first = "data-1/logs-0/00000000000000000000";
     let broken = healthy_after(&format!("ln -sf nowhere {first}.index"));
     assert_eq!(
-        each(&broken.json(&format!("diagnose {ON}"))["findings"], "cause"),
+        strings_at(&broken.json(&format!("diagnose {ON}"))["findings"], "cause"),
         ["damaged-file"]
     );
     let swapped = diagnosed(&format!("touch {first}.log.swap"));

@@ -165,7 +165,7 @@ fn a_disk_that_the_configuration_lacks_is_collected_and_a_backup_is_not() {
         "cp -r data-11 backup; mkdir disk; grep -v directory.id data-11/meta.properties > disk/meta.properties",
     );
     assert_eq!(
-        super::each(&manifest(&incident, 11)["directories"], "path"),
+        super::strings_at(&manifest(&incident, 11)["directories"], "path"),
         ["data-11", "disk"]
     );
 }

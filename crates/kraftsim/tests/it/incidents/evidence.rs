@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::brokers::healthy_after;
-use super::{Incident, each, list};
+use super::{Incident, list, strings_at};
 
 const DIAGNOSE: &str = "diagnose --on 4.3.1 --now 2026-12-29 --seeds 2";
 
@@ -16,7 +16,7 @@ pub(super) fn as_old_archive(incident: &Incident, directories: &str) {
 
 /// Asserts that there is a cause and a backup, but no procedure, and returns the nodes whose directories are asked for.
 fn requested_nodes(document: &Value) -> Vec<&str> {
-    assert_eq!(each(&document["procedures"], "do"), [""; 0]);
+    assert_eq!(strings_at(&document["procedures"], "do"), [""; 0]);
     assert!(!list(&document["findings"]).is_empty() && !list(&document["backup"]).is_empty());
     let unread = document["unread_replicas"].as_object().unwrap();
     unread.keys().map(String::as_str).collect()
@@ -57,8 +57,8 @@ fn a_live_copy_outside_the_isr_does_not_catch_up() {
     let [stopped, live] =
         ["", " --live-copies"].map(|option| incident.json(&format!("{DIAGNOSE}{option}")));
     assert_eq!(
-        each(&live["procedures"], "do"),
-        each(&stopped["procedures"], "do")
+        strings_at(&live["procedures"], "do"),
+        strings_at(&stopped["procedures"], "do")
     );
 }
 

@@ -8,7 +8,7 @@ use kraftsim::simulator::rehearse::{Edit, Plan, PlannedNode, Step, rehearse_agai
 use kraftsim::simulator::{SimDisk, rehearse::diagnose::Cause};
 use kraftsim::{NodeId, Release};
 
-use super::{Incident, each};
+use super::{Incident, strings_at};
 
 fn node(folder: &std::path::Path, release: Release) -> PlannedNode {
     let text = std::fs::read_to_string(folder.join("server.properties")).unwrap();
@@ -74,8 +74,8 @@ fn a_diagnosis_has_typed_steps_and_the_commands_of_the_program() {
     );
     assert_eq!(own["verdict"]["problems"], printed["verdict"]["problems"]);
     assert_eq!(
-        each(&own["ways_out"][0]["commands"], "action"),
-        each(&printed["ways_out"][0]["commands"], "action")
+        strings_at(&own["ways_out"][0]["commands"], "action"),
+        strings_at(&printed["ways_out"][0]["commands"], "action")
     );
 }
 

@@ -27,7 +27,7 @@ fn list(value: &Value) -> &[Value] {
 }
 
 /// One key of each object in a list.
-fn each<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
+fn strings_at<'a>(value: &'a Value, key: &str) -> Vec<&'a str> {
     list(value)
         .iter()
         .filter_map(|entry| entry[key].as_str())

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Incident, each, list};
+use super::{Incident, list, strings_at};
 
 /// Diagnoses an incident, and checks what holds for all of them.
 #[track_caller]
@@ -10,7 +10,7 @@ fn diagnosed(incident: &Incident, options: &str, cause: &str) -> Value {
     let line = format!("diagnose {options}");
     let (document, screen) = (incident.json(&line), incident.text(&line));
     assert!(
-        each(&document["findings"], "cause").contains(&cause),
+        strings_at(&document["findings"], "cause").contains(&cause),
         "{screen}"
     );
     assert!(screen.lines().count() <= 25, "{screen}");
@@ -19,15 +19,15 @@ fn diagnosed(incident: &Incident, options: &str, cause: &str) -> Value {
     for key in ["status", "lossless", "missing", "messages", "problems"] {
         assert_eq!(document["verdict"][key], rehearsed["verdict"][key], "{key}");
     }
-    for id in each(&rehearsed["violations"], "id") {
+    for id in strings_at(&rehearsed["violations"], "id") {
         assert!(!screen.contains(id), "{screen}");
     }
     document
 }
 
 /// The partitions that a trial or a verdict loses.
-fn lost(of: &Value) -> Vec<&str> {
-    let mut names = each(&of["messages"]["losses"], "partition");
+fn lost(result: &Value) -> Vec<&str> {
+    let mut names = strings_at(&result["messages"]["losses"], "partition");
     names.dedup();
     names
 }
@@ -44,7 +44,7 @@ fn starts(procedure: &Value) -> String {
 }
 
 /// Pastes the first procedure, which needs none of Kafka's tools, and returns the diagnosis after its edits.
-fn pasted(incident: &Incident, options: &str) -> Value {
+fn after_first_procedure(incident: &Incident, options: &str) -> Value {
     incident.shell(&incident.text(&format!("diagnose {options} --procedure 1")));
     incident.json(&format!("diagnose {options}"))
 }
@@ -119,7 +119,10 @@ fn a_clone_gets_a_directory_id_of_its_own() {
     assert_eq!(lost(&document["verdict"]), ["logs-2"]);
     assert_eq!(document["verdict"]["missing"], json!([]));
     assert_eq!(
-        each(&pasted(&incident, "--on 3.9.2")["findings"], "cause"),
+        strings_at(
+            &after_first_procedure(&incident, "--on 3.9.2")["findings"],
+            "cause"
+        ),
         ["replicas-gone"]
     );
 }
@@ -162,7 +165,7 @@ fn pasted_procedures_leave_a_healthy_cluster_with_all_messages() {
                     && procedure["kind"] != "reformat"),
             "{name}"
         );
-        let verdict = &pasted(&incident, options)["verdict"];
+        let verdict = &after_first_procedure(&incident, options)["verdict"];
         assert!(
             verdict["status"] == "passed" && verdict["messages"]["state"] == "kept",
             "{name}: {verdict}"
@@ -217,7 +220,7 @@ fn a_start_script_with_another_cluster_id_exits() {
 
 #[test]
 fn an_assumption_is_a_warning_until_it_is_confirmed() {
-    for (name, release, kind, decides) in [
+    for (name, release, kind, fails_healthy) in [
         ("renamed-hosts", "4.3.1", "voter-addresses", true),
         ("unadvertised-listener", "3.9.1", "machine-names", false),
     ] {
@@ -227,21 +230,24 @@ fn an_assumption_is_a_warning_until_it_is_confirmed() {
         );
         let verdict = &incident.json(&format!("diagnose --on {release}"))["verdict"];
         assert_eq!(
-            (&verdict["status"], each(&verdict["assumptions"], "kind")),
+            (
+                &verdict["status"],
+                strings_at(&verdict["assumptions"], "kind")
+            ),
             (&json!("warning"), vec![kind])
         );
         let screen = incident.text(&format!("diagnose --on {release}"));
         assert!(
             screen.lines().next().unwrap().ends_with(kind)
                 && screen
-                    .matches(each(&verdict["assumptions"], "text")[0])
+                    .matches(strings_at(&verdict["assumptions"], "text")[0])
                     .count()
                     == 1,
             "{screen}"
         );
         assert_eq!(
             incident.run(&line).status.code(),
-            Some(decides.into()),
+            Some(fails_healthy.into()),
             "{name}"
         );
         assert_eq!(

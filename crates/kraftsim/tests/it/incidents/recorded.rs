@@ -4,10 +4,10 @@ use std::fs;
 
 use serde_json::{Value, json};
 
-use super::{Incident, each, list, root};
+use super::{Incident, list, root, strings_at};
 
 /// What a real run has lost, and a trial does not name. `gone` are the partitions that had no messages left before it.
-fn unnamed(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
+fn unreported_losses(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
     let is_missing = |kind: &str, name: &str| {
         list(&trial["missing"]).contains(&json!({ "kind": kind, "name": name }))
     };
@@ -20,7 +20,7 @@ fn unnamed(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
         is_missing("topic", partition.rsplit_once('-').unwrap().0)
             || list(&trial["messages"]["losses"]).iter().any(covers)
     };
-    let mut unnamed = Vec::new();
+    let mut unreported_losses = Vec::new();
     for (key, kind) in [
         ("topics", "topic"),
         ("acls", "acl"),
@@ -29,7 +29,7 @@ fn unnamed(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
         let names = list(&run["lost"][key])
             .iter()
             .map(|name| name.as_str().unwrap());
-        unnamed.extend(
+        unreported_losses.extend(
             names
                 .filter(|name| !is_missing(kind, name))
                 .map(str::to_owned),
@@ -38,15 +38,15 @@ fn unnamed(run: &Value, gone: &Value, trial: &Value) -> Vec<String> {
     for (partition, range) in run["lost"]["messages"].as_object().unwrap() {
         let mut offsets =
             range["first_offset"].as_i64().unwrap()..=range["last_offset"].as_i64().unwrap();
-        unnamed.extend(
+        unreported_losses.extend(
             offsets
                 .any(|offset| !is_named(partition, Some(offset)))
                 .then(|| partition.clone()),
         );
     }
     let gone = list(gone).iter().map(|name| name.as_str().unwrap());
-    unnamed.extend(gone.filter(|name| !is_named(name, None)).map(str::to_owned));
-    unnamed
+    unreported_losses.extend(gone.filter(|name| !is_named(name, None)).map(str::to_owned));
+    unreported_losses
 }
 
 fn is_serving(run: &Value) -> bool {
@@ -103,8 +103,12 @@ fn check(name: &str) -> Option<bool> {
     let document: Value = serde_json::from_slice(&output.stdout).unwrap();
     let verdict = &document["verdict"];
     let nothing = json!({ "missing": [], "messages": { "losses": [] } });
-    let is_lossless = |run: &Value| unnamed(run, gone, &nothing).is_empty();
-    assert_eq!(unnamed(plain, gone, &document["now"]), [""; 0], "{name}");
+    let is_lossless = |run: &Value| unreported_losses(run, gone, &nothing).is_empty();
+    assert_eq!(
+        unreported_losses(plain, gone, &document["now"]),
+        [""; 0],
+        "{name}"
+    );
     assert!(verdict["lossless"] == false || is_lossless(plain), "{name}");
     let is_broken = !is_serving(plain) || !is_lossless(plain);
     assert!(
@@ -120,30 +124,34 @@ fn check(name: &str) -> Option<bool> {
         );
     }
 
-    let (offered, pasted) = (&document["ways_out"][0], &recording["procedure"]);
+    let (offered, applied) = (&document["ways_out"][0], &recording["procedure"]);
     assert_eq!(
         offered.is_null(),
-        pasted.is_null(),
+        applied.is_null(),
         "{name}: record it again"
     );
     if !offered.is_null() {
-        assert_eq!(effects(offered), effects(pasted), "{name}: record it again");
+        assert_eq!(
+            effects(offered),
+            effects(applied),
+            "{name}: record it again"
+        );
         assert!(
-            pasted["failure"].is_null() && is_serving(&pasted["result"]),
+            applied["failure"].is_null() && is_serving(&applied["result"]),
             "{name}"
         );
-        assert_eq!(pasted["result"]["offline"], json!([]), "{name}");
+        assert_eq!(applied["result"]["offline"], json!([]), "{name}");
         assert_eq!(
-            unnamed(&pasted["result"], gone, &offered["then"]),
+            unreported_losses(&applied["result"], gone, &offered["then"]),
             [""; 0],
             "{name}"
         );
         assert!(
-            offered["lossless"] == false || is_lossless(&pasted["result"]),
+            offered["lossless"] == false || is_lossless(&applied["result"]),
             "{name}"
         );
     }
-    let causes = each(&document["findings"], "cause");
+    let causes = strings_at(&document["findings"], "cause");
     is_broken.then(|| {
         list(&recording["causes"])
             .iter()

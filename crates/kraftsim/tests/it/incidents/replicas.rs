@@ -1,4 +1,4 @@
-//! A replica is kept or lost only with a witness. Otherwise it is unknown, with its name and the reason.
+//! A replica is kept or lost only if the files prove it. Otherwise it is unknown, with its name and the reason.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::brokers::healthy_after;
 use super::evidence::as_old_archive;
-use super::{Incident, each, list};
+use super::{Incident, list, strings_at};
 
 const ON_4_3: &str = "--on 4.3.1 --now 2026-12-29 --seeds 4";
 const ON_4_4: &str = "--on 4.4.0 --now 2026-12-30 --seeds 2";
@@ -26,7 +26,9 @@ fn messages(incident: &Incident, options: &str) -> Value {
 }
 
 fn reasons(messages: &Value) -> BTreeSet<&str> {
-    each(&messages["unknown"], "reason").into_iter().collect()
+    strings_at(&messages["unknown"], "reason")
+        .into_iter()
+        .collect()
 }
 
 fn lost_orders(last: i64, held_by: &[i32]) -> Value {
@@ -137,7 +139,7 @@ fn an_old_archive_does_not_show_how_a_broker_stopped() {
             "{name}"
         );
         assert_eq!(
-            each(
+            strings_at(
                 &incident.json(&format!("diagnose {on}"))["findings"],
                 "cause"
             ),

@@ -68,7 +68,7 @@ fn one_service() {
 }
 
 #[test]
-fn all_controllers_are_read_and_the_rest_is_named() {
+fn controllers_are_read_and_skipped_services_are_reported() {
     let case = cluster();
     case.rehearse(
         "-c project/compose.yml",
@@ -110,7 +110,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
     let case = cluster();
     let other =
         "KAFKA_NODE_ID=2\n      - CLUSTER_ID=b\n      - KAFKA_CONTROLLER_QUORUM_VOTERS=2@two:9093";
-    for (line, said) in [
+    for (line, message) in [
         ("KAFKA_NODE_ID=1", "the same node.id"),
         (other, "different cluster ids"),
     ] {
@@ -118,7 +118,11 @@ fn two_clusters_are_not_rehearsed_as_one() {
             "project/compose.yml",
             CLUSTER.replace("KAFKA_NODE_ID=2", line),
         );
-        case.rehearse("-c project/compose.yml", 2, &["services one and two", said]);
+        case.rehearse(
+            "-c project/compose.yml",
+            2,
+            &["services one and two", message],
+        );
     }
 }
 
@@ -126,7 +130,7 @@ fn two_clusters_are_not_rehearsed_as_one() {
 fn volumes_and_addresses_that_cannot_work_do_not_pass() {
     let case = cluster();
     let options = "-c project/compose.yml --data 3=data-3";
-    for (right, wrong, status, said) in [
+    for (right, wrong, status, message) in [
         (
             "source: data-2",
             "source: data-1",
@@ -167,7 +171,7 @@ fn volumes_and_addresses_that_cannot_work_do_not_pass() {
     ] {
         case.sh("mkdir -p project/data-1/__cluster_metadata-0");
         case.write("project/compose.yml", CLUSTER.replace(right, wrong));
-        case.rehearse(options, status, &[said]);
+        case.rehearse(options, status, &[message]);
     }
     let on_host = CLUSTER.replace("    image:", "    network_mode: host\n    image:");
     case.write(
@@ -225,7 +229,7 @@ fn images_with_defaults_need_no_variables() {
 #[test]
 fn other_yaml_is_refused_with_its_cause() {
     let case = Case::new("compose-file");
-    for (text, said) in [
+    for (text, message) in [
         ("apiVersion: v1\nkind: ConfigMap", "Kubernetes manifest"),
         ("services:\n  k: {extends: k}", "cycle"),
         ("services:\n  k: *missing", "c.yml:2"),
@@ -239,12 +243,12 @@ fn other_yaml_is_refused_with_its_cause() {
         ),
     ] {
         case.write("c.yml", text);
-        case.rehearse("-c c.yml", 2, &[said]);
+        case.rehearse("-c c.yml", 2, &[message]);
     }
 }
 
 #[test]
-fn what_decides_the_leader_or_the_replication_is_not_assumed_silently() {
+fn unverified_addresses_and_commands_are_reported() {
     let project = |voter: &str, advertised: &str, more: &str| {
         let case = Case::empty();
         let services = [1, 2, 3].map(|id| {

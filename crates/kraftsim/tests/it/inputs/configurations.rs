@@ -22,7 +22,7 @@ fn a_byte_order_mark_is_skipped() {
 #[test]
 fn a_byte_order_mark_hides_the_first_property_from_kafka() {
     let case = Case::new("strimzi-secret-provider");
-    for (first, status, said) in [
+    for (first, status, message) in [
         (
             "",
             2,
@@ -37,7 +37,7 @@ fn a_byte_order_mark_hides_the_first_property_from_kafka() {
     ] {
         case.write("marked", format!("\u{feff}{first}"));
         case.sh("cat 1.properties >> marked");
-        case.rehearse("-c marked", status, &[said]);
+        case.rehearse("-c marked", status, &[message]);
     }
 }
 
@@ -67,7 +67,7 @@ fn no_line_of_an_environment_is_dropped() {
 #[test]
 fn the_rules_of_apache() {
     let case = Case::new("image-environment");
-    for (name, status, said) in [
+    for (name, status, message) in [
         ("base", 0, "CLUSTER_ID=a3JhZnRzaW0tb3JhY2xlMQ"),
         ("cfg", 0, "KAFKA_CFG_NODE_ID in cfg.env:7 has no effect"),
         ("derived-listeners", 0, "active"),
@@ -79,7 +79,11 @@ fn the_rules_of_apache() {
         ),
         ("other-cluster-id", 1, "CLUSTER_ID is 5L6g3nShT"),
     ] {
-        case.rehearse(&format!("-c {name}.env"), status, &["apache/kafka", said]);
+        case.rehearse(
+            &format!("-c {name}.env"),
+            status,
+            &["apache/kafka", message],
+        );
     }
     case.expect(
         "kraftsim diagnose -c other-cluster-id.env --on 4.4.0 --seeds 1",
@@ -203,7 +207,7 @@ fn no_neighbour_is_suggested_for_another_release() {
         "info -c 1.properties --kafka",
         "explain",
     ] {
-        for (release, said) in [
+        for (release, message) in [
             ("7.9.0", "Kafka 3.9"),
             ("3.8.0", "may behave differently"),
             ("3.4", "reads the directories of Kafka 3.4"),
@@ -212,7 +216,7 @@ fn no_neighbour_is_suggested_for_another_release() {
             let text = case.expect(
                 &format!("kraftsim {command} {release}"),
                 2,
-                &["is not modelled", said],
+                &["is not modelled", message],
             );
             assert!(!text.contains("did you mean"), "{text}");
         }

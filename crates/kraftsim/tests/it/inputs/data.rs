@@ -150,7 +150,7 @@ fn too_much_is_refused_before_anything_is_loaded() {
     }
 }
 
-fn seal(batch: &mut [u8]) {
+fn update_crc(batch: &mut [u8]) {
     let checksum = crc32c::crc32c(&batch[21..]);
     batch[17..21].copy_from_slice(&checksum.to_be_bytes());
 }
@@ -167,7 +167,7 @@ fn gzip_is_read_and_other_codecs_are_bad_input() {
             let mut bytes = batch.unwrap().bytes().to_vec();
             if bytes[22] & 7 == 1 {
                 bytes[22] += codec - 1;
-                seal(&mut bytes);
+                update_crc(&mut bytes);
             }
             bytes
         });
@@ -191,7 +191,7 @@ fn runs_of_no_ops_are_folded_up_to_a_corrupt_batch_or_a_new_epoch() {
         // Base offset, length, epoch, magic and count.
         (batch[7], batch[11], batch[15], batch[16], batch[60]) =
             (offset, 60, 1 + offset / 70, 2, 1);
-        seal(&mut batch);
+        update_crc(&mut batch);
         batch[17] ^= u8::from(offset == 40);
         batch
     });

@@ -20,7 +20,7 @@ use tempfile::TempDir;
 
 const PROGRAM: &str = env!("CARGO_BIN_EXE_kraftsim");
 /// The timeout, which only a failing test reaches.
-const PATIENCE: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(2);
 pub(super) const LOG: &str = "__cluster_metadata-0/00000000000000000000.log";
 
 pub(super) struct Lab {
@@ -35,7 +35,7 @@ pub(super) fn wait_for<T>(what: &str, mut attempt: impl FnMut() -> Option<T>) ->
         if let Some(found) = attempt() {
             return found;
         }
-        assert!(began.elapsed() < PATIENCE, "waited for {what}");
+        assert!(began.elapsed() < TIMEOUT, "waited for {what}");
         std::thread::sleep(Duration::from_millis(20));
     }
 }
@@ -119,7 +119,7 @@ impl Lab {
                 .try_wait()
                 .unwrap()
                 .map(drop)
-                .or_else(|| (began.elapsed() > PATIENCE / 2).then(|| child.kill().unwrap()))
+                .or_else(|| (began.elapsed() > TIMEOUT / 2).then(|| child.kill().unwrap()))
         });
         (
             child.wait().unwrap().code().unwrap_or(-1),
@@ -156,7 +156,7 @@ impl Lab {
 
     pub(super) fn connect(&self, node: i32) -> TcpStream {
         let stream = TcpStream::connect(("127.0.0.1", self.ports[&node])).unwrap();
-        stream.set_read_timeout(Some(PATIENCE)).unwrap();
+        stream.set_read_timeout(Some(TIMEOUT)).unwrap();
         stream
     }
 
@@ -220,8 +220,8 @@ pub(super) fn is_written(stream: &mut TcpStream, value: &str) -> bool {
             .unwrap()
             .message
         {
-            Message::Controller(ControllerMessage::IncrementalAlterConfigsResponse(it)) => {
-                it.responses[0].error_code == Errors::NONE
+            Message::Controller(ControllerMessage::IncrementalAlterConfigsResponse(body)) => {
+                body.responses[0].error_code == Errors::NONE
             }
             other => panic!("{other:?}"),
         }
