@@ -136,8 +136,12 @@ impl Stepper {
     }
 
     pub(super) fn selected(&self) -> NodeId {
-        let mut nodes = self.play.lanes.nodes();
-        nodes.nth(self.node).expect("a scenario has nodes")
+        // An edit can remove the selected node.
+        let nodes = self.play.lanes.nodes();
+        nodes
+            .take(self.node + 1)
+            .last()
+            .expect("a scenario has nodes")
     }
 
     pub(super) fn next_of_node(&mut self) {
