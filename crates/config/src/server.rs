@@ -165,14 +165,18 @@ fn process_roles(values: &Values) -> Result<Vec<ProcessRole>, ConfigError> {
     Ok(roles)
 }
 
-fn node_id(rules: &Rules, values: &Values, roles: &[ProcessRole]) -> Result<NodeId, ConfigError> {
+fn node_id(
+    rules: &Rules,
+    values: &Values,
+    process_roles: &[ProcessRole],
+) -> Result<NodeId, ConfigError> {
     let (node, broker) = (values.int("node.id", -1), values.int("broker.id", -1));
     if node != broker {
         return Err(ConfigError::TwoNodeIds { node, broker });
     }
     match values.rules.zookeeper_server {
         ZooKeeperServer::Known => {
-            validate::check_zookeeper_settings(values, rules.features, roles, node)?;
+            validate::check_zookeeper_settings(values, rules.features, process_roles, node)?;
         }
         ZooKeeperServer::Gone => {}
     }

@@ -16,11 +16,11 @@ use super::{
 };
 use engine::observer::Observer;
 use world::SimDisk;
-use world::{Machine, World};
+use world::World;
 
 /// Like [`Drive::process`], but borrows only the world.
 pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {
-    world.machine(node).and_then(Machine::node)
+    world.machine(node)?.process()?.model()
 }
 
 /// The nodes, the undelivered messages and the clock. It executes one command at a time.

@@ -247,7 +247,7 @@ impl DriverNode {
 
     /// The state of the node, with the events since the last response.
     pub(crate) fn state(&self, node: NodeId, machine: Option<&Machine>) -> NodeState {
-        let process = machine.and_then(Machine::node);
+        let process = machine.and_then(|machine| machine.process()?.model());
         NodeState {
             node,
             up: process.is_some() && self.status != ProcessStatus::Failed,

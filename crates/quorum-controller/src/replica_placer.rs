@@ -77,7 +77,7 @@ struct Rack {
 
 struct Racks {
     /// The racks in the iteration order of a Java hash map.
-    racks_by_hash: Vec<Rack>,
+    in_hash_order: Vec<Rack>,
     /// The indexes of the racks in the order in which they are used.
     rotation: Vec<usize>,
     brokers: usize,
@@ -123,7 +123,7 @@ impl Racks {
             draw(draws, rotation.len())
         };
         Racks {
-            racks_by_hash: racks,
+            in_hash_order: racks,
             rotation,
             brokers: count,
             unfenced,
@@ -145,7 +145,7 @@ impl Racks {
         let mut placed = Vec::with_capacity(replicas);
         let mut first_rack = None;
         for turn in (0..rack_count).map(|step| (self.offset + step) % rack_count) {
-            let rack = &mut self.racks_by_hash[self.rotation[turn]];
+            let rack = &mut self.in_hash_order[self.rotation[turn]];
             if let Some(broker) = rack.unfenced.next(self.epoch) {
                 placed.push(broker);
                 first_rack = Some(turn);
@@ -160,7 +160,7 @@ impl Racks {
                 None
             } else {
                 let epoch = self.epoch;
-                let rack = &mut self.racks_by_hash[self.rotation[turn]];
+                let rack = &mut self.in_hash_order[self.rotation[turn]];
                 let unfenced = rack.unfenced.next(epoch);
                 unfenced.or_else(|| rack.fenced.next(epoch))
             };
@@ -175,7 +175,7 @@ impl Racks {
 
     fn shuffle(&mut self, draws: &mut Draws) {
         shuffle(&mut self.rotation, draws);
-        for rack in &mut self.racks_by_hash {
+        for rack in &mut self.in_hash_order {
             shuffle(&mut rack.fenced.brokers, draws);
             shuffle(&mut rack.unfenced.brokers, draws);
         }

@@ -48,7 +48,7 @@ pub(crate) fn alter_credentials(
         match check_upsertion(view, upsertion) {
             _ if errors.contains(user) => {}
             _ if deletions.remove(user) || upsertions.remove(user) => {
-                errors.insert(user, duplicate_user())
+                errors.insert(user, duplicate_user());
             }
             Err(error) => errors.insert(user, error),
             Ok(()) => upsertions.insert(user, upsertion),

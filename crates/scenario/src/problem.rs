@@ -64,9 +64,9 @@ impl Problem {
         let source = text.lines().nth(line - 1).unwrap_or("");
         let marked = text.get(self.span.clone()).unwrap_or("");
         let width = marked.lines().next().unwrap_or("").chars().count().max(1);
-        let marker = " ".repeat(column - 1) + &"^".repeat(width);
+        let carets = " ".repeat(column - 1) + &"^".repeat(width);
         let message = &self.message;
-        let rendered = format!("{name}:{line}:{column}: {message}\n  {source}\n  {marker}");
+        let rendered = format!("{name}:{line}:{column}: {message}\n  {source}\n  {carets}");
         match &self.suggestion {
             Some(suggestion) => format!("{rendered} {suggestion}"),
             None => rendered,

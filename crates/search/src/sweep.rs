@@ -292,7 +292,7 @@ impl<'a> Sweep<'a> {
             .cloned()
             .map(Statement::made)
             .map(ScenarioLine::Statement);
-        let lines = [before, &Vec::from_iter(added), after].concat();
+        let lines = [before, &added.collect::<Vec<_>>(), after].concat();
         SweepTrial {
             run,
             outcome,

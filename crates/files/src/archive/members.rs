@@ -203,7 +203,7 @@ impl Members<'_> {
                 reading.add(ReadFile::named(path, size));
             }
             _ if path.split('/').count() > MAX_DEPTH => {
-                reading.leave_out(path, LimitExceeded::Depth)
+                reading.leave_out(path, LimitExceeded::Depth);
             }
             (_, EntryKind::File { size }) => match self.budget.file(size) {
                 Ok(()) => return Some(ReadFile::named(path, size)),

@@ -170,7 +170,7 @@ impl PartitionFiles {
                 self.segments.insert(base, Err(Unread::Unreadable));
             }
             Some((Ok(offset), "snapshot")) => {
-                self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset)
+                self.producer_snapshot_offset = self.producer_snapshot_offset.max(offset);
             }
             Some((Ok(base), "index")) => self.last_index = self.last_index.max(Some(base)),
             _ => {}

@@ -142,7 +142,7 @@ impl ClusterImage {
     ) -> Result<(), ApplyError> {
         let id = NodeId(record.id);
         self.change(id, record.epoch, "fence", delta, hash, |broker| {
-            broker.fenced = true
+            broker.fenced = true;
         })
     }
 
@@ -154,7 +154,7 @@ impl ClusterImage {
     ) -> Result<(), ApplyError> {
         let id = NodeId(record.id);
         self.change(id, record.epoch, "unfence", delta, hash, |broker| {
-            broker.fenced = false
+            broker.fenced = false;
         })
     }
 

@@ -192,7 +192,7 @@ impl ExternalNode {
         for output in outputs {
             match output {
                 Output::Request { id, address, frame } => {
-                    self.traffic.send_request(id, address, &frame)?
+                    self.traffic.send_request(id, address, &frame)?;
                 }
                 Output::Response { token, frame } => self.traffic.on_response(token, &frame)?,
                 Output::Registration(frame) => self.traffic.send_registration(now, &frame)?,
@@ -218,7 +218,7 @@ impl ExternalNode {
                         .record_activation(now, &activated, &self.rules)?;
                 }
                 Output::Fault(fault) => {
-                    outcome = outcome.and(self.observed.record_fault(thread, &fault))
+                    outcome = outcome.and(self.observed.record_fault(thread, &fault));
                 }
                 Output::State(state) => self.observed.state = state,
                 Output::Crashed => outcome = Err(Ended::CrashedAtDisk),

@@ -202,7 +202,7 @@ impl Run {
         };
         match resolved {
             _ if directions.iter().all(is_unchanged) => {
-                self.effects.no_effect("the name already resolves this way")
+                self.effects.no_effect("the name already resolves this way");
             }
             _ if directions
                 .iter()

@@ -154,7 +154,7 @@ mod tests {
     #[test]
     fn an_append_in_progress_is_not_a_torn_batch() {
         let completed = scanned(|folder_path, listing| {
-            write_segment(folder_path, 0, if listing == 1 { 250 } else { 300 })
+            write_segment(folder_path, 0, if listing == 1 { 250 } else { 300 });
         });
         assert_eq!(completed, Ok((0, 3, None)));
         assert_eq!(
@@ -188,7 +188,7 @@ mod tests {
             |folder_path, _| fs::remove_dir_all(folder_path).unwrap(),
             |folder_path, listing| write_segment(folder_path, 1 + listing as i64, 100),
             |folder_path, listing| {
-                fs::write(folder_path.join(SMALL_FILES[0]), listing.to_string()).unwrap()
+                fs::write(folder_path.join(SMALL_FILES[0]), listing.to_string()).unwrap();
             },
         ];
         assert_eq!(changes.map(scanned), [Err(Unread::Unreadable); 3]);
