@@ -126,7 +126,7 @@ fn no_machine_and_no_registry_is_named() {
         ".rs",
         ".md",
         ".toml",
-        ".sim",
+        ".scenario",
         ".py",
         ".java",
         ".sh",

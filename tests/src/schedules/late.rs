@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Generator;
 use crate::recorded::driven::{Answer, MessageKind, Sent};

@@ -89,7 +89,7 @@ impl Work {
     fn run(self, runs: u64, voters: u64, mut on_run: impl FnMut(&Measured)) {
         match self {
             Work::Fixed(workload) => {
-                (1..=runs).for_each(|seed| on_run(&workload.run(seed, voters)))
+                (1..=runs).for_each(|seed| on_run(&workload.run(seed, voters)));
             }
             Work::Profile(name) => {
                 let releases = [Release::V4_3_1, Release::V4_4_0];

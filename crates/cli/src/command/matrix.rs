@@ -75,7 +75,7 @@ pub fn run(args: &MatrixArgs, console: &mut Console) -> Result<Exit, CommandErro
             files::json::print(console, &document)?;
         }
         OutputForm::Text if selected.is_empty() => {
-            table::print(console, &matrix, table::Form::Codes)?
+            table::print(console, &matrix, table::Form::Codes)?;
         }
         OutputForm::Text => table::print(console, &matrix, table::Form::Words)?,
     }
