@@ -33,7 +33,7 @@ pub(super) struct Request {
     /// The length of a schedule
     #[arg(long, value_name = "N", default_value_t = 300)]
     steps: usize,
-    /// The number of voters; by default the seed chooses 1 to 5
+    /// The number of voters; by default the seed chooses 1 to 9
     #[arg(long, value_name = "N")]
     voters: Option<i32>,
     /// Only such things happen: late, voters, snapshots, kraft-version, features, brokers, clock, large, refused, odd, crashes, admin

@@ -85,7 +85,7 @@ fn the_page_says_what_the_constants_say() {
         Vec::<&&str>::new(),
         "the page leaves these out"
     );
-    let times = format!("or {} times its size", GROWTH_ALLOWED_TIMES);
+    let times = format!("or {GROWTH_ALLOWED_TIMES} times its size");
     assert!(page.contains(&times), "{times}");
 }
 
