@@ -5,7 +5,6 @@ use std::fs;
 use std::path::Path;
 
 use kraftsim::{Console, Style};
-
 use tempfile::TempDir;
 
 use crate::agree::{UnpackedCell, cells_in, node_folders, relocate_config};

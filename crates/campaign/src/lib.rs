@@ -42,7 +42,6 @@ mod summary;
 mod tests;
 mod upgrades;
 
-pub use self::campaign::Campaign;
 pub use compared::{Attempts, Change, ComparedFailure};
 pub use compat::standard_description;
 pub use consequences::FailureGroup;
@@ -58,3 +57,5 @@ pub use result::{
 pub use runner::{Ended, Runner};
 pub use seeds::{ParseSeedsError, Seeds, UNBOUNDED};
 pub use summary::{DistinctFailure, Overlap, Summary};
+
+pub use self::campaign::Campaign;

@@ -3,11 +3,11 @@
 use std::fmt;
 use std::path::Path;
 
+use files::limits::MAX_CONFIG_BYTES;
 use scenario::nearest;
 use search::explore::{FaultContract, Profile, Recipe};
 
 use super::profile_file::recipe;
-use files::limits::MAX_CONFIG_BYTES;
 
 /// The profile files bundled with the program.
 const FILES: [(&str, &str); 6] = [

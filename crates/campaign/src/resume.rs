@@ -4,11 +4,12 @@ use std::collections::BTreeMap;
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::coverage::text_of_earlier_runs;
-use super::seeds::Seeds;
 use files::format_version;
 use files::new_folder::save_file;
 use terminal::Diagnosis;
+
+use super::coverage::text_of_earlier_runs;
+use super::seeds::Seeds;
 
 const FILE_NAME: &str = "seeds-that-ran.txt";
 

@@ -1,6 +1,8 @@
 //! The command line.
 
 use clap::{CommandFactory as _, Parser, Subcommand};
+use files::json::Secrets;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use crate::command::rerun_args::RerunArgs;
 use crate::command::{
@@ -10,8 +12,6 @@ use crate::command::{
 };
 use crate::help;
 use crate::jars_args::JarsArgs;
-use files::json::Secrets;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// The whole command line.
 #[derive(Debug, Parser)]

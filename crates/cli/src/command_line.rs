@@ -3,10 +3,10 @@
 use std::ffi::OsString;
 
 use clap::{CommandFactory as _, FromArgMatches as _};
-
-use crate::{cli, command, help, secrets_arg};
 use terminal::guard::{Guard, Stream};
 use terminal::{CommandError, Console, Diagnosis, Exit, Style};
+
+use crate::{cli, command, help, secrets_arg};
 
 /// Runs one command line like a process; its first word is the name of the program. The output goes to the console.
 ///

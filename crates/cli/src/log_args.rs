@@ -1,20 +1,21 @@
 //! `--log`: prints the steps of the simulated components to standard error, with simulated times.
 
-use std::fmt;
-use std::io;
 use std::sync::OnceLock;
+use std::{fmt, io};
 
 use clap::Args;
 use scenario::nearest;
 use tracing::level_filters::LevelFilter;
 use tracing::subscriber::{DefaultGuard, NoSubscriber};
 use tracing::{Dispatch, Event, Subscriber};
+use tracing_subscriber::Registry;
 use tracing_subscriber::filter::Targets;
 use tracing_subscriber::fmt::format::Writer;
-use tracing_subscriber::fmt::{FmtContext, FormatEvent, FormatFields, FormattedFields, MakeWriter};
+use tracing_subscriber::fmt::{
+    FmtContext, FormatEvent, FormatFields, FormattedFields, MakeWriter, layer,
+};
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::registry::LookupSpan;
-use tracing_subscriber::{Registry, fmt::layer};
 use world::SCOPE_TARGET;
 
 /// The crates whose steps can be printed.

@@ -8,7 +8,6 @@ use clap::error::{ContextKind, ContextValue, ErrorKind};
 use engine::playback::Options;
 use engine::run::BugOverrides;
 use releases::{KNOWN_BUGS, Release, RuleChange, RuleError, Rules};
-
 use terminal::{CommandError, Diagnosis};
 
 /// The options of a command that follows one release's rules.

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use determinism::RecentResults;
+use raft_log::{Corrupt, quoted};
 use records::{NodeId, Uuid};
 
 use crate::properties::{Properties, store};
 use crate::whole_number;
-use raft_log::{Corrupt, quoted};
 
 /// Name of the file in a log directory.
 pub const FILE_NAME: &str = "meta.properties";

@@ -2,7 +2,6 @@
 
 use bytes::Bytes;
 use determinism::java::{ConcurrentTable, hash_string};
-
 use raft_log::Corrupt;
 
 /// A properties file with all its bytes. Without changes, it is written exactly as it was read.
@@ -327,8 +326,9 @@ fn escape(text: &str, part: Part) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn parse(text: &str) -> Properties {
         Properties::parse("p", &Bytes::copy_from_slice(text.as_bytes())).unwrap()

@@ -11,20 +11,18 @@ mod settings;
 mod validate;
 mod values;
 
+pub use error::ConfigError;
+pub use listeners::Listener;
+use listeners::{Ports, controller_names};
+pub use parsed::{ServerConfig, ZookeeperMigration};
+pub use quorum::HostAndPort;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
 use releases::config::{DuplicateRoles, QuorumAddresses, ZooKeeperServer};
 use releases::{Definitions, Rules};
-
-pub use error::ConfigError;
-pub use listeners::Listener;
-pub use parsed::{ServerConfig, ZookeeperMigration};
-pub use quorum::HostAndPort;
 pub use role::ProcessRole;
 pub use settings::{AutoJoin, LeaderRebalance, MetadataLogSettings, QuorumSettings, TopicSettings};
 pub use values::MAX_ITEMS;
-
-use listeners::{Ports, controller_names};
 use values::{Entries, Values};
 
 impl ServerConfig {

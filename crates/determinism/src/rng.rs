@@ -104,9 +104,10 @@ impl Rng {
 
 #[cfg(test)]
 mod tests {
-    use super::Rng;
     use rand_core::{Rng as _, SeedableRng};
     use rand_xoshiro::Xoshiro256PlusPlus;
+
+    use super::Rng;
 
     #[test]
     fn equals_rand_xoshiro() {

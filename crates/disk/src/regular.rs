@@ -16,7 +16,6 @@ use std::path::Path;
 use bytes::Bytes;
 
 use crate::Special;
-
 #[doc(hidden)]
 #[allow(deprecated, reason = "a released path")]
 pub use crate::compat::MOST_FILE_BYTES;

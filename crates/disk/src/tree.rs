@@ -8,12 +8,11 @@ use std::fmt;
 
 use bytes::Bytes;
 
-use crate::regular::MAX_FILE_BYTES;
-use crate::{Disk, DiskError, EntryKind, Result, Via, path};
-
 #[doc(hidden)]
 #[allow(deprecated, reason = "a released path")]
 pub use crate::compat::{Excess, MOST_BYTES, MOST_DEPTH, MOST_ENTRIES};
+use crate::regular::MAX_FILE_BYTES;
+use crate::{Disk, DiskError, EntryKind, Result, Via, path};
 
 /// Maximum number of files and directories in one reading.
 pub const MAX_ENTRIES: usize = 1_000_000;

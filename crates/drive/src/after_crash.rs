@@ -1,3 +1,5 @@
+use std::cell::Cell;
+
 use determinism::Time;
 use listener::{
     AppendError, LeaderAndEpoch, ListenerId, RaftClient, ResignError, UpgradeError, UpgradeMode,
@@ -5,7 +7,6 @@ use listener::{
 use quorum_controller::{Controller, EventKind};
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
-use std::cell::Cell;
 
 use super::Call;
 

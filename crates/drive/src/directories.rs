@@ -8,9 +8,9 @@ use raft_log::batch::Batch;
 use raft_log::log::is_segment_file;
 use records::{NodeId, Uuid};
 use storage_tool::{FormatRequest, Prescribed, QuorumFlag, SeededDraws, plan};
+use world::SimDisk;
 
 use super::{CommandRefusal, QuorumKind, Setup};
-use world::SimDisk;
 
 /// The log directory of every node. Each node has its own disk.
 const DIRECTORY: &str = "/kafka";

@@ -1,12 +1,14 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use engine::observer::Observer;
 use listener::RaftClient as _;
 use node::{Connection, Node};
 use raft::Replica;
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::raft::EmptySnapshotAppend;
+use world::{SimDisk, World};
 
 use super::driver_node::{DriverNode, ProcessStatus};
 use super::flight::InFlight;
@@ -14,9 +16,6 @@ use super::{
     CommandRefusal, CommandResponse, CommandResult, DriveCommand, LogBytes, NodeState, Sent, Setup,
     StartKind, Trace, directories,
 };
-use engine::observer::Observer;
-use world::SimDisk;
-use world::World;
 
 /// Like [`Drive::process`], but borrows only the world.
 pub(super) fn model_node(world: &World, node: NodeId) -> Option<&Node> {

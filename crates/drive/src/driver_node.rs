@@ -5,10 +5,10 @@ use quorum_controller::{EventKind, FatalFault};
 use raft::message::{Errors, Response};
 use raft::{Draw, Draws, Replica};
 use records::NodeId;
+use world::{Machine, PendingMessage};
 
 use super::call_recorder::{CallRecorder, Handling};
 use super::{Call, ControllerState, NodeState, OperationOutcome, Purpose, ReadBatch, ReplicaState};
-use world::{Machine, PendingMessage};
 
 /// The driver's data about a node, in addition to its machine in the world.
 #[derive(Clone, Debug, Default)]

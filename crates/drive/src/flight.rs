@@ -1,8 +1,8 @@
 use raft::message::{ApiKey, Request, Response};
 use records::NodeId;
+use world::PendingMessage;
 
 use super::{DropCommand, MessageSide};
-use world::PendingMessage;
 
 /// A message that is not delivered yet.
 #[derive(Clone, Debug)]

@@ -34,8 +34,6 @@ pub mod schedule;
 mod setup;
 mod state;
 
-#[doc(hidden)]
-pub use crate::compat::{AnswerDetail, Ask, Brief, CommandAnswer, Remainder, ReplicaStanding};
 pub use answer::{CommandResponse, CommandResult, Sent};
 pub use call::{Call, ReadBatch};
 pub use command::{
@@ -48,3 +46,6 @@ pub use refusal::CommandRefusal;
 pub use scenario::action::QuorumKind;
 pub use setup::{ListenerKind, Setup, StartKind, Trace};
 pub use state::{ControllerState, NodeState, OperationOutcome, Purpose, ReplicaState};
+
+#[doc(hidden)]
+pub use crate::compat::{AnswerDetail, Ask, Brief, CommandAnswer, Remainder, ReplicaStanding};

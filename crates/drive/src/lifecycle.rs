@@ -7,13 +7,13 @@ use node::{Ended, Node, NodeRng, Parts, StartRefusal};
 use quorum_controller::{BackgroundWork, Controller, ControllerRng, Ids};
 use raft::RaftFault;
 use records::NodeId;
+use world::{Down, Machine};
 
 use super::drive::model_node;
 use super::driver_node::ProcessStatus;
 use super::{
     CommandRefusal, CommandResult, Drive, ListenerKind, RestartDirectory, after_crash, directories,
 };
-use world::{Down, Machine};
 
 impl Drive {
     pub(super) fn prescribe(

@@ -5,6 +5,7 @@ use quorum_controller::{ControllerRequest, ControllerResponse};
 use raft::message::{ApiKey, Errors, Request, Response};
 use records::NodeId;
 use releases::raft::LostFetchSnapshot::TimesOut;
+use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 use super::directories::port;
 use super::driver_node::{InboxItem, PendingRequest};
@@ -13,7 +14,6 @@ use super::{
     ClientRequest, CommandRefusal, CommandResult, ControllerOperation, Drive, OperationOutcome,
     Sent,
 };
-use world::{ADMINISTRATOR, AdminRequest, PendingMessage};
 
 /// Converts a request of the latest version to another version. Fields that exist only in the older version are lost.
 fn convert_to_version(
@@ -45,7 +45,8 @@ fn is_unencodable(response: &Response) -> bool {
 
 /// Even a standby controller responds immediately if these requests are empty (`4.4:…/controller/QuorumController.java`).
 fn response_to_empty(request: &ControllerRequest) -> Option<ControllerResponse> {
-    use {ControllerRequest as Req, ControllerResponse as Res};
+    use ControllerRequest as Req;
+    use ControllerResponse as Res;
     let (is_empty, response) = match request {
         Req::CreateTopics(topics) => (topics.is_empty(), Res::TopicsCreated(vec![])),
         Req::CreateConfiguredTopics(request) => {

@@ -2,7 +2,6 @@ use std::collections::BTreeMap;
 
 use records::NodeId;
 use releases::Rules;
-
 use scenario::action::QuorumKind;
 
 /// The configuration of a run.

@@ -7,11 +7,10 @@ use scenario::action::Declaration;
 use world::Detail;
 
 use crate::observer::{Current, JournalEntry, JournalEvent};
-use crate::playback::Session;
-use crate::run::{Phrase, Run};
-
 pub use crate::playback::FinalNodeState as Left;
+use crate::playback::Session;
 pub use crate::run::{ActionOutput as Said, BugOverrides as Quirks};
+use crate::run::{Phrase, Run};
 
 #[doc(hidden)]
 impl Run {

@@ -1,9 +1,8 @@
 //! The names of earlier releases. They keep working, and nothing else in this crate uses them.
 
-use crate::limits;
-
 pub use crate::given::node_files::NodeFile as StandingFile;
 pub use crate::given::{DataLocation as Gathered, node_files as standing};
+use crate::limits;
 pub use crate::scenarios::find_one as one;
 
 #[deprecated = "use `MAX_LISTED`"]

@@ -7,13 +7,12 @@ use config::properties::Properties;
 use config::providers::{Sources, resolve};
 use config::{ConfigError, ServerConfig};
 use disk::regular;
-
 use releases::Rules;
+use terminal::Diagnosis;
 
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::misplaced_secret::check_joined_lines;
 use crate::{server_log, text_file};
-use terminal::Diagnosis;
 
 /// Reads and parses a properties file.
 pub fn read_properties(path: &Path) -> Result<Properties, Diagnosis> {

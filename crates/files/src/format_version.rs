@@ -4,7 +4,6 @@
 use std::path::Path;
 
 use serde_json::Value;
-
 use terminal::Diagnosis;
 
 pub const CURRENT: u64 = 1;

@@ -7,6 +7,7 @@
 mod fields;
 
 use bytes::Bytes;
+pub use fields::{ByteStrings, Fields, Secrets};
 use invariants::Violation;
 use raft_log::batch::{Batch, RecordView};
 use records::control::ControlRecord;
@@ -14,11 +15,9 @@ use records::metadata::{MetadataRecord, VersionedRecord};
 use scenario::is_secret;
 use serde::{Serialize, Serializer};
 use serde_json::Value;
-
-use crate::to_json::to_json;
 use terminal::{CommandError, Console};
 
-pub use fields::{ByteStrings, Fields, Secrets};
+use crate::to_json::to_json;
 
 /// Serializes a list item by item, so that a long list is never in memory as JSON.
 #[derive(Debug)]

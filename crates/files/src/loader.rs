@@ -5,18 +5,16 @@ use std::collections::BTreeMap;
 use std::io;
 use std::path::{Path, PathBuf};
 
-use disk::regular;
 use disk::tree::{Budget, Candidate, ReadFile, Reading, Want, read_tree};
-use disk::{Disk, EntryKind, ReadOnlyDisk, StdDisk, Via, path};
+use disk::{Disk, EntryKind, ReadOnlyDisk, StdDisk, Via, path, regular};
 use engine::playback::Files;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
+use terminal::diagnosis::listed;
 
 use super::replace::folder_of;
-use crate::archive;
 use crate::limits::MAX_RECORDING_BYTES;
-use crate::recorded;
-use terminal::diagnosis::listed;
+use crate::{archive, recorded};
 
 /// Reads paths relative to the scenario file. Each path is read only once, and all of them share one set of limits.
 pub struct Loader {

@@ -13,7 +13,6 @@ use std::path::{Path, PathBuf};
 use disk::path::{PathError, below};
 use disk::{Disk, EntryKind, path};
 use engine::describe::visible;
-
 use terminal::{Console, Diagnosis};
 
 use crate::replace::temporary;

@@ -3,9 +3,9 @@
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use engine::describe::visible;
 use scenario::Problem;
+use terminal::Style;
 
 use super::scenarios::ScenarioText;
-use terminal::Style;
 
 /// An error together with the text of the scenario.
 pub struct LocatedProblem {

@@ -6,16 +6,14 @@ use std::path::{Path, PathBuf};
 
 use disk::tree::{Budget, Candidate, Want, read_tree};
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via};
-
 use scenario::{parse, without_secrets};
-
-use crate::limits::MAX_SCENARIO_BYTES;
-use crate::new_folder::{Access, not_completed};
-use crate::replace::folder_of;
 use terminal::Diagnosis;
 
 #[doc(hidden)]
 pub use crate::compat::one;
+use crate::limits::MAX_SCENARIO_BYTES;
+use crate::new_folder::{Access, not_completed};
+use crate::replace::folder_of;
 
 /// The suffix of scenario files.
 const SUFFIX: &str = "scenario";

@@ -6,10 +6,10 @@ use std::sync::LazyLock;
 
 use disk::regular::{self, Regular};
 use regex_lite::Regex;
+use terminal::Diagnosis;
 
 use crate::symptom::Symptom;
 use crate::text_file;
-use terminal::Diagnosis;
 
 /// Number of bytes searched at each end of a file.
 const SEARCHED_BYTES: u64 = 1 << 20;

@@ -4,17 +4,15 @@ use records::NodeId;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::mutant;
 
-use crate::parts::{
-    acls::AclsImage,
-    client_quotas::ClientQuotasImage,
-    cluster::ClusterImage,
-    configs::ConfigsImage,
-    delegation_tokens::DelegationTokensImage,
-    features::FeaturesImage,
-    producer_ids::ProducerIdsImage,
-    scram::ScramImage,
-    topics::{TopicImage, TopicsImage},
-};
+use crate::parts::acls::AclsImage;
+use crate::parts::client_quotas::ClientQuotasImage;
+use crate::parts::cluster::ClusterImage;
+use crate::parts::configs::ConfigsImage;
+use crate::parts::delegation_tokens::DelegationTokensImage;
+use crate::parts::features::FeaturesImage;
+use crate::parts::producer_ids::ProducerIdsImage;
+use crate::parts::scram::ScramImage;
+use crate::parts::topics::{TopicImage, TopicsImage};
 use crate::{ApplyError, Delta, Dialect, Part};
 
 /// The metadata of a cluster after some records. It is a persistent value, and a clone shares its data.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::config_value::redact_if_secret;
 use protocol::controller::{
     ConfigOperation, ConfigResource, ControllerRequest, Execution, NewTopic, ResourceKind,
     SetConfigs,
@@ -12,6 +11,8 @@ use raft::message::Errors;
 use records::feature::{UnstableFeatureVersions, VersionRange};
 use records::{NodeId, ReplicaKey};
 use releases::Release;
+
+use crate::config_value::redact_if_secret;
 
 /// A request that the model knows.
 #[derive(Clone, Debug, PartialEq, Eq)]

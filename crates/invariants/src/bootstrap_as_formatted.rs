@@ -2,8 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use records::metadata::MetadataRecord;
-use records::metadata::VersionedRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::content::{newer_builds, sets_metadata_version};
 use super::logs::Logs;

@@ -7,13 +7,13 @@ use std::fmt;
 use listener::ContractViolation;
 use node::ExitReason;
 use raft::message::{ApiKey, Errors};
+use raft_log::SourceKind;
 use records::NodeId;
 use releases::Release;
 
 use super::compat::standard_wording;
 use super::observation::AdminChange;
 use super::one_line::joined;
-use raft_log::SourceKind;
 
 macro_rules! breaches {
     ($($variant:ident $name:literal { $($field:ident: $kind:ty),* } => ($($text:tt)+) $(standard ($($standard:tt)+))?;)*) => {

@@ -56,9 +56,10 @@ impl<const K: u8> Checker for CallbackContract<K> {
 
 #[cfg(test)]
 mod tests {
+    use listener::ContractViolation;
+
     use super::{CallbackContract, Observed};
     use crate::testing::Harness;
-    use listener::ContractViolation;
 
     #[test]
     fn each_is_reported_under_its_id() {

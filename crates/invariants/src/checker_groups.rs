@@ -5,13 +5,12 @@ use records::NodeId;
 use super::inspection::Inspection;
 use super::logs::Logs;
 use super::strict::{exits, process, raft_requests, snapshots};
-use super::{Breach, Checker, Compared, Invariant, Observation};
 use super::{
-    acknowledged_is_durable, bootstrap_as_formatted, brokers, callback_contract, check_quorum,
-    checkpoint_voters, checkpoints, committed_is_kept, formatted_as_requested, image_ladder,
-    log_matching, majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch,
-    one_voter_change, partitions, reported_features, responses_match_log, single_leader,
-    versions_allowed,
+    Breach, Checker, Compared, Invariant, Observation, acknowledged_is_durable,
+    bootstrap_as_formatted, brokers, callback_contract, check_quorum, checkpoint_voters,
+    checkpoints, committed_is_kept, formatted_as_requested, image_ladder, log_matching,
+    majority_holds, memory_is_stored, metadata_version_first, monotonic_epoch, one_voter_change,
+    partitions, reported_features, responses_match_log, single_leader, versions_allowed,
 };
 
 /// A checker, and whether it has compared anything.

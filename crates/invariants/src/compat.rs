@@ -2,10 +2,9 @@
 
 use std::collections::BTreeSet;
 
+pub use crate::CustomInvariant as OwnInvariant;
 use crate::Invariants;
 use crate::known_failures::Circumstance;
-
-pub use crate::CustomInvariant as OwnInvariant;
 
 pub mod answers_are_true {
     pub use crate::responses_match_log::ResponsesMatchLog as AnswersAreTrue;

@@ -170,13 +170,13 @@ fn check_snapshot(
 
 #[cfg(test)]
 mod tests {
+    use image::{Delta, Dialect, MetadataImage};
+    use records::OffsetAndEpoch;
+    use records::metadata::VersionedRecord;
     use releases::Release;
 
     use super::{BOOT_2, ImageLadder, KnownUpTo, Observed, SNAP_3, TXN_1};
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
-    use image::{Delta, Dialect, MetadataImage};
-    use records::OffsetAndEpoch;
-    use records::metadata::VersionedRecord;
 
     fn log() -> [VersionedRecord; 6] {
         [

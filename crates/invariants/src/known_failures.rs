@@ -9,11 +9,11 @@ use node::{ExitReason, ExitReason as Exit};
 use raft::Assertion;
 use records::feature::{ELIGIBLE_LEADER_REPLICAS_VERSION, KRAFT_VERSION};
 use records::metadata::{MetadataRecord, VersionedRecord};
+#[allow(clippy::enum_glob_use, reason = "the table names most of them")]
+use {self::Circumstance::*, crate::breach::Symptom::*};
 
 use crate::breach::Symptom;
 use crate::content::{CommittedBatch, sets_metadata_version};
-#[allow(clippy::enum_glob_use, reason = "the table names most of them")]
-use {self::Circumstance::*, crate::breach::Symptom::*};
 
 /// A precondition of a known failure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -118,8 +118,7 @@ pub use compat::{
     OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, standard_wording,
     told_features,
 };
-pub use content::CommittedBatch;
-pub use content::{is_no_op, records, sets_metadata_version};
+pub use content::{CommittedBatch, is_no_op, records, sets_metadata_version};
 use invariant::Checker;
 pub use invariant::{CustomInvariant, Invariant};
 pub use likely::{bugs_of_real_nodes, can_follow, likely_causes};

@@ -11,14 +11,13 @@ use raft_log::batch::{Batch, partition_point_near_end};
 use records::NodeId;
 
 use super::by_offset::ByOffset;
+pub use super::content::identity;
 use super::content::{CommittedBatch, from_offset, is_no_op};
 use super::image_replays::ImageReplays;
 use super::observation::{Observation, Observed};
+pub use super::replica_log::{Held, ReplicaLog};
 use super::shared_batches::SharedBatches;
 use super::unknown_records::UnknownRecords;
-
-pub use super::content::identity;
-pub use super::replica_log::{Held, ReplicaLog};
 
 /// At least this many records before the latest snapshots are not forgotten.
 const KEPT_RECORDS: i64 = 1_000;

@@ -69,10 +69,11 @@ impl Checker for MajorityHolds {
 
 #[cfg(test)]
 mod tests {
+    use records::NodeId;
+
     use super::super::observation::Voters;
     use super::{Breach, Checker as _, Inspection, MajorityHolds, Observed};
     use crate::testing::{Harness, data, no_op};
-    use records::NodeId;
 
     #[test]
     fn a_leader_commits_no_earlier_epoch_before_its_own() {

@@ -3,8 +3,7 @@
 use std::collections::BTreeMap;
 
 use records::NodeId;
-use records::metadata::MetadataRecord;
-use records::metadata::VersionedRecord;
+use records::metadata::{MetadataRecord, VersionedRecord};
 
 use super::content::{CommittedBatch, from_offset, sets_metadata_version};
 use super::logs::Logs;
@@ -185,11 +184,12 @@ fn ends_transaction(batch: &CommittedBatch) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use records::metadata::VersionedRecord;
+
     use super::super::{Observed, ObservedActivation};
     use super::{MetadataVersionFirst, SnapshotContent};
     use crate::SourceKind;
     use crate::testing::{Harness, abort, begin, data, end, metadata_version, no_op};
-    use records::metadata::VersionedRecord;
 
     fn active(end_offset: i64) -> ObservedActivation {
         ObservedActivation {

@@ -1,15 +1,16 @@
 //! The events and state changes that an observer can see.
 
-use listener::ContractViolation;
-use raft::message::{ApiKey, Errors};
-use raft_log::batch::Batch;
-use records::control::VotersRecord;
-use records::metadata::VersionedRecord;
 use std::collections::BTreeMap;
 use std::fmt;
 
 use determinism::Time;
 use image::MetadataImage;
+use listener::ContractViolation;
+use raft::message::{ApiKey, Errors};
+use raft_log::SourceKind;
+use raft_log::batch::Batch;
+use records::control::VotersRecord;
+use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::Rules;
 use releases::raft::SnapshotAlignment;
@@ -17,7 +18,6 @@ use releases::raft::SnapshotAlignment;
 use super::admin_model::{Request, Response, Server};
 use super::content::CommittedBatch;
 use crate::config_value::redact_if_secret;
-use raft_log::SourceKind;
 
 /// An event or a state change on one node.
 #[derive(Clone, Copy, Debug)]

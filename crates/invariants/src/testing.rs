@@ -3,10 +3,9 @@
 use raft_log::batch::{Batch, BatchBuilder};
 use records::NodeId;
 use records::control::{ControlRecord, Voter, VotersRecord};
-use records::metadata::VersionedRecord;
 use records::metadata::{
     AbortTransactionRecord, BeginTransactionRecord, EndTransactionRecord, FeatureLevelRecord,
-    NoOpRecord,
+    NoOpRecord, VersionedRecord,
 };
 
 use super::logs::Logs;

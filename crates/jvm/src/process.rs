@@ -10,9 +10,8 @@ use node::external::{DriverError, Fault, Handle, Output, Severity, Step};
 
 use crate::command::{self, Target};
 use crate::jvm::Pipe;
-use crate::logs;
-use crate::mirror;
 use crate::reply::{Item, Reader};
+use crate::{logs, mirror};
 
 pub(crate) type Connect =
     dyn Fn() -> Result<Box<dyn Pipe>, DriverError> + Send + Sync + RefUnwindSafe;

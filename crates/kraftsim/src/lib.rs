@@ -40,39 +40,28 @@ mod scenario;
 pub mod upgrade;
 
 pub use cluster::{Action, Cluster, Error, Request, Response, State, Target};
-pub use scenario::{judge, play, verify};
-pub use simulator::judge;
-pub use upgrade::Path;
-#[cfg(feature = "jars")]
-pub use {
-    invariants::signature,
-    jars::{Jars, JarsError},
-};
-
 pub use records::NodeId;
 pub use releases::{Release, RuleChange, RuleError, Rules};
+pub use scenario::{judge, play, verify};
 #[doc(hidden)]
 pub use simulator::invariants::OwnInvariant;
+pub use simulator::invariants::logs::Logs;
 pub use simulator::invariants::{
     Breach, CustomInvariant, Invariant, Invariants, Observation, Observed, Symptom, Violation,
-    logs::Logs,
 };
+pub use simulator::judge;
 pub use simulator::observer::{
     BootstrapItem, BootstrapOutcome, Difference, EventData, ResponseCode,
 };
 pub use simulator::run::action::QuorumKind;
-pub use simulator::scenario::rule_set;
 pub use simulator::scenario::run::ScenarioOutcome;
-pub use simulator::scenario::{Problem, Scenario};
-#[doc(hidden)]
-pub use {releases, simulator};
-
+pub use simulator::scenario::{Problem, Scenario, rule_set};
+pub use upgrade::Path;
 #[cfg(feature = "cli")]
 pub use {
     ::cli::run,
     terminal::{CommandError, Console, Diagnosis, Exit, Style},
 };
-
 // The program's modules keep their paths for existing callers. They are not a part of the intended API.
 #[cfg(feature = "cli")]
 #[doc(hidden)]
@@ -84,3 +73,10 @@ pub use {
     },
     terminal::{console, diagnosis, exit, guard},
 };
+#[cfg(feature = "jars")]
+pub use {
+    invariants::signature,
+    jars::{Jars, JarsError},
+};
+#[doc(hidden)]
+pub use {releases, simulator};

@@ -20,12 +20,11 @@
 #[cfg(feature = "proptest")]
 mod strategy;
 
-#[cfg(feature = "proptest")]
-pub use strategy::upgrade_paths;
-
 #[doc(inline)]
 pub use simulator::search::upgrade::{
     Brokers, Checker, Error, Fault, FeatureLevel, Generator, Hazard, History, InjectedFault,
     Outcome, RollOrder, Setup, Stage, Step, StepReport, Unsupported, UpgradePath,
     UpgradePathBuilder, Verdict,
 };
+#[cfg(feature = "proptest")]
+pub use strategy::upgrade_paths;

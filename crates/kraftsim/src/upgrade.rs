@@ -18,11 +18,6 @@ use std::fs;
 #[cfg(feature = "proptest")]
 mod strategy;
 
-#[cfg(feature = "proptest")]
-pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
-
-#[allow(deprecated, reason = "a released path")]
-pub use crate::compat::kept;
 pub use simulator::rehearse::{PhaseFault, Step};
 pub use simulator::run::BugOverrides;
 #[doc(hidden)]
@@ -35,6 +30,11 @@ pub use simulator::upgrade::{
     PathError, PathStep, Scope, Start, Topology, UnsupportedOperation, run, run_with,
     run_with_invariants,
 };
+#[cfg(feature = "proptest")]
+pub use strategy::{Paths, Shrinking, any_paths, broker_paths, paths};
+
+#[allow(deprecated, reason = "a released path")]
+pub use crate::compat::kept;
 
 /// Writes the run as a scenario with its output into `file`, and returns a description of the failure. During shrinking, each shorter path
 /// that fails replaces the one before it.

@@ -26,11 +26,10 @@ mod event;
 mod leader_and_epoch;
 mod raft_client;
 
+#[doc(hidden)]
+pub use compat::BrokenContract;
 pub use contract::{Contract, ContractViolation};
 pub use dispatcher::{Dispatcher, ReadMode};
 pub use event::{CommitSource, CommittedBatches, Event, ListenerId, SnapshotReader};
 pub use leader_and_epoch::LeaderAndEpoch;
 pub use raft_client::{AppendError, RaftClient, ResignError, UpgradeError, UpgradeMode};
-
-#[doc(hidden)]
-pub use compat::BrokenContract;

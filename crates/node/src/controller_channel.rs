@@ -200,9 +200,10 @@ impl<T: Clone> RequestChannel<T> {
 
 #[cfg(test)]
 mod tests {
-    use super::{ChannelResponse, ControllerChannel, Step};
     use determinism::Time;
     use records::NodeId;
+
+    use super::{ChannelResponse, ControllerChannel, Step};
 
     fn ms(millis: u64) -> Time {
         Time::from_millis(millis)

@@ -1,4 +1,3 @@
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use std::collections::BTreeMap;
 
 use config::ServerConfig;
@@ -6,6 +5,7 @@ use config::meta_properties::{FILE_NAME, MetaProperties};
 use determinism::Rng;
 use disk::{Disk, DiskError, path};
 use raft_log::file::{Leftover, read_if_exists, replace};
+use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
 
 /// The common data of a node's `meta.properties` files.

@@ -5,9 +5,8 @@ use quorum_controller::{ControllerRequest, RequestError};
 use raft::message::{Errors, Inbound, InboundRequest, Request, Response};
 use releases::mutant;
 
-use crate::Node;
 use crate::requester::{ControllerRequester, Requester};
-use crate::{Destination, Payload, RequestId, Sender, Versions};
+use crate::{Destination, Node, Payload, RequestId, Sender, Versions};
 
 impl Node {
     /// Delivers a message.

@@ -92,6 +92,9 @@ mod view;
 pub use any_node::AnyNode;
 pub use broker::{Broker, BrokerFault, BrokerState, IsrExpansions, broker_features};
 pub use callback::{Callback, Listener};
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};
 pub use config::{Advertised, NodeConfig, Reach};
 pub use directories::DirectoryRefusal;
 pub use ended::Ended;
@@ -111,7 +114,3 @@ pub use start::{
     NodeStart, StartError, StartRefusal, bootstrap_metadata, controller_config, raft_config,
 };
 pub use thread::Thread;
-
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use compat::{Heard, Hearer, NodeChance, SeamWatcher, ToldFeatures};

@@ -8,10 +8,9 @@ use records::feature::{METADATA_VERSION, MetadataVersion};
 use releases::loader::UnknownFeatures;
 use releases::{Rules, mutant};
 
-use crate::FinalizedFeatures;
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{Broker, Ended};
+use crate::{Broker, Ended, FinalizedFeatures};
 
 /// The metadata loader and the subscribers of its publications.
 #[derive(Clone, Debug)]

@@ -10,7 +10,6 @@ use raft::{MessageQueue, Replica, Role};
 use records::NodeId;
 use releases::Rules;
 
-use crate::exception;
 use crate::exit_reason::Exit;
 use crate::handled::{HandledRequest, LastHandled};
 use crate::metadata::Metadata;
@@ -18,9 +17,10 @@ use crate::parts::{Listeners, Parts};
 use crate::raft_observer::{ObservedClient, RaftObserver};
 use crate::registrar::Registrar;
 use crate::requester::{ControllerRequester, Requester};
-use crate::{Broker, BrokerFault, ExitReason, IsrExpansions};
-use crate::{Callback, Ended, Listener, NodeConfig, Thread};
-use crate::{Destination, Payload};
+use crate::{
+    Broker, BrokerFault, Callback, Destination, Ended, ExitReason, IsrExpansions, Listener,
+    NodeConfig, Payload, Thread, exception,
+};
 
 /// How long a stopping leader waits until another leader is known (`4.4:raft/…/KafkaRaftClientDriver.java`).
 const SHUTDOWN_TIMEOUT_MS: i64 = 5_000;

@@ -20,13 +20,12 @@ use releases::bootstrap::{BothFiles, LegacyControlRecords, MissingFile};
 
 use crate::config::endpoint_of;
 use crate::directories::{self, DirectoriesError, DirectoryRefusal};
-use crate::exception;
 use crate::legacy_file::{Deletion, has_log, zero_checkpoint_has_records};
 use crate::metadata::{Metadata, PublishedFeatures};
 use crate::parts::{Listeners, Parts};
 use crate::registrar::Registrar;
 use crate::snapshots::Snapshots;
-use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng};
+use crate::{Broker, ExitReason, Node, NodeConfig, NodeRng, exception};
 
 /// The input for starting a process.
 #[derive(Clone, Debug)]

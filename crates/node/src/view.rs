@@ -10,8 +10,9 @@ use records::NodeId;
 use releases::{Rules, mutant};
 
 use crate::registrar::Registrar;
-use crate::{Broker, FinalizedFeatures};
-use crate::{Callback, Lifecycle, Listener, Node, NodeConfig, RegistrationState};
+use crate::{
+    Broker, Callback, FinalizedFeatures, Lifecycle, Listener, Node, NodeConfig, RegistrationState,
+};
 
 static EMPTY_IMAGE: LazyLock<MetadataImage> = LazyLock::new(MetadataImage::empty);
 

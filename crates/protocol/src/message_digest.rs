@@ -1,5 +1,10 @@
 //! Adds the content of raft messages to a digest.
 
+use determinism::Digest;
+use raft_log::batch::Batch;
+use records::digest_text::{Text, tuple};
+use records::{OffsetAndEpoch, Uuid};
+
 use crate::message::{
     AddRaftVoterRequest, ApiVersionsResponse, DescribeQuorumPartitionResponse,
     DescribeQuorumResponse, Errors, FetchPartitionResponse, FetchRequest,
@@ -8,10 +13,6 @@ use crate::message::{
     VoterChangeResponse, VoterListeners,
 };
 use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
-use determinism::Digest;
-use raft_log::batch::Batch;
-use records::digest_text::{Text, tuple};
-use records::{OffsetAndEpoch, Uuid};
 
 /// Only the header of a batch is hashed, because its CRC covers the records.
 const BATCH_HEADER_BYTES: usize = 61;

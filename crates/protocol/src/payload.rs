@@ -2,19 +2,18 @@
 
 use std::collections::BTreeMap;
 
-use crate::Address;
-use crate::controller::{
-    ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
-};
-use crate::message::{Errors, Request, Response};
 use determinism::Digest;
 use records::NodeId;
 use releases::RaftRules;
 
-use crate::message_digest;
-
+use crate::Address;
 #[doc(hidden)]
 pub use crate::compat::ToldFeatures;
+use crate::controller::{
+    ControllerRegistration, ControllerRequest, ControllerResponse, RequestError, UpdateFeatures,
+};
+use crate::message::{Errors, Request, Response};
+use crate::message_digest;
 
 /// Identifies a request of one process by its kind and correlation id.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

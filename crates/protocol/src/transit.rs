@@ -1,7 +1,12 @@
 //! Converts a [`Payload`] to frames and back.
 
-use crate::controller::ControllerRequest;
-use crate::controller::{ControllerRegistration, ControllerResponse, RequestError};
+use bytes::Bytes;
+use records::{NodeId, TaggedFields};
+use releases::Rules;
+
+use crate::controller::{
+    ControllerRegistration, ControllerRequest, ControllerResponse, RequestError,
+};
 use crate::message::Errors;
 use crate::payload::{Payload, error_code};
 use crate::wire::controller_rpc::{ControllerApi, ControllerMessage, Unmodelled};
@@ -10,9 +15,6 @@ use crate::wire::{
     Api, ControllerRegistrationRequest, ControllerRegistrationResponse, DecodeError, EncodeError,
     Message, UnknownTaggedFields, version_between,
 };
-use bytes::Bytes;
-use records::{NodeId, TaggedFields};
-use releases::Rules;
 
 mod reply;
 

@@ -13,8 +13,7 @@ use crate::bootstrap::version_name;
 use crate::broker_control::current_registration;
 use crate::broker_partitions::TopicPartition;
 use crate::partition_change::{Election, NO_LEADER_CHANGE, RECOVERING};
-use crate::replication_control::BrokerTransition;
-use crate::replication_control::{apply_broker_transition, change_partition};
+use crate::replication_control::{BrokerTransition, apply_broker_transition, change_partition};
 use crate::request::{
     AlterPartition, AlterPartitionForm, AlteredTopic, AssignReplicas, ControllerResponse,
     IsrChange, PartitionOutcome, PartitionState, RequestError,

@@ -15,10 +15,9 @@ use releases::replication::BrokerRegistration as RegistrationRule;
 
 use crate::api_error::ErrorCode;
 use crate::heartbeats::{BrokerState, HeartbeatFlags, Heartbeats};
-use crate::replication_control::registration_change;
 use crate::replication_control::{
     begin_controlled_shutdown, fence_broker, handle_broker_restart, handle_offline_directories,
-    unfence_broker, unregistration_records,
+    registration_change, unfence_broker, unregistration_records,
 };
 use crate::request::{
     BrokerHeartbeat, BrokerRegistration, ControllerResponse, HeartbeatReply, RequestError,

@@ -81,6 +81,9 @@ mod zk_migration;
 pub use activation::{Activation, ActivationRefusal, LogContent};
 pub use api_error::{ApiError, ErrorCode};
 pub use bootstrap::{BootstrapMetadata, BootstrapRefusal, BootstrapSource, LegacyBootstrap};
+#[doc(hidden)]
+#[allow(deprecated, reason = "a released path")]
+pub use compat::chance::{self, Chance};
 pub use config::{BackgroundWork, ControllerConfig, ZkMigrationConfig};
 pub use control_state::ControlState;
 pub use controller::{Controller, EventKind};
@@ -97,7 +100,3 @@ pub use request::{
 pub use result::Shape;
 pub use rng::{ControllerRng, Ids};
 pub use topic_config::is_valid_config;
-
-#[doc(hidden)]
-#[allow(deprecated, reason = "a released path")]
-pub use compat::chance::{self, Chance};

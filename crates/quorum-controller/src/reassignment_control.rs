@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 
 use records::NodeId;
 use records::metadata::{PartitionRecord, VersionedRecord};
-
 use releases::replication::CordonedAssignment;
 
 use crate::api_error::{ApiError, ErrorCode};

@@ -184,8 +184,9 @@ pub struct EpochEnd {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     fn entry(epoch: i32, start_offset: i64) -> EpochEntry {
         EpochEntry {

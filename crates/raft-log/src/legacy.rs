@@ -149,9 +149,10 @@ pub fn write(disk: &mut dyn Disk, dir: &str, content: &Bytes) -> Result<(), Disk
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use disk::MemDisk;
     use records::metadata::FeatureLevelRecord;
+
+    use super::*;
 
     fn feature(level: i16) -> VersionedRecord {
         let name = "metadata.version".to_owned();

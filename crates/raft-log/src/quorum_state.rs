@@ -344,8 +344,9 @@ fn position_in(line: &str, part: &str) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use disk::MemDisk;
+
+    use super::*;
 
     const V0: &str = "{\"clusterId\":\"\",\"leaderId\":1,\"leaderEpoch\":1,\"votedId\":-1,\
         \"appliedOffset\":0,\"currentVoters\":[{\"voterId\":1}],\"data_version\":0}";

@@ -48,8 +48,9 @@ pub(crate) fn varint_len(value: i32) -> usize {
 
 #[cfg(test)]
 mod tests {
-    use super::*;
     use proptest::prelude::*;
+
+    use super::*;
 
     #[test]
     fn known_values() {

@@ -6,8 +6,7 @@ use determinism::java::{HashTable, hash_all, hash_string, sort_as_immutable_set}
 use records::{NodeId, ReplicaKey};
 use releases::raft::SetOrder;
 
-use crate::SupportedVersionRange;
-use crate::{Address, Endpoints, ListenerName};
+use crate::{Address, Endpoints, ListenerName, SupportedVersionRange};
 
 /// One voter, with its addresses and its supported levels of kraft.version.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -10,8 +10,7 @@ use scenario::action::ClientAction;
 use world::STOP_LIMIT;
 
 use crate::broker_outcome::OldBroker;
-use crate::facts::max_level;
-use crate::facts::{deciding_feature, supported};
+use crate::facts::{deciding_feature, max_level, supported};
 use crate::plan::{NodeChanges, RollOrder, Step};
 use crate::plan_runner::PlanRunner;
 

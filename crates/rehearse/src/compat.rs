@@ -5,9 +5,8 @@ use releases::Release;
 
 use crate::Plan;
 use crate::diagnose::{RecoveryProcedure, Trial};
-use crate::upgrade::{Coverage, Outcome, Path, Scope, Topology};
-
 pub use crate::diagnose::{deduplicate as gathered, differing_logs as apart};
+use crate::upgrade::{Coverage, Outcome, Path, Scope, Topology};
 pub use crate::upgrade::{
     ExpectedState as Standing, OutcomeKind as Ending, PathStep as Leg, Transition as Passage,
     UnsupportedOperation as Beyond, fault_names as troubles,

@@ -1,9 +1,10 @@
 //! The points at which a process can be killed while a plan runs.
 
-use super::plan::{CrashPoint, Plan, Step};
-use super::plan_runner::PlanRunner;
 use engine::observer::JournalEvent;
 use world::{Detail, Machine, TraceEvent};
+
+use super::plan::{CrashPoint, Plan, Step};
+use super::plan_runner::PlanRunner;
 
 /// Returns a crash point for every disk operation of a plan, and for every message arrival while the cluster is not quiet.
 pub fn crash_points(plan: &Plan) -> Vec<CrashPoint> {

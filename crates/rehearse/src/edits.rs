@@ -9,11 +9,11 @@ use node::{Advertised, NodeConfig};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
+use scenario::action::{DiskAction, Format, Nodes};
+use world::SimDisk;
 
 use super::plan::{Edit, Plan, PlannedNode};
 use super::plan_runner::PlanRunner;
-use scenario::action::{DiskAction, Format, Nodes};
-use world::SimDisk;
 
 pub(super) const NODE_ID: &str = "node.id";
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use engine::run::{Run, version_name};
 use node::NodeView;
 use raft::Role;
 use records::feature::{
@@ -11,11 +12,10 @@ use records::feature::{
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
-
-use crate::plan::Step;
-use engine::run::{Run, version_name};
 use scenario::action::{Change, RELEASE_VERSION};
 use world::{Machine, World};
+
+use crate::plan::Step;
 
 /// Whether the leader that a node knows is running and still leads. A node remembers a dead leader until it votes for another one.
 pub(crate) fn has_running_leader(world: &World, node: NodeView<'_>) -> bool {

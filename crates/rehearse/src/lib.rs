@@ -36,8 +36,6 @@ mod trial;
 pub mod upgrade;
 pub mod verdict;
 
-#[doc(hidden)]
-pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};
 pub use broker_outcome::{Availability, BrokerOutcome, OldBroker, PartitionList};
 pub use crash::crash_points;
 pub use facts::{QuorumFacts, level_name};
@@ -63,3 +61,6 @@ pub use text::{describe_releases, sequence};
 pub use timings::{RunGroup, RunKey, Timings};
 pub use tools::ToolOutput;
 pub use world::{FoundDirectory, LoadedNode, WantIn, load};
+
+#[doc(hidden)]
+pub use crate::compat::root::{Beat, Ending, Exchange, LookBack, on};

@@ -3,13 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 
+use engine::describe::nodes;
 use raft_log::batch::Batch;
 use records::NodeId;
 
 use super::inventory::{Inventory, Relation, Source};
 use super::loss::changes_state;
 use super::plan::Plan;
-use engine::describe::nodes;
 
 /// [`Inventory::differences`] of the plan's directories.
 pub fn differences(plan: &Plan) -> Vec<String> {

@@ -2,13 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use engine::observer::LogBatches;
+use invariants::records;
 use raft_log::batch::Batch;
 use records::NodeId;
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
-
-use engine::observer::LogBatches;
-use invariants::records;
 
 /// Records that some log held before a phase, and that the cluster does not have after it.
 ///

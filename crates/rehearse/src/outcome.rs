@@ -3,10 +3,14 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use engine::observer::ResponseCode;
+use invariants::{SourceKind, Violation};
 use node::ExitReason;
 use records::NodeId;
 use records::metadata::VersionedRecord;
 use releases::Release;
+use scenario::Command;
+use world::SimDisk;
 
 use super::diagnose::Finding;
 use super::facts::QuorumFacts;
@@ -15,10 +19,6 @@ use super::loss::Loss;
 use super::messages::MessageState;
 use super::plan::CrashPoint;
 use super::tools::ToolOutput;
-use engine::observer::ResponseCode;
-use invariants::{SourceKind, Violation};
-use scenario::Command;
-use world::SimDisk;
 
 /// A rehearsal with one seed: the first start, then one phase for each step.
 #[derive(Clone, Debug, Default)]

@@ -2,16 +2,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use determinism::Time;
+use engine::run::BugOverrides;
 use node::NodeConfig;
+use quorum_controller::request::Execution;
 use records::NodeId;
 use releases::Release;
-
-use engine::run::BugOverrides;
-use quorum_controller::request::Execution;
 use scenario::Spanned;
 use scenario::action::{Change, ClientAction, DiskPoint, Format};
-use world::EPOCH_MS;
-use world::SimDisk;
+use world::{EPOCH_MS, SimDisk};
 
 /// What is to be rehearsed: a first start of all nodes, then steps.
 #[derive(Clone, Debug)]

@@ -5,12 +5,18 @@ use std::convert::Infallible;
 
 use config::ProcessRole;
 use determinism::Time;
+use engine::observer::log_reader;
+use engine::run::{RollingRestart, Run, Setting};
 use node::NodeConfig;
 use records::NodeId;
+use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::Fact;
+use scenario::{Command, Spanned};
+use search::cluster::{Cluster, Faults, Supervision};
+use world::{Machine, STOP_LIMIT, World};
 
 use super::broker_outcome::BrokerWatch;
-use super::facts::quorum_needs;
-use super::facts::unused_brokers;
+use super::facts::{quorum_needs, unused_brokers};
 use super::loss::LogsByNode;
 use super::messages::Replication;
 use super::plan::{
@@ -20,14 +26,6 @@ use super::plan::{
 use super::preamble;
 use super::quiet::{Quiet, brokers_to_start, time_to_register};
 use super::step_audit::StepAudit;
-use engine::observer::log_reader;
-use engine::run::{RollingRestart, Run, Setting};
-use scenario::Command;
-use scenario::Spanned;
-use scenario::action::{ClientAction, DiskPoint, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::Fact;
-use search::cluster::{Cluster, Faults, Supervision};
-use world::{Machine, STOP_LIMIT, World};
 
 /// The longest time between the first node's start and the last node's, if the order is random.
 const START_SPREAD: Time = Time::from_secs(3);

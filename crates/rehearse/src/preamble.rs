@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use records::NodeId;
-use releases::{is_known_key, may_be_secret};
-
-use super::plan::Plan;
 use config::ProcessRole;
 use engine::run::Setting;
+use records::NodeId;
+use releases::{is_known_key, may_be_secret};
 use scenario::Spanned;
 use scenario::action::{Declaration, QuorumKind};
+
+use super::plan::Plan;
 
 /// The lines of a `server.properties`, by key.
 type Lines = BTreeMap<String, String>;

@@ -1,10 +1,9 @@
 //! Detects when a cluster has become quiet.
 
 use determinism::{Digest, Time};
+use engine::run::Run;
 use node::{Broker, RegistrationState};
 use records::NodeId;
-
-use engine::run::Run;
 use world::Machine;
 
 /// The controllers count as quiet after this long without a significant change.

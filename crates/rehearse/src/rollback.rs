@@ -2,15 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use engine::run::Run;
 use releases::Release;
+use world::Machine;
 
 use super::facts::QuorumFacts;
 use super::inventory::{Auditor, entity_list, losses};
 use super::outcome::Rollback;
 use super::plan::{NodeChanges, StartOrder, Step};
 use super::plan_runner::PlanRunner;
-use engine::run::Run;
-use world::Machine;
 
 pub(super) fn running_releases(run: &Run) -> impl Iterator<Item = Release> {
     let machines = run.world().machines();

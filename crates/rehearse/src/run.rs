@@ -1,13 +1,16 @@
 //! Runs a plan and records the outcome of each phase.
 
 use determinism::Time;
+use engine::observer;
+use engine::observer::{EventData, JournalEvent};
 use node::NodeView;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, Uuid};
+use search::cluster::{Cluster, SCRIPTED_BROKERS};
+use world::{Down, Machine, SimDisk, World};
 
 use super::diagnose::findings;
-use super::facts::has_running_leader;
-use super::facts::{QuorumFacts, replaced};
+use super::facts::{QuorumFacts, has_running_leader, replaced};
 use super::inventory::{Audit, Auditor, Inventory, losses};
 use super::loss::LogsByNode;
 use super::messages::{Placement, Replication};
@@ -19,11 +22,6 @@ use super::plan_runner::PlanRunner;
 use super::rollback::{rollbacks, running_releases};
 use super::step_audit::StepAudit;
 use super::tools;
-use engine::observer;
-use engine::observer::{EventData, JournalEvent};
-use search::cluster::{Cluster, SCRIPTED_BROKERS};
-use world::SimDisk;
-use world::{Down, Machine, World};
 
 /// Runs the plan with its seed: the first start, then each step. After each, it waits until the cluster is quiet and records the outcome.
 pub fn rehearse(plan: &Plan) -> Rehearsal {

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::fmt;
 
+use engine::describe::nodes;
 use records::NodeId;
 use releases::Release;
+use scenario::action::Change;
 
 use super::facts::level_name;
 use super::plan::{NodeChanges, PhaseFault, RollOrder, Step};
-use engine::describe::nodes;
-use scenario::action::Change;
 
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

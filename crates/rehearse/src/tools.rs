@@ -1,16 +1,16 @@
 //! Reproduces the output of Kafka's own tools for a cluster, line for line.
 
+use engine::describe::visible;
+use engine::run::Run;
 use raft::message::{DescribeQuorumResponse, ReplicaStateInfo, Response, VoterListeners};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, Uuid};
 use releases::client::{ClientForms, FeatureTableForm};
+use scenario::action::ClientAction;
+use world::AdminResponse;
 
 use super::facts::level_name;
 use super::plan_runner::PlanRunner;
-use engine::describe::visible;
-use engine::run::Run;
-use scenario::action::ClientAction;
-use world::AdminResponse;
 
 /// What a tool prints when it queries the controllers.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -4,14 +4,13 @@ mod patches;
 
 use std::collections::BTreeMap;
 
-use crate::RuleChange;
+pub use patches::{PATCHES, Patch};
+
 use crate::early_bugs::EARLY_BUGS;
 use crate::found_bugs::FOUND_BUGS;
 use crate::published_bugs::PUBLISHED_BUGS;
-use crate::{Mutant, Release, Rules, mutant};
-
 pub use crate::rules::KnownBug;
-pub use patches::{PATCHES, Patch};
+use crate::{Mutant, Release, RuleChange, Rules, mutant};
 
 /// All known bugs: those of the simulated releases, those that kraftsim found, and those of early releases.
 pub const KNOWN_BUGS: &[KnownBug] = &{

@@ -61,6 +61,8 @@ pub use admin::controller_api_versions;
 pub use bootstrap::BootstrapRules;
 pub use change::RuleChange;
 pub use client::ClientForms;
+#[doc(hidden)]
+pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};
 pub use config::ConfigRules;
 pub use controller::ControllerRules;
 pub use definitions::Definitions;
@@ -79,6 +81,3 @@ pub use safeguards::{Safeguard, SafeguardRules};
 pub use storage::StorageRules;
 pub use supported_configs::SupportedConfigs;
 pub use variation::{RuleInForce, Variation};
-
-#[doc(hidden)]
-pub use compat::quirk::{self, QUIRKS, Quirk, UnknownQuirk};

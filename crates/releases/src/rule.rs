@@ -142,7 +142,8 @@ macro_rules! rules {
     };
 }
 
-pub(crate) use {behaviours, rules};
+pub(crate) use behaviours;
+pub(crate) use rules;
 
 #[cfg(test)]
 mod tests {

@@ -4,14 +4,13 @@ use std::collections::BTreeMap;
 
 use records::feature::FeatureTable;
 
+#[doc(hidden)]
+pub use crate::compat::quirk::Quirk;
 use crate::{
     BootstrapRules, ConfigRules, ControllerRules, ListenerRules, LoaderRules, Mutant, Mutants,
     RaftRules, Release, ReplicationRules, RuleChange, RuleRow, RuleSet, SafeguardRules,
     StorageRules,
 };
-
-#[doc(hidden)]
-pub use crate::compat::quirk::Quirk;
 
 /// The behaviour of a release, grouped by component. A process reads these rules at its start, and they do not change
 /// during its life.

@@ -2,12 +2,11 @@
 //! `server-common/…/config/ServerTopicConfigSynonyms.java`). The names, types, defaults and synonyms were read from
 //! the classes of 3.9.2, 4.0.2, 4.1.2, 4.3.1 and 4.4.0.
 
+use ConfigKind::{Boolean, ListOf, Number, NumberOr, OneOf, Ratio, Text, ThrottledReplicas};
 use records::feature::Line;
 use records::feature::Line::{V3_7, V3_8, V3_9, V4_0, V4_1, V4_4};
 
 use crate::Release;
-
-use ConfigKind::{Boolean, ListOf, Number, NumberOr, OneOf, Ratio, Text, ThrottledReplicas};
 
 /// One configuration of a topic.
 #[derive(Clone, Copy, Debug)]

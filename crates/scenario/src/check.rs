@@ -20,9 +20,8 @@ use crate::action::{
     Action, ClientAction, ClockChange, Declaration, DiskAction, FileRef, MachineAction,
     NetworkAction, NodeSelector, Nodes, ProcessAction,
 };
-use crate::duration;
 use crate::invariant_ids::LIVENESS;
-use crate::{Problem, Span, Spanned, VersionDefault, feature_level};
+use crate::{Problem, Span, Spanned, VersionDefault, duration, feature_level};
 
 /// The maximum drift of a wall clock per second.
 const MAX_CLOCK_GAIN: Time = Time::from_millis(500);

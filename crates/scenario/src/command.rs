@@ -16,10 +16,9 @@ use super::verbs::network::network;
 use super::verbs::process::process;
 use super::verbs::time::{Timing, timing};
 use crate::action::{ClientAction, Declaration, DiskAction, ProcessAction};
-use crate::{Action, Condition, Problem};
-
 pub use crate::verbs::syntax::Command;
 use crate::verbs::syntax::Demand;
+use crate::{Action, Condition, Problem};
 
 impl Command {
     /// The command that follows `at`, `after` or `when`; `None` for all other commands.

@@ -1,11 +1,11 @@
 //! [`Condition`]: a state of the world that a run can wait for or check.
 
 use protocol::controller::{AclBinding, ConfigResource};
+use raft_log::SourceKind;
 use records::NodeId;
 
 use super::Spanned;
 use super::action::{FileRef, NodeSelector, Nodes};
-use raft_log::SourceKind;
 
 /// A question about the world, which is true, false or unknown after every event. All its clauses must hold:
 /// `CLAUSE and CLAUSE`.

@@ -2,6 +2,7 @@
 
 use std::cell::Cell;
 
+use raft_log::SourceKind;
 use winnow::combinator::{alt, cut_err, empty, opt, peek, preceded, separated};
 use winnow::prelude::*;
 
@@ -16,7 +17,6 @@ use crate::Spanned;
 use crate::action::{NodeSelector, Nodes};
 use crate::condition::{Clause, Condition, Fact, On, PartitionState, Quantifier, Sense};
 use crate::entity::{count, entity};
-use raft_log::SourceKind;
 
 /// Parses a condition: clauses with `and` between them.
 pub(crate) fn condition(input: &mut Input<'_>) -> Parsed<Condition> {

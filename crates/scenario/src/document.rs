@@ -10,7 +10,6 @@ use super::token::word_or_quoted;
 use super::verbs::time::Timing;
 use crate::Spanned;
 use crate::action::{Action, Declaration, DiskAction, ProcessAction};
-
 pub use crate::verbs::syntax::{Demand, ScenarioLine, Statement};
 
 /// A whole scenario, including comments and blank lines.

@@ -76,8 +76,9 @@ pub fn print(time: Time) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::{parse, print};
     use determinism::Time;
+
+    use super::{parse, print};
 
     #[test]
     fn reads_every_unit_and_fractions() {

@@ -1,10 +1,11 @@
 use std::fmt;
 
+use records::NodeId;
+
 use super::grammar::{Input, Parsed, text_of_kind};
 use super::token::word_or_quoted;
 use crate::Spanned;
 use crate::action::{FileRef, NodeSelector};
-use records::NodeId;
 
 impl fmt::Display for FileRef {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -18,10 +18,7 @@ use super::furthest::{CONDITION, Expected, Furthest};
 use super::known;
 use super::limits::MAX_DEPTH;
 use super::token::{Token, TokenKind};
-use crate::Problem;
-use crate::duration;
-use crate::nearest;
-use crate::{Span, Spanned};
+use crate::{Problem, Span, Spanned, duration, nearest};
 
 /// The words of one line, with the accepted words at the furthest position.
 pub(crate) type Input<'t> = Stateful<TokenSlice<'t, Token>, Furthest>;

@@ -1,6 +1,7 @@
 //! Known words: records, features, metadata versions, properties, files of a controller, and invariants. An unknown
 //! word is probably a typing error, and would make a condition that never holds.
 
+use disk::NamePattern;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::build::Build;
 use records::feature::{FeatureTable, KRAFT_VERSION, Line, METADATA_VERSION};
@@ -11,7 +12,6 @@ use crate::action::RELEASE_VERSION;
 use crate::invariant_ids::{BUGS, INVARIANTS};
 use crate::nearest::{nearest, nearest_key};
 use crate::{Problem, Span, Spanned};
-use disk::NamePattern;
 
 /// Names of the records of the metadata log, in both forms that Kafka uses.
 pub(super) fn records() -> impl Iterator<Item = &'static str> {

@@ -53,20 +53,19 @@ mod version;
 #[cfg(test)]
 mod tests;
 
+pub use action::Action;
 pub use check::check;
 pub use command::Command;
+pub use condition::Condition;
 pub use document::{Demand, Scenario, ScenarioLine, Statement};
 pub use known::feature as known_feature;
+pub use known::feature_level;
 pub use limits::VERSION;
+pub use nearest::{nearest, nearest_key};
 pub use parse::{parse, parse_command};
+pub use problem::Problem;
 pub use respell::respelled;
 pub use secrets::without_secrets;
-pub use version::{VersionDefault, versioned};
-
-pub use action::Action;
-pub use condition::Condition;
-pub use known::feature_level;
-pub use nearest::{nearest, nearest_key};
-pub use problem::Problem;
 pub use span::{Place, Span, Spanned};
 pub use url::{is_secret, mask_urls};
+pub use version::{VersionDefault, versioned};

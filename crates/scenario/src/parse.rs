@@ -14,8 +14,7 @@ use super::grammar::{end_of_line, too_deep};
 use super::limits::{MAX_DEPTH, MAX_LINE_BYTES, VERSION};
 use super::token::tokenize;
 use super::verbs::time::{Timing, end};
-use crate::Problem;
-use crate::{Span, Spanned};
+use crate::{Problem, Span, Spanned};
 
 /// Parses a scenario. It stops at the first error.
 pub fn parse(text: &str) -> Result<Scenario, Problem> {

@@ -1,14 +1,13 @@
 //! Splits a line into words with winnow. Each token has its position in the whole text.
 
+use determinism::is_hidden;
 use winnow::combinator::{alt, cut_err, delimited, preceded, repeat};
 use winnow::error::{ContextError, ErrMode};
 use winnow::prelude::*;
 use winnow::stream::LocatingSlice;
 use winnow::token::{any, none_of, take_while};
 
-use crate::Problem;
-use crate::Span;
-use determinism::is_hidden;
+use crate::{Problem, Span};
 
 /// One word of a command.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use determinism::Time;
-use records::NodeId;
-
-use super::removable::{ends_fault, is_fault};
 use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
+use records::NodeId;
 use scenario::{Command, parse_command};
 use world::TraceEvent;
+
+use super::removable::{ends_fault, is_fault};
 
 /// For each node, the position of its last change in the journal.
 type VectorClock = BTreeMap<NodeId, usize>;

@@ -3,15 +3,14 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+pub use engine::run::BugOverrides as Quirks;
 use records::NodeId;
 use releases::Release;
 
 use crate::Failure;
+pub use crate::cluster::FaultTiming as Strikes;
 use crate::cluster::{Director, Faults};
 use crate::explore::{Comparison, Exploration, SeedOutcome};
-
-pub use crate::cluster::FaultTiming as Strikes;
-pub use engine::run::BugOverrides as Quirks;
 
 fn failures(outcome: &SeedOutcome) -> BTreeSet<Failure> {
     outcome.all_violations().map(Failure::of).collect()

@@ -1,10 +1,9 @@
 use std::cmp::Ordering;
 
-use node::ExitReason;
-
 use engine::describe::without_numbers;
 use invariants::known_failures::KnownFailure;
 use invariants::{Symptom, Violation};
+use node::ExitReason;
 
 /// Identifies a failure, so that runs that fail in the same way compare equal. Message texts are not part of the identity.
 #[derive(Clone, Debug)]

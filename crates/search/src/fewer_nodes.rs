@@ -1,13 +1,11 @@
 //! Removes one node from the commands of a scenario.
 
-use records::NodeId;
-
 use engine::run::setting::address;
-use scenario::Command;
-use scenario::Spanned;
+use records::NodeId;
 use scenario::action::{
     Action, ClientAction, Declaration, DiskAction, LinkEnds, NetworkAction, NodeSelector, Nodes,
 };
+use scenario::{Command, Spanned};
 
 /// The command without this node; `None` if nothing is left of it.
 pub(super) fn without_node(command: &Command, removed: NodeId) -> Option<Command> {

@@ -4,19 +4,19 @@ use std::cell::OnceCell;
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use engine::observer::JournalEvent;
+use engine::playback::{Options, attempt};
+use engine::run::Run;
 use invariants::known_failures::Circumstance;
+use invariants::{Remarks, Violation};
 use releases::{KnownBug, Mutant, Release, Rules};
+use scenario::action::Declaration;
+use scenario::{Command, Scenario};
 
 use super::attribution::{Evidence, Subject, attribute, causes};
 use super::failure::Failure;
 use super::shrink::files_of;
 use crate::Given;
-use engine::observer::JournalEvent;
-use engine::playback::{Options, attempt};
-use engine::run::Run;
-use invariants::{Remarks, Violation};
-use scenario::action::Declaration;
-use scenario::{Command, Scenario};
 
 /// A scenario with everything that its run depends on.
 struct Rerun<'a> {

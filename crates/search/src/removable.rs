@@ -2,8 +2,6 @@
 
 use std::collections::BTreeSet;
 
-use super::failure::Failure;
-use super::script::{Script, action_of};
 use invariants::LIVENESS_PROPERTIES;
 use scenario::Command;
 use scenario::action::{
@@ -11,6 +9,9 @@ use scenario::action::{
     Nodes, ProcessAction,
 };
 use world::DiskState;
+
+use super::failure::Failure;
+use super::script::{Script, action_of};
 
 /// The commands that shrinking may remove.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -6,10 +6,6 @@ use std::ops::Range;
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
-
-use super::delta_bugs;
-use super::fewer_nodes::without_node;
-use scenario::Spanned;
 use scenario::action::{
     Action, ClockChange, Declaration, DiskAction, Format, MachineAction, MessageFate,
     NetworkAction, Nodes, ProcessAction,
@@ -17,7 +13,10 @@ use scenario::action::{
 use scenario::document::{ScenarioLine, Statement, statements};
 use scenario::verbs::judging::Judging;
 use scenario::verbs::time::Timing;
-use scenario::{Command, Scenario};
+use scenario::{Command, Scenario, Spanned};
+
+use super::delta_bugs;
+use super::fewer_nodes::without_node;
 
 /// The seed of a scenario that declares none.
 const DEFAULT_SEED: u64 = 1;

@@ -1,16 +1,15 @@
 //! Delta debugging of a scenario: removes everything that its failure does not need.
 
 use determinism::Time;
-
-use super::failure::Failure;
-use super::removable::{Removable, majority_keeps_its_disks};
-use super::script::{Script, command_count};
 use engine::playback::{Given, Options, Trial};
 use engine::run::Files;
 use engine::{TrialEnd, trial_until};
 use invariants::Violation;
-use scenario::Problem;
-use scenario::{Scenario, VersionDefault};
+use scenario::{Problem, Scenario, VersionDefault};
+
+use super::failure::Failure;
+use super::removable::{Removable, majority_keeps_its_disks};
+use super::script::{Script, command_count};
 
 /// The default budget of a search, in events. It takes a few seconds on one core.
 pub const EFFORT: u64 = 15_000_000;

@@ -6,6 +6,15 @@ mod recovery;
 mod tests;
 
 use determinism::Time;
+use engine::describe::without_numbers;
+use engine::judge::{AddedFaults, Judgement, Policy};
+use engine::playback::{Options, ScenarioOutcome, run};
+use engine::run::CrashOverlaps;
+use engine::{Continuation, run_continued};
+use scenario::action::{Action, ProcessAction};
+use scenario::document::{ScenarioLine, Statement, statements};
+use scenario::{Command, Problem, Scenario};
+use world::Detail;
 
 pub use self::point::SweepPoint;
 use self::point::{DOWNTIME, points};
@@ -17,16 +26,6 @@ use super::removable::Removable;
 use super::script::action_of;
 use super::shrink::files_of;
 use crate::Given;
-use engine::describe::without_numbers;
-use engine::judge::{AddedFaults, Judgement, Policy};
-use engine::playback::{Options, ScenarioOutcome, run};
-use engine::run::CrashOverlaps;
-use engine::{Continuation, run_continued};
-use scenario::Problem;
-use scenario::action::{Action, ProcessAction};
-use scenario::document::{ScenarioLine, Statement, statements};
-use scenario::{Command, Scenario};
-use world::Detail;
 
 /// The outcome of a run with one fault. Runs are grouped by it.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

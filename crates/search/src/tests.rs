@@ -1,9 +1,9 @@
+use engine::playback::{Options, run};
 use releases::Release;
+use scenario::{Scenario, parse};
 
 use super::{EFFORT, Failure, Given, Shrunk, one_by_one, shrink};
 use crate::explore::{BugOverrides, Exploration, Profile};
-use engine::playback::{Options, run};
-use scenario::{Scenario, parse};
 
 /// A run in which a leader that lost its bootstrap records leads again, on a release with KAFKA-20839.
 fn failing_seed() -> Scenario {

@@ -28,10 +28,11 @@ pub use ::world::{
     Network, Resolved, SimDisk, TraceEvent, Wire, World,
 };
 pub use compat::FileSight;
+pub use drive;
 pub use engine::describe;
+pub use search;
 #[doc(hidden)]
 pub use world::{AdministratorAnswer, Question, Sight};
-pub use {drive, search};
 
 /// The verdict on a finished run.
 pub mod judge {
@@ -44,7 +45,6 @@ pub mod judge {
 
 /// Machines, network, disks, and the order of events.
 pub mod world {
-    pub use crate::compat::Letter;
     pub use ::world::{
         ADMINISTRATOR, AdminRequest, AdminResponse, Choice, Detail, Direction, DiskFault,
         DiskState, Down, EPOCH_MS, EnabledEvent, Fate, FaultEffect, FileView, LinkState, Machine,
@@ -55,11 +55,12 @@ pub mod world {
     pub use ::world::{
         AdminRequest as Question, AdminResponse as AdministratorAnswer, TraceEvent as Sight,
     };
+
+    pub use crate::compat::Letter;
 }
 
 /// The safety and liveness properties.
 pub mod invariants {
-    pub use crate::compat::Judged;
     #[doc(hidden)]
     pub use ::invariants::LIVENESS_PROPERTIES as JUDGED;
     pub use ::invariants::{
@@ -77,9 +78,10 @@ pub mod invariants {
         OwnInvariant, answers_are_true, formatted_as_asked, leader_is_heard, told_features,
     };
 
+    pub use crate::compat::Judged;
+
     /// What the invariants see of a run.
     pub mod observation {
-        pub use crate::compat::Beliefs;
         #[doc(hidden)]
         pub use ::invariants::observation::AdminChange as Wish;
         pub use ::invariants::observation::{
@@ -87,6 +89,8 @@ pub mod invariants {
             Leadership, LogBegin, Observation, Observed, ObservedActivation, SnapshotContent,
             Voters,
         };
+
+        pub use crate::compat::Beliefs;
     }
 }
 
@@ -105,7 +109,6 @@ pub mod observer {
 
 /// Upgrades and restarts of given directories.
 pub mod rehearse {
-    pub use crate::compat::WayBack;
     #[doc(hidden)]
     pub use ::rehearse::PhaseFault as Trouble;
     pub use ::rehearse::{
@@ -120,6 +123,8 @@ pub mod rehearse {
     };
     #[doc(hidden)]
     pub use ::rehearse::{Beat, Ending, Exchange, LookBack, on};
+
+    pub use crate::compat::WayBack;
 
     /// The verdict that `rehearse` and `diagnose` print.
     pub mod verdict {
@@ -139,7 +144,6 @@ pub mod rehearse {
 
     /// The causes of an outage, and the changes that may help.
     pub mod diagnose {
-        pub use crate::compat::WayOut;
         pub use ::rehearse::diagnose::{
             Assumption, Cause, CreatedNode, Finding, NodeFacts, Place, Position, ProcedureKind,
             RecoveryProcedure, Trial, UNKNOWN_CLUSTER_ID, before_start, causes_of_loss,
@@ -147,6 +151,8 @@ pub mod rehearse {
         };
         #[doc(hidden)]
         pub use ::rehearse::diagnose::{apart, gathered};
+
+        pub use crate::compat::WayOut;
     }
 }
 
@@ -170,9 +176,8 @@ pub mod run {
     };
     pub use engine::run::{
         ActionOutput, Agent, BugOverrides, Delays, Files, PartitionStates, RegisteredBroker, Roles,
-        Run, Setting, setting, version_name,
+        RollingRestart, Run, Setting, Truth, setting, until_stopped, version_name,
     };
     #[doc(hidden)]
     pub use engine::run::{Quirks, Said};
-    pub use engine::run::{RollingRestart, Truth, until_stopped};
 }

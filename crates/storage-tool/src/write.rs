@@ -6,13 +6,12 @@ use raft_log::checkpoint::{
     BOOTSTRAP_SNAPSHOT_ID, CheckpointWriter, KRaftRecords, RawSnapshotWriter,
 };
 use raft_log::file::Leftover;
+use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::{file, legacy};
 use records::control::KRaftVersionRecord;
 use releases::storage::BootstrapFile;
 
 use crate::Draws;
-use raft_log::log::METADATA_LOG_DIR_NAME;
-
 use crate::plan::{FormatPlan, PlannedDirectory};
 
 /// The assertion message for errors that the plan has excluded.

@@ -1,10 +1,10 @@
 //! The keys, and what each of them does.
 
 use ratatui::crossterm::event::{Event, KeyCode, KeyEvent, KeyModifiers};
+use terminal::Exit;
 use tui_input::backend::crossterm::EventHandler as _;
 
 use super::stepper::{Mode, Prompt, Stepper};
-use terminal::Exit;
 
 /// All keys, as `?` shows them.
 const KEYS: &[(&str, &str)] = &[

@@ -17,16 +17,15 @@ use std::io::{self, IsTerminal as _};
 use std::thread;
 use std::time::Duration;
 
-use ratatui::DefaultTerminal;
-use ratatui::crossterm::event::{self, Event, KeyEventKind};
-
-use crate::keys::press;
-use crate::stepper::Stepper;
 use files::json::Secrets;
 use files::problems::LocatedProblem;
 use files::scenarios::ScenarioText;
-use terminal::Interrupt;
-use terminal::{CommandError, Console, Diagnosis, Exit};
+use ratatui::DefaultTerminal;
+use ratatui::crossterm::event::{self, Event, KeyEventKind};
+use terminal::{CommandError, Console, Diagnosis, Exit, Interrupt};
+
+use crate::keys::press;
+use crate::stepper::Stepper;
 
 /// The interval at which signals are checked.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);

@@ -5,6 +5,8 @@ use engine::judge::{Judgement, Transcript};
 use engine::observer::{EventData, JournalEntry, JournalEvent, Weight};
 use engine::playback::{History, Options, Stop};
 use engine::run::{Roles, Run};
+use files::json::Secrets;
+use files::loader::Loader;
 use records::NodeId;
 use scenario::command::Command;
 use scenario::document::Statement;
@@ -12,8 +14,6 @@ use scenario::{Place, Problem, Scenario, parse, without_secrets};
 use search::Repeatable;
 
 use super::lanes::Lanes;
-use files::json::Secrets;
-use files::loader::Loader;
 
 /// A finished run. A *stop* is a point in it at which the debugger can pause; methods take its index.
 pub(super) struct Play {

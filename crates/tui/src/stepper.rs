@@ -3,6 +3,9 @@
 use std::path::{Path, PathBuf};
 
 use engine::playback::look;
+use files::json::Secrets;
+use files::loader::Loader;
+use files::scenarios::{ScenarioText, moved, write_new};
 use records::NodeId;
 use scenario::command::Command;
 use scenario::verbs::judging::Judging;
@@ -11,9 +14,6 @@ use scenario::{Place, Problem, check, parse, parse_command};
 use tui_input::Input;
 
 use super::play::Play;
-use files::json::Secrets;
-use files::loader::Loader;
-use files::scenarios::{ScenarioText, moved, write_new};
 
 /// What a prompt asks for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -4,16 +4,16 @@ use std::path::PathBuf;
 
 use engine::playback::{Options, run};
 use expect_test::expect;
+use files::scenarios::ScenarioText;
 use ratatui::Terminal;
 use ratatui::backend::TestBackend;
 use ratatui::crossterm::event::{KeyCode, KeyEvent, KeyModifiers};
 use scenario::parse;
+use terminal::Exit;
 
 use super::keys::press;
 use super::stepper::{Mode, Stepper};
 use super::view::draw;
-use files::scenarios::ScenarioText;
-use terminal::Exit;
 
 const TEXT: &str = "# Three controllers become a cluster.\ncontrollers 1 2 3\nset 1 controller.quorum.election.timeout.ms 200\n\
                     format all\n| old output\nstart all\n# Node 1 wins the first election.\nrun until active within 10s\nrun 2s\n";

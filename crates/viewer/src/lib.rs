@@ -30,27 +30,26 @@ mod verdict;
 
 use std::io::{self, BufWriter, Write};
 
+pub use answer::answer;
 use base64::prelude::BASE64_STANDARD;
 use base64::write::EncoderWriter;
+pub use each::Each;
+pub use embedded::Embedding;
 use engine::playback::{Options, States};
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use releases::{KNOWN_BUGS, Release};
-use serde::Serialize;
-use world::Detail;
-
+pub use grid::{Grid, GridCell, GridRow};
 use recording::PageRun;
+pub use recording::Recording;
+use releases::{KNOWN_BUGS, Release};
+pub use report::Report;
+pub use saved::with_options;
+use serde::Serialize;
+pub use verdict::{Status, Verdict};
+use world::Detail;
 
 #[doc(hidden)]
 pub use crate::compat::is_alive;
-pub use answer::answer;
-pub use each::Each;
-pub use embedded::Embedding;
-pub use grid::{Grid, GridCell, GridRow};
-pub use recording::Recording;
-pub use report::Report;
-pub use saved::with_options;
-pub use verdict::{Status, Verdict};
 
 /// The placeholders in [`PAGE`].
 const PLACEHOLDERS: [&str; 6] = [

@@ -4,10 +4,9 @@ use engine::playback::{Options, Refusals, ScenarioOutcome, converted, run};
 use releases::Release;
 use scenario::action::{Declaration, ProcessAction};
 use scenario::verbs::time::Timing;
-use scenario::{Action, Spanned};
 use scenario::{
-    Command, Demand, Scenario, ScenarioLine, Statement, VERSION, VersionDefault, parse,
-    without_secrets,
+    Action, Command, Demand, Scenario, ScenarioLine, Spanned, Statement, VERSION, VersionDefault,
+    parse, without_secrets,
 };
 use serde::Serialize;
 

@@ -1,14 +1,14 @@
 //! Carries the requests of an administrator to a node, and the responses back.
 
 use node::{Destination, Payload, RequestId};
+use protocol::delivery::Wire;
+use protocol::transit;
+use quorum_controller::ControllerRequest;
 use records::NodeId;
 
 use super::World;
 use super::administrator::{ADMINISTRATOR, AdminRequest, AdminResponse, FIRST_BROKER_REQUEST};
 use super::pending_message::{Delivery, Envelope};
-use protocol::delivery::Wire;
-use protocol::transit;
-use quorum_controller::ControllerRequest;
 
 /// Sends requests like the tools of an administrator.
 impl World {

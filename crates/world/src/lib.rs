@@ -32,7 +32,6 @@ mod slab;
 mod trace;
 mod world;
 
-pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};
 pub use administrator::{ADMINISTRATOR, AdminRequest, AdminResponse};
 pub use choice::{Choice, EnabledEvent, NotEnabled};
 pub use load::{FoundDirectory, LoadedNode, WantIn, is_metadata_log, load};
@@ -44,3 +43,5 @@ pub use protocol::delivery::{MessageFate, Wire};
 pub use schedule::SCOPE_TARGET;
 pub use trace::{Detail, TraceEvent};
 pub use world::World;
+
+pub use self::disk::{DiskFault, DiskState, FaultEffect, FileView, NamePattern, SimDisk};

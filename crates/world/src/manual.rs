@@ -12,8 +12,7 @@ use super::World;
 use super::machine::ProcessState;
 use super::pending_message::{Delivery, Envelope, PendingMessage};
 use super::scheduler::{Manual, Scheduler};
-use crate::Direction;
-use crate::SimDisk;
+use crate::{Direction, SimDisk};
 
 /// Manual scheduling: the caller starts processes, runs their threads, and receives every message that they send.
 ///

@@ -374,9 +374,10 @@ impl Network {
 
 #[cfg(test)]
 mod tests {
-    use crate::{Direction, Fate, LinkState, MessageFate, MessageRule, Network};
     use determinism::{Rng, Time};
     use records::NodeId;
+
+    use crate::{Direction, Fate, LinkState, MessageFate, MessageRule, Network};
 
     const ONE_TO_TWO: Direction = Direction {
         from: NodeId(1),

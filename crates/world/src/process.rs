@@ -1,3 +1,5 @@
+use std::sync::Arc;
+
 use determinism::{Rng, Time};
 use node::external::ExternalNode;
 use node::{
@@ -6,7 +8,6 @@ use node::{
 };
 use raft::message::Errors;
 use records::NodeId;
-use std::sync::Arc;
 
 use super::World;
 use super::event::Event;

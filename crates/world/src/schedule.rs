@@ -3,9 +3,10 @@ use std::sync::Arc;
 
 use determinism::Time;
 use node::{Ended, Lifecycle, Payload, Process as _, RaftObserver, Sender, Thread, Versions};
+use protocol::delivery::Wire;
+use protocol::transit;
 use raft::message::{Request, Response};
 use records::NodeId;
-
 use tracing::level_filters::LevelFilter;
 
 use super::World;
@@ -15,8 +16,6 @@ use super::machine::{Down, Machine, ProcessState};
 use super::pending_message::{Delivery, Envelope};
 use super::scheduler::{Next, Order, Scheduler};
 use super::trace::TraceEvent;
-use protocol::delivery::Wire;
-use protocol::transit;
 
 /// The target of the tracing spans with the simulated time and the node. A subscriber must always enable it.
 pub const SCOPE_TARGET: &str = "simulated";

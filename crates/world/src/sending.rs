@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use determinism::Time;
 use node::{Destination, Payload, Process, Reach};
+use protocol::transit;
 use raft::Address;
 use records::NodeId;
 use releases::Rules;
@@ -13,7 +14,6 @@ use super::scheduler::{Order, Scheduler};
 use super::trace::TraceEvent;
 use super::{ADMINISTRATOR, World};
 use crate::{Direction, Fate, Resolved};
-use protocol::transit;
 
 /// Finds the receiver of a message, and sends the message over the network.
 impl World {

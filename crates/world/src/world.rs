@@ -3,6 +3,7 @@ use std::sync::Arc;
 
 use determinism::{Digest, Rng, Time};
 use node::{NodeConfig, Parts};
+use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Rules;
 
@@ -15,9 +16,7 @@ use super::pending_message::Envelope;
 use super::scheduler::{Scheduler, Seeded};
 use super::slab::Slab;
 use super::trace::{Detail, TraceBuffer, TraceEvent};
-use crate::Network;
-use crate::SimDisk;
-use protocol::delivery::Wire;
+use crate::{Network, SimDisk};
 
 /// Default delay of a link.
 const LINK_DELAY: Time = Time::from_millis(5);

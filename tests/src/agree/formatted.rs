@@ -1,9 +1,8 @@
 //! Judges cells that only format directories: formats them again, and compares all files.
 
 use std::collections::BTreeSet;
-use std::fs;
-use std::io;
 use std::path::Path;
+use std::{fs, io};
 
 use super::cell::{UnpackedCell, files_below, node_folders, relocate_config};
 use super::kraftsim::Kraftsim;

@@ -52,9 +52,10 @@ impl Equivalence for CaseEquivalence {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
     use crate::recorded::same::first_mismatch;
-    use serde_json::json;
 
     fn same(expected: &Value, actual: &Value) -> bool {
         first_mismatch(&CaseEquivalence, "", expected, actual).is_none()

@@ -1,5 +1,7 @@
 //! Translates the recorded actions into commands of a scenario.
 
+use records::NodeId;
+
 use super::header::{Quorum, ids, quorum_settings, quoted};
 use super::log::PARTITION;
 use super::player::{Player, StepResult, leader};
@@ -9,7 +11,6 @@ use crate::recorded::lived::{
     Action, ConfigureNodes, Done, FormatNodes, Nodes, Operation, StartNodes, StopNodes, Wait,
     WipeNodes,
 };
-use records::NodeId;
 
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.

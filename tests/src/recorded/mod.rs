@@ -11,13 +11,11 @@ pub mod golden;
 pub mod lived;
 pub mod same;
 
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
-
-use serde::de::DeserializeOwned;
+use std::{fs, io};
 
 pub use batches::{Batch, Record};
+use serde::de::DeserializeOwned;
 
 /// Why a recording cannot be read.
 #[derive(Debug, thiserror::Error)]

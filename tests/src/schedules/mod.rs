@@ -27,13 +27,12 @@ mod view;
 pub use compare::{Difference, first_difference};
 pub use generator::Generator;
 pub use kafka::{End, Kafka, KafkaError, Responses, is_endless};
+use kraftsim::drive::DrivenSchedule;
 pub use profile::{Family, Pace, Profile, Setting};
 pub use recording::Recording;
-pub use shrink::shrink;
-
-use kraftsim::drive::DrivenSchedule;
 use releases::Release;
 use serde_json::Value;
+pub use shrink::shrink;
 
 /// The answers of kraftsim to a schedule.
 pub fn ours(release: Release, schedule: &[Value]) -> Vec<Value> {

@@ -2,9 +2,8 @@
 
 use serde_json::{Value, json};
 
-use super::Generator;
 use super::crafted::Crafted;
-use super::made_records;
+use super::{Generator, made_records};
 
 impl Generator {
     pub(super) fn send_rare_command(&mut self) {

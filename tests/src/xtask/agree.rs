@@ -4,15 +4,15 @@
 use std::io::{self, Write as _};
 use std::path::PathBuf;
 
+use rayon::prelude::*;
+
+use super::Outcome;
 use crate::agree::{
     Cell, DiagnosedOutage, Differences, Exits, Kraftsim, Place, Verdict, causes_page, cells_in,
     explain, judge_and_count, page,
 };
 use crate::lived::{self, KnownDifferences, LivedVerdict, Recording};
 use crate::recorded::ReadError;
-use rayon::prelude::*;
-
-use super::Outcome;
 
 /// Compares kraftsim with recordings of real Kafka, and prints the first difference of each case
 #[derive(clap::Parser)]

@@ -2,12 +2,12 @@
 
 use std::fs;
 
-use crate::bug_search::{read_searches, search_all};
-use crate::museum::{RESULTS, page, search_target, shows};
-use crate::repository::root;
 use releases::KNOWN_BUGS;
 
 use super::Outcome;
+use crate::bug_search::{read_searches, search_all};
+use crate::museum::{RESULTS, page, search_target, shows};
+use crate::repository::root;
 
 /// Runs the scenario of every known bug with and without the bug, and prints docs/generated/known-bugs.md
 #[derive(clap::Args)]

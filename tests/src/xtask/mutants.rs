@@ -1,10 +1,10 @@
 //! `mutants` prints docs/generated/mutants.md, and searches injected bugs with random runs.
 
-use crate::bug_search::{read_searches, search_all, write_searches};
-use crate::mutants::{RESULTS, injected, page, search_alone, searched};
 use releases::Mutant;
 
 use super::Outcome;
+use crate::bug_search::{read_searches, search_all, write_searches};
+use crate::mutants::{RESULTS, injected, page, search_alone, searched};
 
 /// Prints docs/generated/mutants.md from tests/mutant-seeds.jsonl
 #[derive(clap::Args)]

@@ -5,6 +5,11 @@ use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
+use campaign::Seeds;
+use rayon::prelude::*;
+use serde_json::Value;
+
+use super::Outcome;
 use crate::agree::cells_in;
 use crate::lived::Recording;
 use crate::recorded;
@@ -12,11 +17,6 @@ use crate::repository::root;
 use crate::upgrade_paths::{
     PathVerdict, describe_path, drawn, judge, known_differences, page, spec,
 };
-use campaign::Seeds;
-use rayon::prelude::*;
-use serde_json::Value;
-
-use super::Outcome;
 
 /// Rehearses recorded upgrade paths, and prints what real Kafka did that no seed predicts
 #[derive(clap::Args)]

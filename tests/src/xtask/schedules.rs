@@ -1,20 +1,19 @@
 //! `schedules` compares kraftsim with real Kafka classes on random schedules. It needs Java and `oracle/`.
 
 use std::collections::BTreeMap;
-use std::fs;
-use std::io;
 use std::path::{Path, PathBuf};
+use std::{fs, io};
 
-use crate::repository::{self, files};
-use crate::schedules::{
-    Difference, End, Family, Generator, Kafka, Profile, Recording, first_difference, is_endless,
-    ours, shrink,
-};
 use campaign::Seeds;
 use releases::Release;
 use serde_json::Value;
 
 use super::Outcome;
+use crate::repository::{self, files};
+use crate::schedules::{
+    Difference, End, Family, Generator, Kafka, Profile, Recording, first_difference, is_endless,
+    ours, shrink,
+};
 
 /// Runs random schedules on kraftsim and on real Kafka classes, and prints the first response that differs
 #[derive(clap::Args)]

@@ -11,11 +11,12 @@ use kraftsim_tests::mutants::{RESULTS, injected, searched};
 use kraftsim_tests::tier::sample_or_whole;
 use rayon::prelude::*;
 use releases::Mutant;
+use simulator::Detail;
 use simulator::observer::{JournalEntry, JournalEvent};
+use simulator::scenario::parse;
 use simulator::scenario::run::{self as scenarios, Options};
 use simulator::search::cause_of_violation;
 use simulator::world::TraceEvent;
-use simulator::{Detail, scenario::parse};
 
 fn check_every_mutant(wrong: impl Fn(Mutant) -> Option<String> + Sync) {
     let named = |mutant: &Mutant| Some(format!("{}: {}", mutant.name(), wrong(*mutant)?));

@@ -7,7 +7,8 @@ use kraftsim::{Console, Exit, Style};
 use kraftsim_tests::agree::{Cell, cells_in};
 use kraftsim_tests::cli::unpack_saved;
 use kraftsim_tests::kafka_files::in_archive;
-use kraftsim_tests::recorded::{self, lived::Spec};
+use kraftsim_tests::recorded::lived::Spec;
+use kraftsim_tests::recorded::{self};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 

@@ -2,6 +2,7 @@
 
 pub(crate) mod process;
 
+use campaign::{Campaign, SeedKind, shipped};
 use clap::Args;
 use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser as _};
 use determinism::{Digest, Time};
@@ -10,10 +11,9 @@ use releases::Release;
 use search::explore::{BugOverrides, Exploration, Measured, USUAL_VOTERS, Workload};
 use search::upgrade::{Brokers, Generator};
 use serde::Serialize;
+use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
-use campaign::{Campaign, SeedKind, shipped};
-use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim bench`.
 #[derive(Clone, Debug, Args)]

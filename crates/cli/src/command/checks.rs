@@ -1,6 +1,5 @@
 //! The result of each invariant as text and as JSON, alike in every command.
 
-use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -8,6 +7,8 @@ use engine::judge::{CheckResult, Checks, NotChecked};
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+
+use crate::output::print_line;
 
 #[derive(Default, Serialize)]
 pub(crate) struct Check {

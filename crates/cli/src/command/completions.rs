@@ -2,7 +2,6 @@
 
 use clap::Args;
 use clap_complete::Shell;
-
 use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim completions`.

@@ -6,8 +6,10 @@ mod page;
 use std::path::PathBuf;
 
 use clap::Args;
+use files::json;
 use rehearse::recovery::Diagnosis;
 use rehearse::verdict::ProblemKind;
+use terminal::{CommandError, Console, Exit};
 
 use self::deployment::NodeFiles;
 use super::rehearse::cluster::LoadedCluster;
@@ -15,8 +17,6 @@ use super::rehearse::runner::Runner;
 use super::rehearse::{CopiesArgs, exit, no_result};
 use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
-use files::json;
-use terminal::{CommandError, Console, Exit};
 
 const AFTER_HELP: &str = "\
 The copies run as they are, and as they would be after each recovery procedure. A procedure is shown only if all given nodes are \

@@ -3,12 +3,12 @@
 use std::io;
 
 use clap::Args;
-use releases::Release;
-
-use crate::log_args::LogArgs;
 use drive::schedule::{DrivenSchedule, LINE_BYTES, ScheduleLines};
+use releases::Release;
 use terminal::diagnosis::MAX_LISTED;
 use terminal::{CommandError, Console, Diagnosis, Exit};
+
+use crate::log_args::LogArgs;
 
 /// Arguments of `kraftsim drive`.
 #[derive(Clone, Debug, Args)]

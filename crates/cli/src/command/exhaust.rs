@@ -16,6 +16,7 @@ use files::parsed::with_files;
 use files::problems::LocatedProblem;
 use files::scenarios::{self, ScenarioText};
 use releases::Release;
+use scenario::Place;
 use search::exhaust::{Bounds, Counterexample, Exhaustion, NoStart, Reductions};
 use terminal::{CommandError, Console, Diagnosis, Exit, progress_bar, until_interrupted};
 
@@ -27,7 +28,6 @@ use super::run::report::{RunReport, reproducer, with_text};
 use crate::output::{reject, strings};
 use crate::output_args::OutputArgs;
 use crate::release_args::{QuirkArgs, release_parser};
-use scenario::Place;
 
 const AFTER_HELP: &str = "\
 The scenario runs first; then the nodes that are down are started. From there, the search tries every path with at most the given \

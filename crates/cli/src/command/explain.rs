@@ -10,16 +10,15 @@ mod tickets;
 use std::io;
 
 use clap::Args;
-use invariants::Invariants;
-use invariants::Skip;
 use invariants::known_failures::findings;
+use invariants::{Invariants, Skip};
 use releases::{KNOWN_BUGS, KnownBug, Mutant, Release, RuleRow, Rules};
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::document::{Name, releases_with};
 use crate::output::print_line;
 use crate::output_args::{OutputArgs, OutputForm};
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim explain`.
 #[derive(Clone, Debug, Args)]

@@ -27,7 +27,6 @@ mod upgrade_table;
 mod verdict;
 
 pub(crate) use build_campaign::exploration_of;
-
 use campaign::coverage::CoverageFile;
 use campaign::{Campaign, Ledger, LedgerFiles, Runner, Seeds};
 pub use campaign::{SeedKind, shipped};

@@ -4,10 +4,10 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::json;
 use storage_tool::{FeatureDependencies, feature_dependencies};
+use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
-use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim feature-dependencies`.
 #[derive(Clone, Debug, Args)]

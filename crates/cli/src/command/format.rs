@@ -9,6 +9,9 @@ use std::str::FromStr;
 use clap::Args;
 use config::ServerConfig;
 use disk::{Disk as _, StdDisk};
+use files::config_file::read_config;
+use files::json::Secrets;
+use files::system_draws::SystemDraws;
 use records::Uuid;
 use records::metadata::MetadataRecord;
 use releases::Rules;
@@ -19,13 +22,10 @@ use storage_tool::{
     AlreadyFormatted, Draws, FormatError, FormatPlan, FormatRequest, PlannedDirectory, Prescribed,
     QuorumFlag, plan,
 };
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
-use files::config_file::read_config;
-use files::json::Secrets;
-use files::system_draws::SystemDraws;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim format`.
 #[derive(Clone, Debug, Args)]

@@ -5,13 +5,13 @@ use std::path::PathBuf;
 
 use clap::Args;
 use disk::StdDisk;
+use files::config_file::read_config;
 use serde::Serialize;
 use storage_tool::{DirectoryInfo, info};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
-use files::config_file::read_config;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim info`.
 #[derive(Clone, Debug, Args)]

@@ -2,14 +2,13 @@
 
 use clap::Args;
 use disk::tree::Budget;
-
-use crate::output_args::{OutputArgs, OutputForm};
-use files::inspect::text;
 use files::inspect::text::Depth;
-use files::inspect::{Document, diff, inspect};
+use files::inspect::{Document, diff, inspect, text};
 use files::json;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
+
+use crate::output_args::{OutputArgs, OutputForm};
 
 const AFTER_HELP: &str = "\
 Exit status: 0 everything was read and nothing is damaged, with --diff: and nothing differs; 1 damage, or a difference; 2 bad usage, \

@@ -1,7 +1,6 @@
 //! The manual page.
 
 use clap::Args;
-
 use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim man`.

@@ -12,6 +12,8 @@ use std::path::PathBuf;
 
 use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
+use releases::{Release, RuleChange};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::cells::Matrix;
 use self::real_cells::RealCells;
@@ -19,8 +21,6 @@ use super::outcomes;
 use crate::builds::{self, Builds};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::build_parser;
-use releases::{Release, RuleChange};
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim matrix`.
 #[derive(Clone, Debug, Args)]

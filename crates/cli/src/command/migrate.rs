@@ -7,15 +7,15 @@ use clap::Args;
 use engine::describe::visible;
 use engine::playback::Options;
 use engine::{expecting, migrated};
+use files::new_folder::replace_file;
+use files::scenarios;
 use scenario::action::Declaration;
 use scenario::{Command, Place, Statement, VERSION, versioned};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::run::report::{RunReport, RunStatus, with_text};
 use super::run::{page, report};
 use crate::output::reject;
-use files::new_folder::replace_file;
-use files::scenarios;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
 A scenario without a `version` line gets version 1 and, if its transcript differs, the current transcript. This happens only if all its \

@@ -1,6 +1,5 @@
 //! The distinct outcomes of many runs of one scenario, and the changed rules that made no difference in any.
 
-use crate::output::{node_numbers, print_line};
 use std::collections::BTreeMap;
 use std::io;
 
@@ -15,6 +14,8 @@ use scenario::{Command, Scenario};
 use serde::{Serialize, Serializer};
 use terminal::Console;
 use terminal::console::Tone;
+
+use crate::output::{node_numbers, print_line};
 
 /// The outcomes and the checks of many runs. `Run` identifies a run, so that it can be repeated.
 #[derive(Debug)]

@@ -6,12 +6,12 @@ use std::path::PathBuf;
 use clap::Args;
 use engine::describe::counted;
 use engine::playback::Options;
-use viewer::Exercise;
-
-use super::run;
 use files::new_folder::{check_new_file, new_file, not_completed};
 use files::scenarios;
 use terminal::{CommandError, Console, Diagnosis, Exit};
+use viewer::Exercise;
+
+use super::run;
 
 /// Arguments of `kraftsim playground`.
 #[derive(Clone, Debug, Args)]

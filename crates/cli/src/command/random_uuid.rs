@@ -1,13 +1,13 @@
 //! A random id in Kafka's text form.
 
 use clap::Args;
+use files::system_draws::random_uuid;
 use releases::Release;
 use serde_json::json;
+use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::release_parser;
-use files::system_draws::random_uuid;
-use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim random-uuid`.
 #[derive(Clone, Debug, Args)]

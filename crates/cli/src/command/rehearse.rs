@@ -22,13 +22,20 @@ pub(super) mod tool_outputs;
 mod typed_step;
 
 use config::ProcessRole;
+use files::given::{Subject, no_such_node};
+use files::json;
+use files::json::Secrets;
+use files::new_folder::{check_different, check_new_file, check_new_folder};
 use records::NodeId;
 use rehearse::Step;
 use rehearse::diagnose::NodeFacts;
 use rehearse::verdict::{ProblemKind, Verdict};
 use scenario::moment;
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use self::args::ReportForm;
+pub use self::args::{CopiesArgs, RehearseArgs};
 use self::cluster::LoadedCluster;
 use self::runner::{Runner, Runs};
 use self::summary::{COUNTS_NOTE, Summary};
@@ -36,14 +43,6 @@ use self::typed_step::TypedStep;
 use super::outcomes;
 use crate::builds::Builds;
 use crate::output::print_line;
-use files::given::{Subject, no_such_node};
-use files::json;
-use files::json::Secrets;
-use files::new_folder::{check_different, check_new_file, check_new_folder};
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Diagnosis, Exit};
-
-pub use self::args::{CopiesArgs, RehearseArgs};
 
 /// Runs the command.
 pub fn run(args: &RehearseArgs, console: &mut Console) -> Result<Exit, CommandError> {

@@ -9,10 +9,16 @@ use determinism::Time;
 use disk::regular;
 use engine::describe::{counted, visible};
 use engine::playback::Options;
+use files::json::Secrets;
+use files::limits::MAX_RECORDED_RUN_BYTES;
+use files::problems::LocatedProblem;
+use files::scenarios;
 use releases::Release;
 use scenario::secrets::{is_same_output, output_without_secrets};
 use serde::{Deserialize, Serialize};
 use serde_json::error::Category;
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::Detail;
 
 use super::run;
@@ -22,12 +28,6 @@ use crate::compat;
 use crate::output::{print_line, reject};
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, release_parser};
-use files::json::Secrets;
-use files::limits::MAX_RECORDED_RUN_BYTES;
-use files::problems::LocatedProblem;
-use files::scenarios;
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
 To compare two builds, save a run with the first one, and give it to the second one:\n  \

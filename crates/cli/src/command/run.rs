@@ -21,10 +21,14 @@ use engine::playback as simulated;
 use engine::playback::Options;
 use files::json::Secrets;
 use files::loader::Loader;
+use files::new_folder::{Access, check_different, check_new_file, replace_file};
 use files::problems::LocatedProblem;
+use files::scenarios::ScenarioText;
+use files::{json, scenarios};
 use releases::Release;
 use scenario::{Scenario, parse};
 use search::{Repeatable, cause_of_violation};
+use terminal::{CommandError, Console, Diagnosis, Exit};
 use world::{Detail, Wire};
 
 use self::report::{RunReport, RunStatus};
@@ -34,11 +38,6 @@ use crate::log_args::LogArgs;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, build_parser};
 use crate::trace_args::TraceArgs;
-use files::json;
-use files::new_folder::{Access, check_different, check_new_file, replace_file};
-use files::scenarios;
-use files::scenarios::ScenarioText;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 /// Arguments of `kraftsim run`.
 #[derive(Clone, Debug, Args)]

@@ -5,15 +5,24 @@ mod shrinking;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::Args;
 use engine::TrialEnd;
 use engine::describe::{counted, visible};
 use engine::judge::{Checks, Status, describe_causes};
 use engine::playback::Options;
+use files::json::Secrets;
+use files::new_folder::{Access, check_new_file};
+use files::parsed::with_files;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use files::scenarios::{ScenarioText, moved, write_new};
+use releases::Release;
 use scenario::without_secrets;
 use search::{EFFORT, Repeatable, Shrunk, ShrunkExpectation, shrink_expectation};
 use serde::Serialize;
 use serde_json::Value;
+use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
 pub(crate) use self::shrinking::Shrinking;
 use super::run;
@@ -22,15 +31,6 @@ use crate::command::rerun_args::RerunArgs;
 use crate::jars_args::{self, JarsArgs, JarsInUse};
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputForm};
-use campaign::jobs::{Jobs, MAX_JOBS};
-use files::json::Secrets;
-use files::new_folder::{Access, check_new_file};
-use files::parsed::with_files;
-use files::problems::LocatedProblem;
-use files::scenarios;
-use files::scenarios::{ScenarioText, moved, write_new};
-use releases::Release;
-use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
 const AFTER_HELP: &str = "\
 The result preserves the first violation that no known bug explains, or else the first one: the same invariant, violated in the same \

@@ -2,10 +2,11 @@
 
 use std::path::PathBuf;
 
-use crate::command::rerun_args::RerunArgs;
 use clap::Args;
 use files::json::Secrets;
 use terminal::{CommandError, Console, Exit};
+
+use crate::command::rerun_args::RerunArgs;
 
 /// Arguments of `kraftsim step`.
 #[derive(Clone, Debug, Args)]

@@ -5,14 +5,23 @@ mod results;
 
 use std::path::{Path, PathBuf};
 
+use campaign::jobs::{Jobs, MAX_JOBS};
 use clap::{Args, ValueEnum};
 use engine::describe::visible;
 use engine::judge::AddedFaults;
 use engine::playback::Options;
+use files::json::Secrets;
+use files::loader::Loader;
+use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
+use files::parsed::with_files;
+use files::problems::LocatedProblem;
+use files::scenarios;
+use files::scenarios::{ScenarioText, moved};
 use releases::Release;
 use scenario::Scenario;
 use scenario::action::Declaration;
 use search::{Sweep, SweepEnding, SweepPoint};
+use terminal::{CommandError, Console, Diagnosis, Exit, until_interrupted};
 
 use self::results::{Group, Results};
 use super::outcomes;
@@ -22,16 +31,6 @@ use crate::builds::Builds;
 use crate::output::reject;
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::{QuirkArgs, build_parser};
-use campaign::jobs::{Jobs, MAX_JOBS};
-use files::json::Secrets;
-use files::loader::Loader;
-use files::new_folder::{NewFolder, check_different, check_new_file, check_new_folder};
-use files::parsed::with_files;
-use files::problems::LocatedProblem;
-use files::scenarios;
-use files::scenarios::{ScenarioText, moved};
-use terminal::until_interrupted;
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 const AFTER_HELP: &str = "\
 Each run has one fault: a process crashes just before a disk operation and starts again after a second, or a message is lost. After \

@@ -4,10 +4,10 @@ use clap::Args;
 use serde::Serialize;
 use serde_json::{Map, Value};
 use storage_tool::version_mapping;
+use terminal::{CommandError, Console, Exit};
 
 use crate::output_args::{OutputArgs, OutputForm};
 use crate::release_args::ReleaseArgs;
-use terminal::{CommandError, Console, Exit};
 
 /// Arguments of `kraftsim version-mapping`.
 #[derive(Clone, Debug, Args)]

@@ -3,9 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{Ipv4Addr, Ipv6Addr};
 
-use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
-
 use releases::config::ControllerListenerNames;
+use releases::config::{ListenerMapDuplicates, ZooKeeperServer};
 
 use super::error::{abbreviate, inconsistency};
 use super::quorum::unbracketed_host;

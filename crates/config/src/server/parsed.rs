@@ -7,8 +7,7 @@ use records::feature::UnstableFeatureVersions;
 use releases::Release;
 use releases::config::UnadvertisedController;
 
-use super::listeners::Listener;
-use super::listeners::{PROTOCOL_MAP, security_protocol};
+use super::listeners::{Listener, PROTOCOL_MAP, security_protocol};
 use super::quorum::HostAndPort;
 use super::role::ProcessRole;
 use super::settings::{MetadataLogSettings, QuorumSettings, TopicSettings};

@@ -7,10 +7,9 @@ use records::feature::{FeatureTable, Line};
 use releases::definitions::{Comparison, Default, Definition, Relation, Valid, ValueKind};
 use releases::{ConfigRules, Definitions};
 
-use crate::whole_number;
-
 use super::error::abbreviate;
 use super::{ConfigError, quorum};
+use crate::whole_number;
 
 /// Maximum number of comma-separated items in a value.
 pub const MAX_ITEMS: usize = 1000;

@@ -1,6 +1,7 @@
 //! Converts requests and responses to the JSON of Kafka's own converters, with the same descriptions that define
 //! their bytes.
 
+use files::json::{ByteStrings, Fields, Secrets};
 use raft::message::{Errors, FetchResponse, Request, Response};
 use raft::wire::{self, Message};
 use raft_log::batch::Batch;
@@ -9,7 +10,6 @@ use releases::raft::PreVote;
 use serde_json::{Map, Value, json};
 
 use super::context::ScheduleContext;
-use files::json::{ByteStrings, Fields, Secrets};
 
 pub(super) const TOPIC: &str = "__cluster_metadata";
 pub(super) const TOPIC_ID: &str = "AAAAAAAAAAAAAAAAAAAAAQ";

@@ -1,6 +1,7 @@
 //! Converts the calls between a replica and its listener to JSON.
 
-use crate::{Call, ReadBatch};
+use files::json;
+use files::json::Secrets;
 use listener::UpgradeMode;
 use raft_log::batch::Batch;
 use records::OffsetAndEpoch;
@@ -9,8 +10,7 @@ use records::metadata::VersionedRecord;
 use serde::Serialize;
 use serde_json::Value;
 
-use files::json;
-use files::json::Secrets;
+use crate::{Call, ReadBatch};
 
 /// A [`Call`] in the format of the Java driver.
 #[derive(Serialize)]

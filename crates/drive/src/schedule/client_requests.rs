@@ -2,7 +2,6 @@
 
 use std::sync::Arc;
 
-use crate::ClientRequest;
 use raft::message::{
     AddRaftVoterRequest, ApiKey, BeginQuorumEpochRequest, EndQuorumEpochRequest, FetchRequest,
     FetchSnapshotRequest, RemoveRaftVoterRequest, Request, UpdateRaftVoterRequest, VoteRequest,
@@ -15,6 +14,7 @@ use serde_json::Value;
 
 use super::bodies::{TOPIC, TOPIC_ID};
 use super::exceptions::Exception;
+use crate::ClientRequest;
 
 /// Reads the request in a command.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<ClientRequest, Exception> {

@@ -1,4 +1,3 @@
-use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, RestartDirectory, RunPlan, Until};
 use raft::message::ApiKey;
 use records::NodeId;
 use serde_json::Value;
@@ -7,6 +6,7 @@ use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, hint};
 use super::{client_requests, given_records, operations};
+use crate::{DriveCommand, DropCommand, LogBytes, MessageSide, RestartDirectory, RunPlan, Until};
 
 /// The commands, in the order of `drive --help`.
 pub(super) const NAMES: [&str; 20] = [

@@ -1,5 +1,7 @@
 //! Reads records of any type from JSON, like Kafka's own converters.
 
+use files::recorded;
+use files::recorded::{EncodeError, Expected};
 use records::metadata::{NoOpRecord, RecordKind, VersionedRecord, valid_versions};
 use releases::Rules;
 use serde_json::Value;
@@ -7,8 +9,6 @@ use serde_json::Value;
 use super::exceptions::Exception;
 use super::fields::Fields;
 use super::limits;
-use files::recorded;
-use files::recorded::{EncodeError, Expected};
 
 /// The records in a command: those in `records`, and then the number of no-op records in `noops`.
 pub(super) fn parse(fields: &Fields<'_>, rules: &Rules) -> Result<Vec<VersionedRecord>, Exception> {
@@ -69,11 +69,11 @@ fn exception(error: &EncodeError) -> Exception {
 
 #[cfg(test)]
 mod tests {
+    use files::json::{Secrets, record as as_json};
     use releases::Release;
     use serde_json::json;
 
     use super::*;
-    use files::json::{Secrets, record as as_json};
 
     fn rules() -> Rules {
         "4.4.0".parse::<Release>().unwrap().rules()

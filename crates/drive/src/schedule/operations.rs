@@ -1,6 +1,5 @@
 //! Reads the client requests to controllers.
 
-use crate::{CommandRefusal, ControllerOperation};
 use quorum_controller::request::{Execution, RequestedBrokerState, ResourceKind, UpgradeType};
 use quorum_controller::{
     BrokerHeartbeat, BrokerRegistration, ConfigResource, ControllerRegistration, ControllerRequest,
@@ -14,6 +13,7 @@ use super::admin_requests;
 use super::context::ScheduleContext;
 use super::exceptions::Exception;
 use super::fields::{Fields, expected, hint};
+use crate::{CommandRefusal, ControllerOperation};
 
 /// The operations with their own fields. All others contain a complete request.
 const SHORTHAND_OPERATIONS: [&str; 7] = [

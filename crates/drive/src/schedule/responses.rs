@@ -1,12 +1,12 @@
-use crate::{
-    CommandResponse, CommandResult, FlightPayload, LogBytes, MessageSide, MessageSummary, Sent,
-};
 use raft_log::batch::Batch;
 use serde::Serialize;
 use serde_json::{Map, Value, json};
 
 use super::context::ScheduleContext;
 use super::{bodies, calls, states};
+use crate::{
+    CommandResponse, CommandResult, FlightPayload, LogBytes, MessageSide, MessageSummary, Sent,
+};
 
 /// Adds a response to its JSON line.
 pub(super) fn fill(

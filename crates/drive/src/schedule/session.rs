@@ -1,4 +1,3 @@
-use crate::{Drive, DriveCommand, RunPlan};
 use invariants::Violation;
 use records::feature::UnstableFeatureVersions;
 use releases::Rules;
@@ -9,6 +8,7 @@ use super::exceptions::Exception;
 use super::limits::LINE_BYTES;
 use super::lines::ScheduleLine;
 use super::{commands, responses, setup};
+use crate::{Drive, DriveCommand, RunPlan};
 
 /// A schedule that is being run. Each command gets a response.
 #[derive(Clone, Debug)]

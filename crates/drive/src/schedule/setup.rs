@@ -1,6 +1,5 @@
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 use records::NodeId;
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
@@ -9,6 +8,7 @@ use serde_json::{Map, Value};
 use super::exceptions::Exception;
 use super::fields::{Fields, expected};
 use super::limits;
+use crate::{ListenerKind, QuorumKind, Setup, StartKind, Trace};
 
 /// Reads the `init` command.
 pub(super) fn parse(command: &Value, rules: &Rules) -> Result<Setup, Exception> {

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use crate::{NodeState, OperationOutcome, Purpose, ReplicaState};
 use serde::Serialize;
 use serde_json::Value;
 
 use super::context::ScheduleContext;
 use super::{bodies, calls, results};
+use crate::{NodeState, OperationOutcome, Purpose, ReplicaState};
 
 #[derive(Serialize)]
 struct Node<'a> {

@@ -1,10 +1,10 @@
 use bytes::Bytes;
+use determinism::visible;
 use raft_log::batch::{Batch, RecordView};
 use records::build::Schemas;
 use records::control::ControlRecord;
 
 use super::record::{control_record, record};
-use determinism::visible;
 
 /// One record of a batch, as text.
 #[derive(Clone, Debug, PartialEq, Eq)]

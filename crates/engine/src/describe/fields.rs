@@ -4,14 +4,13 @@ use std::cell::RefCell;
 use std::cmp::Reverse;
 use std::ops::Range;
 
+use determinism::visible;
+use invariants::one_line::OneLine;
 use raft_log::batch::{Batch, BatchField, RecordView};
 use records::control::ControlRecord;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::visit::{Secrecy, Visitor};
 use records::wire::{FieldTrace, Path};
-
-use determinism::visible;
-use invariants::one_line::OneLine;
 use scenario::is_secret;
 
 /// A field of a record, with its position.

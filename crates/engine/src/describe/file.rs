@@ -1,9 +1,9 @@
 use bytes::Bytes;
+use determinism::visible;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::log::{check_offsets, offset_in_name};
 
 use super::batch::batch_lines;
-use determinism::visible;
 
 /// Maximum number of records that are described one by one.
 const MAX_LISTED_RECORDS: usize = 8;

@@ -1,9 +1,8 @@
+use determinism::visible;
+use invariants::one_line::OneLine;
 use records::control::ControlRecord;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
-
-use determinism::visible;
-use invariants::one_line::OneLine;
 use scenario::is_secret;
 
 /// Describes a feature level, such as `metadata.version 33 (4.4-IV2)` or `group.version 1`.

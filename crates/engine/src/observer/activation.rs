@@ -2,6 +2,8 @@
 
 use bytes::Bytes;
 use disk::{Disk, path};
+use invariants::observation::SnapshotContent;
+use invariants::{SourceKind, sets_metadata_version};
 use quorum_controller::{Activation, BootstrapSource, LogContent, Shape};
 use raft_log::batch::read_batches;
 use raft_log::checkpoint::{self, Checkpoint};
@@ -11,11 +13,9 @@ use records::control::{ControlRecord, VotersRecord};
 use records::metadata::VersionedRecord;
 use records::{NodeId, OffsetAndEpoch};
 use releases::Release;
+use world::Machine;
 
 use super::event_data::ActivationDecision;
-use invariants::observation::SnapshotContent;
-use invariants::{SourceKind, sets_metadata_version};
-use world::Machine;
 
 /// An activation as a row of a table.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -3,6 +3,10 @@
 
 use determinism::Time;
 use image::MetadataImage;
+use invariants::check_quorum::CHECK_INTERVAL_MS;
+use invariants::inspection::Inspection;
+use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
+use invariants::{Comparison, Observed};
 use listener::ContractViolation;
 use node::{Callback, Listener, NodeView};
 use records::{NodeId, OffsetAndEpoch};
@@ -14,10 +18,6 @@ use super::activation;
 use super::journal::JournalEvent;
 use super::machine_observer::MachineObserver;
 use super::seen::{Leading, Seen};
-use invariants::check_quorum::CHECK_INTERVAL_MS;
-use invariants::inspection::Inspection;
-use invariants::observation::{ElectionState, KnownUpTo, Leadership, LogBegin, Voters};
-use invariants::{Comparison, Observed};
 
 impl MachineObserver<'_> {
     /// Compares the in-memory state of a running process with its files, if either changed.

@@ -2,12 +2,11 @@
 
 use std::fmt;
 
+use invariants::{SourceKind, Symptom};
 use node::ExitReason;
 use quorum_controller::ErrorCode;
 use raft::message::Errors;
 use releases::Release;
-
-use invariants::{SourceKind, Symptom};
 
 /// The structured data behind the text of a journal entry.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

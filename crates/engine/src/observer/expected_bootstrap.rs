@@ -5,6 +5,7 @@
 use disk::path;
 use image::feature_record;
 use image::parts::configs::BROKER;
+use invariants::{ExpectedBootstrap, ObservedActivation, SourceKind};
 use quorum_controller::Activation;
 use raft_log::checkpoint::{BOOTSTRAP_SNAPSHOT_ID, SnapshotState, parse_name};
 use raft_log::legacy;
@@ -16,10 +17,9 @@ use records::metadata::{ConfigRecord, MetadataRecord, VersionedRecord, ZkMigrati
 use releases::Rules;
 use releases::bootstrap::{BothFiles, DefaultSource, ZeroCheckpointUse};
 use releases::controller::{ElrConfigRecord, ZkStateRecord};
+use world::Machine;
 
 use super::activation::{checkpoint_content, legacy_records, source};
-use invariants::{ExpectedBootstrap, ObservedActivation, SourceKind};
-use world::Machine;
 
 /// The states of `3.9:metadata/…/migration/ZkMigrationState.java` with which a cluster begins.
 const ZK_NONE: i8 = 0;

@@ -4,9 +4,9 @@ use determinism::Time;
 use node::{BrokerState, Callback, Listener};
 use raft_log::batch::Batch;
 use records::NodeId;
+use world::TraceEvent;
 
 use super::event_data::EventData;
-use world::TraceEvent;
 
 /// An event with its time and its node.
 #[derive(Clone, Debug, PartialEq, Eq)]

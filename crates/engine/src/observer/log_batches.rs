@@ -3,14 +3,12 @@
 use std::ops::Range;
 
 use disk::path;
+use invariants::logs::{ReplicaLog, identity};
+use invariants::{SharedBatches, is_no_op};
 use raft_log::Corrupt;
 use raft_log::batch::{Batch, BatchRange, read_segment};
 use raft_log::log::{accept_offsets, offset_in_name, segment_file_name};
-
-use invariants::logs::{ReplicaLog, identity};
-use invariants::{SharedBatches, is_no_op};
-use world::FileView;
-use world::SimDisk;
+use world::{FileView, SimDisk};
 
 /// Fewer shared bytes than this are handled batch by batch, so that the journal of a short log is complete.
 const MIN_SHARED_BYTES: u64 = 64 * 1024;

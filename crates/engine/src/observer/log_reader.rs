@@ -1,14 +1,13 @@
 //! [`LogReader`]: follows the metadata log on a disk, and reads only the new parts.
 
+use invariants::SharedBatches;
+use invariants::logs::identity;
 use raft_log::batch::Batch;
 use raft_log::log::check_offsets;
+use world::{FileView, Machine, SimDisk};
 
 use super::listing::Listing;
 use super::log_batches::{LogBatches, LogPart, read_parts};
-use invariants::SharedBatches;
-use invariants::logs::identity;
-use world::FileView;
-use world::{Machine, SimDisk};
 
 /// The state of reading a log.
 #[derive(Clone, Debug, Default)]

@@ -35,15 +35,14 @@ mod strict;
 mod wording;
 
 pub use activation::ActivationRow;
+pub(crate) use activation::data_records;
+pub use activation::{checkpoint_content, legacy_records, source};
 pub use bootstraps::{BootstrapItem, BootstrapOutcome, Difference};
+pub(crate) use disk_changes::DiskChange;
 pub use event_data::{ActivationDecision, CommandKind, EventData, ResponseCode};
 pub use journal::{JournalEntry, JournalEvent, Weight};
 pub use log_batches::LogBatches;
 pub use log_reader::batches;
 pub use node::Callback;
 pub use observer::Observer;
-
-pub(crate) use activation::data_records;
-pub use activation::{checkpoint_content, legacy_records, source};
-pub(crate) use disk_changes::DiskChange;
 pub(crate) use wording::Current;

@@ -1,14 +1,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::Time;
+use invariants::inspection::{Exit, Inspection};
+use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Violation};
 use records::{NodeId, Uuid};
 
 use super::activation::ActivationRow;
 use super::callback_orders::CallbackOrders;
 use super::event_data::EventData;
 use super::journal::{JournalEntry, JournalEvent};
-use invariants::inspection::{Exit, Inspection};
-use invariants::{Breach, Invariants, Observation, Observed, SharedBatches, Violation};
 
 /// The journal contains only this many batches from the end of a long input segment.
 const MAX_JOURNALED_BATCHES: usize = 50;

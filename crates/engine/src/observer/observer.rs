@@ -4,9 +4,12 @@ use std::collections::BTreeMap;
 
 use config::ProcessRole;
 use determinism::{Fingerprint, Time};
+use invariants::inspection::Inspection;
+use invariants::{Breach, CustomInvariant, Invariants, Observed, Skip, Violation};
 use node::Listener;
 use records::{NodeId, Uuid};
 use releases::Rules;
+use world::{Machine, SimDisk};
 
 use super::activation::ActivationRow;
 use super::audit::Audit;
@@ -18,10 +21,6 @@ use super::log_reader::{self, LogContent};
 use super::machine_observer::MachineObserver;
 use super::notes::Notes;
 use super::seen::Seen;
-use invariants::Skip;
-use invariants::inspection::Inspection;
-use invariants::{Breach, CustomInvariant, Invariants, Observed, Violation};
-use world::{Machine, SimDisk};
 
 /// The last observed state of every machine, the journal and the invariants.
 #[derive(Clone, Debug, Default)]

@@ -2,6 +2,7 @@
 
 use bytes::Bytes;
 use determinism::Time;
+use invariants::observation::{ElectionState, LogBegin};
 use raft_log::quorum_state::QuorumStateFile;
 use records::OffsetAndEpoch;
 
@@ -9,7 +10,6 @@ use super::callback_orders::LastCallbacks;
 use super::listing::Listing;
 use super::log_reader::LogReader;
 use super::stored_voters::StoredVoters;
-use invariants::observation::{ElectionState, LogBegin};
 
 /// The last observed state of one machine.
 #[derive(Clone, Debug, Default)]

@@ -4,10 +4,10 @@
 use raft_log::batch::Batch;
 use records::control::{ControlRecord, VotersRecord};
 use records::{NodeId, ReplicaKey};
+use world::Machine;
 
 use super::activation::snapshot_voters;
 use super::expected_bootstrap::latest_snapshot;
-use world::Machine;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct StoredVoters {

@@ -2,13 +2,6 @@
 
 use disk::SharedFiles;
 use releases::{Release, Variation};
-
-use super::broker_sessions::without_sessions;
-use super::outcome::ScenarioOutcome;
-use super::recorder::Recorder;
-use super::saver::{Occasion, StateSaver};
-use super::scenario_agent::ScenarioAgent;
-use crate::run::{BugOverrides, Echo, Files, Run, Setting};
 use scenario::action::{
     Action, ClientAction, Declaration, DiskAction, FormatVoters, ProcessAction, QuorumKind,
 };
@@ -20,6 +13,13 @@ use scenario::verbs::looking::Looking;
 use scenario::verbs::time::Timing;
 use scenario::{Problem, Span, VersionDefault};
 use world::{Detail, Wire};
+
+use super::broker_sessions::without_sessions;
+use super::outcome::ScenarioOutcome;
+use super::recorder::Recorder;
+use super::saver::{Occasion, StateSaver};
+use super::scenario_agent::ScenarioAgent;
+use crate::run::{BugOverrides, Echo, Files, Run, Setting};
 
 /// Loads the files for `load`: a directory or a tar archive. The error is a description for the user.
 pub type LoadFiles<'a> = dyn FnMut(&str) -> Result<Files, String> + 'a;

@@ -1,15 +1,15 @@
 //! [`History`]: a recorded run that can be stepped through in both directions.
 
 use determinism::Time;
+use scenario::document::Scenario;
+use scenario::{Condition, Problem};
+use world::Detail;
 
 use super::executor::{LoadFiles, Options, run_with};
 use super::outcome::ScenarioOutcome;
 use super::saver::{SavedState, StateSaver, Stop};
 use super::scenario_agent::ScenarioAgent;
 use crate::run::{Echo, Run};
-use scenario::document::Scenario;
-use scenario::{Condition, Problem};
-use world::Detail;
 
 /// A finished run of a scenario, and the state of its world after each [`Stop`].
 ///

@@ -1,9 +1,9 @@
 //! If a scenario exceeds a limit, the error must name the limit and must come quickly.
 
-use crate::playback::{Options, run};
-use scenario::duration;
 use scenario::limits::{MAX_COMMANDS, MAX_DEPTH, MAX_LINE_BYTES, MAX_NODES, MAX_TIME};
-use scenario::{Problem, parse};
+use scenario::{Problem, duration, parse};
+
+use crate::playback::{Options, run};
 
 fn problem_of(text: &str) -> Problem {
     let refused = parse(text).and_then(|scenario| {

@@ -3,15 +3,15 @@
 use node::NodeView;
 use records::NodeId;
 use records::feature::UnstableFeatureVersions;
+use scenario::action::Nodes;
+use scenario::verbs::looking::Looking;
+use world::Machine;
 
 use super::show;
 use super::table::Table;
 use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::{Run, is_active};
-use scenario::action::Nodes;
-use scenario::verbs::looking::Looking;
-use world::Machine;
 
 /// The output of a command, with placeholders for ids.
 pub fn look(run: &Run, looking: &Looking) -> Vec<String> {

@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
+use invariants::Violation;
 use records::NodeId;
+use scenario::{Problem, Span};
+use world::SimDisk;
 
 use super::recorder::StateChange;
 use crate::judge::{Judgement, Transcript};
 use crate::observer::{ActivationRow, JournalEntry};
-use invariants::Violation;
-use scenario::Problem;
-use scenario::Span;
-use world::SimDisk;
 
 /// The result of a scenario.
 #[derive(Clone, Debug)]

@@ -8,14 +8,13 @@ use quorum_controller::Controller;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
+use world::{Direction, LinkState, Machine};
 
 use super::saver::Occasion;
 use super::show::abridged_image;
 use crate::describe::visible;
 use crate::observer::{JournalEntry, JournalEvent};
 use crate::run::Run;
-use world::Machine;
-use world::{Direction, LinkState};
 
 /// If more bytes than this appear in a file at once, only their number is recorded. Production segments have a gigabyte.
 pub const MAX_RECORDED_BYTES: u64 = 1 << 20;

@@ -2,6 +2,12 @@
 
 use determinism::Time;
 use records::NodeId;
+use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
+use scenario::command::Command;
+use scenario::condition::Sense;
+use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
+use scenario::verbs::judging::Judging;
+use scenario::{Condition, Problem, Span};
 
 use super::demands::Demands;
 use super::never::Never;
@@ -13,12 +19,6 @@ use crate::describe::visible;
 use crate::judge::{Expected, Policy};
 use crate::observer::{CommandKind, Weight};
 use crate::run::{ActionOutput, Agent, Effect, Refusal, Run, Truth};
-use scenario::action::{Action, ClientAction, DiskAction, NetworkAction, RELEASE_VERSION};
-use scenario::command::Command;
-use scenario::condition::Sense;
-use scenario::limits::{MAX_EVENTS, MAX_PRINTED_BYTES, MAX_TRACE_EVENTS, MAX_WAITING};
-use scenario::verbs::judging::Judging;
-use scenario::{Condition, Problem, Span};
 
 /// A command that waits for its time or its condition.
 #[derive(Clone, Debug)]

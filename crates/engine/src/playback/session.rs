@@ -1,12 +1,7 @@
 use determinism::Time;
+use invariants::Violation;
 use node::Node;
 use records::NodeId;
-
-use super::executor::{Executor, LoadFiles, Options};
-use crate::judge::Judgement;
-use crate::observer::JournalEntry;
-use crate::run::Run;
-use invariants::Violation;
 use scenario::action::Declaration;
 use scenario::check::Checker;
 use scenario::command::Command;
@@ -15,6 +10,11 @@ use scenario::parse::parse;
 use scenario::verbs::time::Timing;
 use scenario::{Condition, Problem, Spanned};
 use world::{AdminResponse, Detail, Machine, World};
+
+use super::executor::{Executor, LoadFiles, Options};
+use crate::judge::Judgement;
+use crate::observer::JournalEntry;
+use crate::run::Run;
 
 /// A scenario that is built as it runs: the caller executes a command, inspects the world, and chooses the next
 /// command.

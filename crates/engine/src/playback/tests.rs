@@ -2,10 +2,10 @@
 
 use bytes::Bytes;
 use releases::Release;
+use scenario::{Problem, parse};
 
 use super::{Options, ScenarioOutcome, Verdict, run};
 use crate::run::BugOverrides;
-use scenario::{Problem, parse};
 
 pub(super) fn nothing_to_load(_: &str) -> Result<crate::run::Files, String> {
     Err("there is nothing".to_owned())

@@ -3,16 +3,16 @@
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
-
-use super::executor::Executor;
-use super::saver::Occasion;
-use super::scenario_agent::Moment;
 use scenario::action::{Action, Nodes, ProcessAction};
 use scenario::condition::Fact;
 use scenario::limits::MAX_TIME;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Condition, Problem, Span, duration};
 use world::STOP_LIMIT;
+
+use super::executor::Executor;
+use super::saver::Occasion;
+use super::scenario_agent::Moment;
 
 impl Executor<'_, '_> {
     pub(super) fn timing(&mut self, timing: &Timing, span: &Span) -> Result<(), Problem> {

@@ -1,5 +1,9 @@
 //! Runs a scenario up to its first violation.
 
+use scenario::Problem;
+use scenario::check::check;
+use scenario::document::Scenario;
+
 use super::continued::OpenLines;
 use super::executor::{Executor, LoadFiles, Options};
 pub use super::partial::Trial;
@@ -7,9 +11,6 @@ use super::partial::trial_until;
 use super::trial_end::TrialEnd;
 use crate::judge::AddedFaults;
 use crate::run::Run;
-use scenario::Problem;
-use scenario::check::check;
-use scenario::document::Scenario;
 
 /// Runs a scenario until `invariant`, or else any invariant, is violated, for at most `max_events` events.
 ///

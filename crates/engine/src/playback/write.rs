@@ -7,14 +7,14 @@ use determinism::Time;
 use quorum_controller::ControllerRequest;
 use records::NodeId;
 use records::metadata::VersionedRecord;
-
-use super::executor::Executor;
-use super::saver::Occasion;
 use scenario::action::NodeSelector;
 use scenario::condition::{Count, Fact};
 use scenario::verbs::time::WriteUntil;
 use scenario::{Condition, Problem, Span, Spanned};
 use world::{AdminRequest, AdminResponse, Machine};
+
+use super::executor::Executor;
+use super::saver::Occasion;
 
 /// Maximum time for one batch.
 const BATCH_TIMEOUT: Time = Time::from_secs(30);

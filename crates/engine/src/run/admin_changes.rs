@@ -1,5 +1,6 @@
 //! The changes that a normalized request asks for, and what its response implies about them (LIN-1).
 
+use invariants::observation::{AdminChange, Answer};
 use quorum_controller::request::{
     ConfigChange, ConfigOperation, ConfigResource, Execution, ResourceKind,
 };
@@ -7,8 +8,6 @@ use quorum_controller::{ControllerRequest, ControllerResponse, RequestError, Upd
 use raft::message::{Request, Response};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::{NodeId, ReplicaKey};
-
-use invariants::observation::{AdminChange, Answer};
 use world::{AdminRequest, AdminResponse};
 
 /// Whether a request is carried out, or only checked.

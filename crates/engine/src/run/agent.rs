@@ -1,9 +1,9 @@
 use determinism::Time;
 use records::NodeId;
+use scenario::Problem;
 
 use super::run::Run;
 use super::stopping::{STOP_CHECK_INTERVAL, must_stop};
-use scenario::Problem;
 
 /// Decides which action comes next while time advances. Examples are the `at` and `when` commands of a scenario, and
 /// the faults of a seed.

@@ -1,5 +1,4 @@
 use releases::{KNOWN_BUGS, KnownBug, Release, Rules, UnknownBug};
-
 use scenario::Spanned;
 use scenario::action::Declaration;
 

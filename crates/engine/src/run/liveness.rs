@@ -1,17 +1,17 @@
 //! Waits for conditions, and classifies the state of a cluster that violates a liveness property.
 
 use determinism::Time;
-use node::ExitReason;
-
-use super::{Agent, Phrase, Run, Wording};
-use crate::observer::EventData;
 use invariants::Breach;
 use invariants::known_failures::Circumstance;
+use node::ExitReason;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use scenario::condition::{Clause, Condition, Fact, Sense};
 use scenario::{Problem, duration};
 use world::Machine;
+
+use super::{Agent, Phrase, Run, Wording};
+use crate::observer::EventData;
 
 /// A supervisor restarts a process sooner than this, so a process that keeps exiting has done so within this time.
 const CRASH_LOOP_WINDOW: Time = Time::from_secs(5);

@@ -5,9 +5,9 @@ use quorum_controller::{ControllerResponse, RequestError};
 use raft::message::{
     DescribeQuorumResponse, Errors, ReplicaStateInfo, Request, Response, VoterChangeResponse,
 };
+use world::{AdminRequest, AdminResponse};
 
 use crate::observer::{CommandKind, ResponseCode};
-use world::{AdminRequest, AdminResponse};
 
 #[derive(Clone, Copy, Debug)]
 pub(super) struct LastRequest {

@@ -2,8 +2,13 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use determinism::{Digest, Fingerprint, Time};
+use invariants::known_failures::Circumstance;
+use invariants::{CustomInvariant, Remarks};
 use records::NodeId;
 use releases::{Release, Rules};
+use scenario::action::{Action, Declaration};
+use scenario::{Problem, Span};
+use world::{AdminRequest, AdminResponse, Detail, Machine, SimDisk, World};
 
 use super::action_output::ActionOutput;
 use super::effects::{Effect, Effects};
@@ -14,14 +19,6 @@ use super::responses::{LastRequest, code, describe};
 use super::roles::Roles;
 use super::setting::{Delays, Setting};
 use crate::observer::{CommandKind, JournalEntry, JournalEvent, Observer, ResponseCode};
-use invariants::CustomInvariant;
-use invariants::Remarks;
-use invariants::known_failures::Circumstance;
-use scenario::Problem;
-use scenario::Span;
-use scenario::action::{Action, Declaration};
-use world::SimDisk;
-use world::{AdminRequest, AdminResponse, Detail, Machine, World};
 
 /// The files of a directory, with their relative paths.
 pub type Files = Vec<(String, Bytes)>;

@@ -3,10 +3,10 @@
 use config::ProcessRole;
 use node::NodeView;
 use records::NodeId;
-
-use super::Run;
 use scenario::action::{NodeSelector, Nodes};
 use world::Machine;
+
+use super::Run;
 
 impl Run {
     /// The running processes.

@@ -8,12 +8,11 @@ use determinism::RecentResults;
 use node::NodeConfig;
 use records::NodeId;
 use releases::{Release, Rules, Variation};
+use scenario::action::{Declaration, QuorumKind};
+use scenario::{Problem, Span, Spanned, VersionDefault};
+use world::{EPOCH_MS, Wire};
 
 use super::bug_overrides::BugOverrides;
-use scenario::action::{Declaration, QuorumKind};
-use scenario::{Problem, VersionDefault};
-use scenario::{Span, Spanned};
-use world::{EPOCH_MS, Wire};
 
 /// The cluster id in all scenarios.
 pub const CLUSTER_ID: &str = "c2NlbmFyaW8tY2x1c3Rlcg";

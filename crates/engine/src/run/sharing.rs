@@ -1,7 +1,6 @@
 //! Lets every node recognize the input files of the others, which it may fetch or receive as a copy.
 
 use disk::{Disk, SharedFiles};
-
 use world::{Machine, World};
 
 /// Gives each disk the shared files of all disks, and returns them.

@@ -3,13 +3,13 @@
 use std::net::IpAddr;
 
 use config::{ProcessRole, ServerConfig};
+use terminal::Diagnosis;
 
 use super::container::mounts::Mount;
 use super::container::service::Service;
 use super::directories::Directories;
 use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
-use terminal::Diagnosis;
 
 type Node = (NodeSource, ServerConfig, Directories);
 

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use config::ServerConfig;
 use disk::tree::{Budget, NotRead, read_tree};
 use disk::{DiskError, Operation, ReadOnlyDisk, StdDisk, path};
+use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
 use super::collected::Collected;
@@ -13,7 +14,6 @@ use super::container::mounts::Mount;
 use super::host_copy::{HostCopy, LocatedDir};
 use super::metadata_logs;
 use super::node_source::NodeSource;
-use terminal::Diagnosis;
 
 /// The directories of a configuration, followed by other directories of the node that hold a metadata log.
 pub(super) enum Directories {

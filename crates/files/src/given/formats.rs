@@ -4,17 +4,16 @@ use std::path::Path;
 
 use disk::regular;
 use releases::is_known_key;
+use terminal::Diagnosis;
 
-use super::container::compose;
-use super::container::env_file;
 use super::container::image::Image;
 use super::container::service::{Service, Start};
+use super::container::{compose, env_file};
 use super::node_source::{NodeSource, Presence};
 use super::not_checked::NotChecked;
 use super::validation::zookeeper_mode;
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log, text_file};
-use terminal::Diagnosis;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Format {

@@ -9,12 +9,12 @@ use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree}
 use disk::{DiskError, EntryKind, Operation, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
+use terminal::Diagnosis;
 use world::{FoundDirectory, WantIn};
 
 use super::metadata_logs::{self, MetadataLogs};
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::{archive, server_log};
-use terminal::Diagnosis;
 
 const SYMLINK_REFUSAL: &str = "a symbolic link, whose target on this machine may differ from that on the host: copy its target, as cp -L and tar -h do";
 

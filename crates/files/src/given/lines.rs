@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use terminal::Diagnosis;
+
 use super::setting::Setting;
 use crate::config_file::{byte_order_mark_problem, read_properties};
-use terminal::Diagnosis;
 
 /// Properties by key. Those that an image adds have no [`Setting`].
 #[derive(Clone, Debug, Default)]

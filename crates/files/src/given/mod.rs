@@ -37,19 +37,18 @@ use releases::Rules;
 use scenario::limits::MAX_NODES;
 use scenario::moment;
 use storage_tool::Draws as _;
-
-use self::directories::Directories;
-use self::node_source::{NodeSource, Presence};
-use crate::system_draws::SystemDraws;
 use terminal::{CommandError, Console, Diagnosis};
 
 pub use self::container::image::Image;
+use self::directories::Directories;
 pub use self::entry_point_exit::EntryPointExit;
+use self::node_source::{NodeSource, Presence};
 pub use self::not_checked::NotChecked;
 pub use self::setting::Setting;
 pub use self::subject::Subject;
 #[doc(hidden)]
 pub use crate::compat::{Gathered, standing};
+use crate::system_draws::SystemDraws;
 
 /// The arguments that select the nodes and their data.
 #[derive(Clone, Debug, Args)]

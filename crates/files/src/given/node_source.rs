@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use releases::is_known_key;
+use terminal::Diagnosis;
 
 use super::collected::Collected;
 use super::container::image::Image;
@@ -15,7 +16,6 @@ use super::not_checked::NotChecked;
 use super::setting::Setting;
 use crate::config_file::read_named;
 use crate::misplaced_secret::{has_secret, shown_name};
-use terminal::Diagnosis;
 
 /// Properties that no release has validated yet, and where they came from.
 #[derive(Clone, Debug, Default)]

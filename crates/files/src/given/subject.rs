@@ -7,6 +7,7 @@ use disk::Via;
 use disk::tree::Budget;
 use records::NodeId;
 use releases::Rules;
+use terminal::Diagnosis;
 use world::{LoadedNode, load};
 
 use super::collect_format::Collection;
@@ -23,7 +24,6 @@ use super::segments::SeenSegments;
 use super::setting::Setting;
 use super::{entry_point, formats, validation};
 use crate::segment_end::Unread;
-use terminal::Diagnosis;
 
 /// A node with the configuration and files that the user gave.
 pub struct Subject {

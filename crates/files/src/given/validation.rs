@@ -7,6 +7,8 @@ use config::providers::{Sources, resolve, resolve_available};
 use config::{ConfigError, ProcessRole, ServerConfig};
 use releases::{Rules, is_known_key};
 use scenario::nearest_key;
+use terminal::Diagnosis;
+use terminal::diagnosis::MAX_LISTED;
 
 use super::conflicts::is_loopback;
 use super::container::mounts::Mount;
@@ -14,8 +16,6 @@ use super::node_source::NodeSource;
 use super::not_checked::NotChecked;
 use crate::config_file::{RealSources, parse_for_any, read_named};
 use crate::misplaced_secret::{check_joined_lines, shown_name};
-use terminal::Diagnosis;
-use terminal::diagnosis::MAX_LISTED;
 
 /// Properties that must be resolved, because falling back to their defaults would change the cluster.
 const ESSENTIAL: [&str; 9] = [

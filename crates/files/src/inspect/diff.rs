@@ -5,6 +5,9 @@ use std::collections::BTreeMap;
 use engine::describe::visible;
 use serde::Serialize;
 use serde_json::Value;
+use terminal::console::Tone;
+use terminal::diagnosis::listed;
+use terminal::{CommandError, Console};
 
 use super::document::{batch_at, content, damages, not_read};
 use super::file_report::{BatchAt, Content};
@@ -14,9 +17,6 @@ use super::{FileReport, InspectReport};
 use crate::json::Secrets;
 use crate::limits::MAX_DIFFERENCES;
 use crate::to_json::to_json;
-use terminal::console::Tone;
-use terminal::diagnosis::listed;
-use terminal::{CommandError, Console};
 
 /// Maximum number of printed differences for each file.
 const MAX_PRINTED: usize = 40;

@@ -2,9 +2,8 @@
 
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
-use raft_log::Corrupt;
-use raft_log::Damage;
 use raft_log::quorum_state::{QuorumStateFile, QuorumStateVersion};
+use raft_log::{Corrupt, Damage};
 use releases::may_name;
 use scenario::is_secret;
 use serde::Serialize;

@@ -16,13 +16,11 @@ pub mod text;
 mod topic_folders;
 
 use disk::tree::Budget;
-use raft_log::FileKind;
-
-use terminal::Diagnosis;
-
 pub use document::Document;
 pub use file_report::FileReport;
+use raft_log::FileKind;
 pub use source::Source;
+use terminal::Diagnosis;
 
 /// The content of a source, file by file.
 #[derive(Clone, Debug)]

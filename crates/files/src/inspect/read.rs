@@ -4,10 +4,9 @@ use bytes::Bytes;
 use config::meta_properties::MetaProperties;
 use config::properties::Properties;
 use disk::path::file_name;
-use raft_log::leader_epochs;
 use raft_log::partition_metadata::PartitionMetadata;
 use raft_log::quorum_state::QuorumStateFile;
-use raft_log::{Corrupt, FileKind};
+use raft_log::{Corrupt, FileKind, leader_epochs};
 
 use super::batches;
 use super::file_report::{Content, FileReport};

@@ -1,6 +1,5 @@
 //! Finds and reads the files of a source.
 
-use raft_log::log::METADATA_LOG_DIR_NAME;
 use std::io;
 use std::path::Path;
 
@@ -10,6 +9,8 @@ use disk::tree::{Budget, Candidate, NotRead, ReadFile, Reading, Want, read_tree}
 use disk::{EntryKind, ReadOnlyDisk, StdDisk, Via, path};
 use raft_log::FileKind;
 use raft_log::batch::first_unsupported;
+use raft_log::log::METADATA_LOG_DIR_NAME;
+use terminal::Diagnosis;
 
 use super::in_use::{Lock, lock_state};
 use super::topic_folders::TopicFolders;
@@ -17,7 +18,6 @@ use crate::archive::{self, Packing};
 use crate::limits::MAX_INSPECTED_ENTRIES;
 use crate::server_log::{self, is_server_log};
 use crate::topic_data::is_partition_name;
-use terminal::Diagnosis;
 
 /// The type of a source.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -5,14 +5,14 @@ use engine::describe::{batch_lines, visible};
 use raft_log::FileKind;
 use records::metadata::MetadataRecord;
 use serde_json::Value;
+use terminal::console::Tone;
+use terminal::diagnosis::listed;
+use terminal::{CommandError, Console};
 
 use super::InspectReport;
 use super::document::content;
 use super::file_report::{BatchAt, Content, FileReport};
 use crate::json::{Secrets, batch as batch_json};
-use terminal::console::Tone;
-use terminal::diagnosis::listed;
-use terminal::{CommandError, Console};
 
 /// Shorter runs of no-op batches are printed like other batches.
 const MIN_FOLDED: usize = 3;

@@ -2,9 +2,8 @@ use std::fmt;
 
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
-use records::Uuid;
 use records::metadata::RecordKind;
-use records::{FieldKind, FieldSchema, StructSchema};
+use records::{FieldKind, FieldSchema, StructSchema, Uuid};
 use serde_json::{Map, Value};
 
 /// Why a JSON record cannot be encoded.

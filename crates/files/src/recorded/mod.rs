@@ -7,10 +7,9 @@
 mod encode;
 
 use bytes::Bytes;
+pub use encode::{EncodeError, Expected, message, record};
 use engine::playback::Files;
 use serde_json::{Map, Value};
-
-pub use encode::{EncodeError, Expected, message, record};
 
 /// The record type that every controller writes itself.
 const SELF_WRITTEN_TYPE: &str = "REGISTER_CONTROLLER_RECORD";

@@ -15,10 +15,9 @@ use super::fault::{FaultPolicy, LoadingFault};
 use super::grouping::DeltaQuirks;
 use super::publication::{Manifest, Publication};
 use super::replay::{LoadedBatches, LoadedSnapshot};
-use crate::ReplayCache;
 use crate::parts::topics::TopicImage;
 use crate::read::shared_records_in;
-use crate::{Alignment, Dialect, MetadataImage, Provenance};
+use crate::{Alignment, Dialect, MetadataImage, Provenance, ReplayCache};
 
 /// How long the loader waits before it checks again whether it has caught up, if there are new subscribers.
 const NEW_PUBLISHER_RETRY: Time = Time::from_millis(100);

@@ -1,6 +1,5 @@
 //! Tests the metadata loader for each rule and release.
 
-use crate::support::{FakeRaft, abort, batch, begin, commit, control_batch, end, snapshot};
 use determinism::Time;
 use image::{
     Alignment, FaultPolicy, Loader, LoaderConfig, LoadingFault, Manifest, Part, Publication,
@@ -10,6 +9,8 @@ use listener::{Event, ListenerId};
 use records::OffsetAndEpoch;
 use records::metadata::{NoOpRecord, VersionedRecord};
 use releases::Release;
+
+use crate::support::{FakeRaft, abort, batch, begin, commit, control_batch, end, snapshot};
 
 struct Fixture {
     loader: Loader,

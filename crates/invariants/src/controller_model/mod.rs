@@ -23,14 +23,14 @@ mod topics;
 
 use std::collections::BTreeMap;
 
+pub use exchange::{ControllerState, Exchange};
 use protocol::controller::ControllerRequest;
 use releases::Release;
-
-use super::Breach;
-pub use exchange::{ControllerState, Exchange};
 use response::{Response, Stop};
 pub(crate) use state::{Replay, State};
 use step::Step;
+
+use super::Breach;
 
 /// Older releases have other rules for sessions and eligible leaders.
 const OLDEST_RELEASE: Release = Release::V4_1_1;

@@ -11,9 +11,12 @@ mod changes;
 mod effects;
 mod responses;
 
+use changes::Changes;
+use effects::Effects;
 use image::MetadataImage;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use records::metadata::MetadataRecord;
+use responses::Responses;
 
 use crate::content::CommittedBatch;
 use crate::controller_model::Replay;
@@ -21,9 +24,6 @@ use crate::inspection::Inspection;
 use crate::logs::Logs;
 use crate::observation::AdminChange;
 use crate::{Breach, Compared, Observation, Observed, StrictProperty};
-use changes::Changes;
-use effects::Effects;
-use responses::Responses;
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct History {

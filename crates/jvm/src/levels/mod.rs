@@ -9,6 +9,7 @@ use std::fs;
 use std::path::Path;
 use std::sync::OnceLock;
 
+use listing::Listing;
 use node::external::DriverError;
 use records::build::Build;
 use records::feature::Line;
@@ -16,7 +17,6 @@ use records::feature::Line;
 use crate::cache;
 use crate::jvm::{NEEDS_JDK, reason};
 use crate::launch::Launcher;
-use listing::Listing;
 
 const FILE_NAME: &str = "listing";
 

@@ -243,4 +243,5 @@ macro_rules! response {
     };
 }
 
-pub(super) use {response, rpc};
+pub(super) use response;
+pub(super) use rpc;

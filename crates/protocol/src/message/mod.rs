@@ -28,11 +28,13 @@ mod vote;
 mod voters;
 
 pub use api_key::{ApiKey, UnsupportedVersion};
+pub(crate) use api_versions::ApiVersionsRequest;
 pub use api_versions::{
     ApiVersionForm, ApiVersionsResponse, ApiVersionsResponseForm, FinalizedFeatureForm,
     SupportedFeatureForm,
 };
 pub use delivery::{Inbound, InboundRequest, Outbound};
+pub(crate) use describe_quorum::DescribeQuorumRequest;
 pub use describe_quorum::{
     DescribeQuorumPartitionResponse, DescribeQuorumResponse, ReplicaStateInfo, VoterListeners,
 };
@@ -46,19 +48,16 @@ pub use quorum_epoch::{
     BeginQuorumEpochRequest, EndQuorumEpochRequest, QuorumEpochPartitionResponse,
     QuorumEpochResponse,
 };
+pub(crate) use registration::impl_identity_rpc;
 pub use registration::{
     ControllerRegistrationRequest, ControllerRegistrationResponse, RegisteredFeature,
     RegisteredListener,
 };
 pub use request::Request;
 pub use response::Response;
+pub(crate) use rpc::{ContentError, Rpc};
 pub use vote::{VotePartitionResponse, VoteRequest, VoteResponse};
 pub use voters::{
     AddRaftVoterRequest, RemoveRaftVoterRequest, UpdateRaftVoterRequest, UpdateRaftVoterResponse,
     VoterChangeResponse,
 };
-
-pub(crate) use api_versions::ApiVersionsRequest;
-pub(crate) use describe_quorum::DescribeQuorumRequest;
-pub(crate) use registration::impl_identity_rpc;
-pub(crate) use rpc::{ContentError, Rpc};

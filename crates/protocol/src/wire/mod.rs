@@ -57,10 +57,6 @@ mod sent;
 mod unknown;
 mod version;
 
-pub use crate::message::{
-    ControllerRegistrationRequest, ControllerRegistrationResponse, RegisteredFeature,
-    RegisteredListener,
-};
 pub use api::{Api, Kind, Side};
 pub use codec::{decode, decode_keeping, encode, encode_keeping, schema, show, visit};
 pub use error::{DecodeError, EncodeError};
@@ -68,3 +64,8 @@ pub use message::Message;
 pub use sent::as_sent;
 pub use unknown::UnknownTaggedFields;
 pub use version::{version_between, version_for};
+
+pub use crate::message::{
+    ControllerRegistrationRequest, ControllerRegistrationResponse, RegisteredFeature,
+    RegisteredListener,
+};

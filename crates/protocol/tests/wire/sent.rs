@@ -1,9 +1,7 @@
 use bytes::Bytes;
-use records::OffsetAndEpoch;
-
 use protocol::message::{Errors, FetchSnapshotPartitionResponse, FetchSnapshotResponse, Response};
-use protocol::wire::as_sent;
-use protocol::wire::{self, Message};
+use protocol::wire::{self, Message, as_sent};
+use records::OffsetAndEpoch;
 
 fn response(error_code: Errors) -> Response {
     let partition = FetchSnapshotPartitionResponse {

@@ -1,9 +1,8 @@
 use protocol::message::{FetchRequest, Request, VoteRequest};
-use records::Uuid;
-use releases::Release;
-
 use protocol::payload::Payload;
 use protocol::transit::through_bytes;
+use records::Uuid;
+use releases::Release;
 
 fn payload(request: Request) -> Payload {
     Payload::RaftRequest {

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use determinism::{Rng, Time};
+pub use event::EventKind;
 use image::{Dialect, FaultPolicy, MetadataImage, ReplayCache};
 use listener::{Event, RaftClient};
 use records::feature::{METADATA_VERSION, MetadataVersion};
@@ -19,8 +20,6 @@ use releases::bootstrap::ZeroCheckpointUse;
 use releases::controller::{EmptyLogTest, OpenTransactionRecords};
 use releases::replication::SessionTracking;
 use releases::{Rules, mutant};
-
-pub use event::EventKind;
 
 use self::event::ControllerEvent;
 use crate::activation::{Activation, LogContent};

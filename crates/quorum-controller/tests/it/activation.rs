@@ -1,8 +1,5 @@
 //! Tests the records and messages of an activation, for each rule and release.
 
-use crate::support::{
-    FakeRaft, PATH, TRANSACTION, TestEnv, activation_error, config, elr, version,
-};
 use listener::Event;
 use quorum_controller::{
     ActivationRefusal, ControllerConfig, LogContent, Shape, ZkMigrationConfig,
@@ -12,6 +9,10 @@ use records::metadata::{
     ZkMigrationStateRecord,
 };
 use releases::{Release, Rules};
+
+use crate::support::{
+    FakeRaft, PATH, TRANSACTION, TestEnv, activation_error, config, elr, version,
+};
 
 fn begin() -> VersionedRecord {
     VersionedRecord::new(0, BeginTransactionRecord::default())

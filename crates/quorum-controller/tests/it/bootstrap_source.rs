@@ -1,8 +1,5 @@
 //! Tests the source of the bootstrap records, and the refusals, for each release.
 
-use crate::support::{
-    TRANSACTION, TestEnv, activation_error, config, elr, legacy, version, zero_checkpoint,
-};
 use image::feature_record;
 use listener::Event;
 use quorum_controller::{
@@ -10,6 +7,10 @@ use quorum_controller::{
 };
 use records::metadata::{UserScramCredentialRecord, VersionedRecord};
 use releases::Release;
+
+use crate::support::{
+    TRANSACTION, TestEnv, activation_error, config, elr, legacy, version, zero_checkpoint,
+};
 
 #[test]
 fn a_control_only_zero_checkpoint_leaves_the_log_empty() {

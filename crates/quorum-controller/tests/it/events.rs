@@ -3,8 +3,6 @@
 use determinism::Time;
 use image::feature_record;
 use listener::{AppendError, CommittedBatches, Event, LeaderAndEpoch};
-
-use crate::support::{NODE, TestEnv, active, checkpoint, config, version};
 use quorum_controller::{
     ControllerConfig, ControllerRegistration, ControllerRequest, ControllerResponse, Endpoint,
     EventKind, FatalFault, PeriodicTask, RequestError,
@@ -17,6 +15,8 @@ use records::metadata::{
 };
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::Release;
+
+use crate::support::{NODE, TestEnv, active, checkpoint, config, version};
 
 fn registration() -> ControllerRequest {
     ControllerRequest::RegisterController(ControllerRegistration {

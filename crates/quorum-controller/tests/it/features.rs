@@ -1,6 +1,5 @@
 //! Tests the changes of finalized features.
 
-use crate::support::{NODE, TestEnv, active, config};
 use image::feature_record;
 use quorum_controller::request::{Execution, FeatureUpdate, UpgradeType};
 use quorum_controller::{
@@ -9,6 +8,8 @@ use quorum_controller::{
 use records::NodeId;
 use records::metadata::{BrokerFeature, RegisterBrokerRecord, VersionedRecord};
 use releases::Release;
+
+use crate::support::{NODE, TestEnv, active, config};
 
 const UPDATED: Result<ControllerResponse, RequestError> = Ok(ControllerResponse::FeaturesUpdated);
 

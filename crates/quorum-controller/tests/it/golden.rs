@@ -5,7 +5,6 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use crate::support::{TestEnv, config};
 use image::feature_record;
 use quorum_controller::{
     BootstrapMetadata, BootstrapSource, Controller, ControllerConfig, LogContent, Shape,
@@ -13,6 +12,8 @@ use quorum_controller::{
 use records::metadata::{MetadataRecord, VersionedRecord};
 use releases::Release;
 use serde_json::Value;
+
+use crate::support::{TestEnv, config};
 
 /// Records that the activation adds to the bootstrap records.
 const ADDED_BY_ACTIVATION: [&str; 4] = [

@@ -1,7 +1,6 @@
 //! Invariant BOOT-2: the state of a controller must equal a replay of the committed log and of its own uncommitted
 //! records.
 
-use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
 use image::{Delta, Dialect, MetadataImage, feature_record};
 use listener::Event;
 use proptest::prelude::*;
@@ -10,6 +9,8 @@ use raft_log::batch::Batch;
 use records::metadata::{MetadataRecord, VersionedRecord};
 use records::{NodeId, OffsetAndEpoch, Uuid};
 use releases::{Release, Rules};
+
+use crate::support::{NODE, TestEnv, checkpoint, config, records_of, version};
 
 #[derive(Clone, Copy, Debug)]
 enum Step {

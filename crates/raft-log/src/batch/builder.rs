@@ -5,8 +5,10 @@ use records::EncodeError;
 use records::control::ControlRecord;
 use records::metadata::{USUAL_SIZE, VersionedRecord};
 
-use super::{ATTRIBUTES_AT, BATCH_OVERHEAD, Batch, CONTROL_BIT, COUNT_AT, CRC_AT};
-use super::{LAST_OFFSET_DELTA_AT, LENGTH_AT, LOG_OVERHEAD};
+use super::{
+    ATTRIBUTES_AT, BATCH_OVERHEAD, Batch, CONTROL_BIT, COUNT_AT, CRC_AT, LAST_OFFSET_DELTA_AT,
+    LENGTH_AT, LOG_OVERHEAD,
+};
 use crate::varint::{varint_len, write_varint, write_varlong};
 
 /// Builds one batch record by record, with the same bytes as Kafka.

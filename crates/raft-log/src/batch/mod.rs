@@ -14,18 +14,17 @@ mod record;
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-use determinism::RecentResults;
-use records::build::Schemas;
-use records::control::ControlRecord;
-use records::metadata::VersionedRecord;
-
 pub use builder::BatchBuilder;
+use bytes::Bytes;
 pub use compression::{UnsupportedBatch, first_unsupported};
+use determinism::RecentResults;
 pub use fields::BatchField;
 pub use range::{BatchRange, read_segment};
 pub use reader::{BatchReader, Checksum, read_batches, read_batches_with};
 pub use record::{RecordError, RecordRules, RecordView, Records};
+use records::build::Schemas;
+use records::control::ControlRecord;
+use records::metadata::VersionedRecord;
 
 /// The error for a corrupt batch. All readers of this crate use the same error type.
 pub type CorruptBatch = crate::Corrupt;

@@ -12,9 +12,8 @@ pub(crate) use name::deleted_file_name;
 pub use name::{NameError, SnapshotName, SnapshotState, parse_name, snapshot_file_name};
 pub use raw_writer::{FrozenSnapshot, RawSnapshotWriter, SnapshotWriter, SnapshotWriterError};
 pub use reader::{Checkpoint, CheckpointBatches};
-pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
-
 use records::OffsetAndEpoch;
+pub use writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
 
 /// Id of the zero checkpoint, which the formatting tool writes.
 pub const BOOTSTRAP_SNAPSHOT_ID: OffsetAndEpoch = OffsetAndEpoch {

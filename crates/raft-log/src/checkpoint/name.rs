@@ -1,7 +1,8 @@
 //! Names of checkpoint files (4.4:raft/…/snapshot/Snapshots.java).
 
-use crate::text::padded;
 use records::OffsetAndEpoch;
+
+use crate::text::padded;
 
 const SUFFIX: &str = ".checkpoint";
 const PARTIAL_SUFFIX: &str = ".checkpoint.part";

@@ -5,12 +5,10 @@ use disk::{Disk, DiskError, path};
 use records::metadata::VersionedRecord;
 use records::{EncodeError, OffsetAndEpoch};
 
-use crate::file::Step;
-use crate::file::rename_over;
-use crate::safety_steps::SafetySteps;
-
 use super::name::{partial_file_name, snapshot_file_name};
 use super::writer::{BufferStep, CheckpointWriter, KRaftRecords, WriteError};
+use crate::file::{Step, rename_over};
+use crate::safety_steps::SafetySteps;
 
 /// Writes the bytes of a checkpoint. This replica generated them, or fetches them from the leader in parts.
 ///

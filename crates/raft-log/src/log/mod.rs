@@ -26,19 +26,14 @@ mod truncate;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use disk::{Disk, DiskError, path};
-use records::OffsetAndEpoch;
-
-use crate::file::{Leftover, replace_syncing};
-use crate::leader_epochs::{self, Changed, LeaderEpochs};
-
-pub use crate::file::Step;
-pub use crate::safety_steps::SafetySteps;
 pub use config::{LogConfig, MissingSnapshot};
+use deletion::Deletions;
+use disk::{Disk, DiskError, path};
 pub use error::{
     LogAppendError, NoLastEpoch, OffsetOutOfRange, OpenError, SnapshotError, TruncateError,
 };
 pub use read::{LogPosition, ValidOffsetAndEpoch, Validity};
+use records::OffsetAndEpoch;
 pub use recovery::RecoveryStep;
 pub use segment::{
     Segment, accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
@@ -46,7 +41,10 @@ pub use segment::{
 pub use snapshots::IsNeeded;
 pub use truncate::Truncated;
 
-use deletion::Deletions;
+pub use crate::file::Step;
+use crate::file::{Leftover, replace_syncing};
+use crate::leader_epochs::{self, Changed, LeaderEpochs};
+pub use crate::safety_steps::SafetySteps;
 
 /// Name of the partition's directory in the metadata log directory.
 pub const METADATA_LOG_DIR_NAME: &str = "__cluster_metadata-0";

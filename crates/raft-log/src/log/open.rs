@@ -8,11 +8,10 @@ use disk::{Disk, DiskError, Entry, EntryKind, path};
 use records::OffsetAndEpoch;
 
 use super::deletion::Deletions;
-use super::producer_snapshot;
 use super::segment::{
     accept_offsets, check_offsets, is_segment_file, offset_in_name, segment_file_name,
 };
-use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step};
+use super::{LogConfig, MetadataLog, OpenError, RecoveryStep, Segment, Step, producer_snapshot};
 use crate::batch::{MAGIC_AT, read_batches, read_segment};
 use crate::checkpoint::{SnapshotState, parse_name};
 use crate::file::{Leftover, replace};

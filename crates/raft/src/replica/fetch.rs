@@ -14,8 +14,9 @@ use super::Replica;
 use super::request_context::RequestContext;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
 use super::waiting_fetch::WaitingFetch;
-use crate::message::Response;
-use crate::message::{DivergingEpoch, Errors, FetchPartitionResponse, FetchRequest, FetchResponse};
+use crate::message::{
+    DivergingEpoch, Errors, FetchPartitionResponse, FetchRequest, FetchResponse, Response,
+};
 use crate::request_manager::ResponseOutcome;
 use crate::role::{EpochState, Follower, Leader};
 use crate::snapshot_download::SnapshotDownload;

@@ -1,10 +1,10 @@
 //! `FETCH_SNAPSHOT`: the requests of followers and the responses of the leader (KIP-630).
 
 use bytes::Bytes;
+use raft_log::log::Truncated;
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::mutant;
-use releases::raft::FetchSnapshotError;
-use releases::raft::VotersAfterTruncation;
+use releases::raft::{FetchSnapshotError, VotersAfterTruncation};
 
 use super::Replica;
 use super::request_context::RequestContext;
@@ -15,7 +15,6 @@ use crate::message::{
 };
 use crate::request_manager::ResponseOutcome;
 use crate::role::{EpochState, Follower, Leader};
-use raft_log::log::Truncated;
 
 const NO_SNAPSHOT: OffsetAndEpoch = OffsetAndEpoch {
     offset: -1,

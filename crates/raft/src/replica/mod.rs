@@ -40,16 +40,15 @@ use disk::Disk;
 use listener::LeaderAndEpoch;
 use raft_log::log::MetadataLog;
 use records::{NodeId, ReplicaKey};
+pub use shared::Waiting;
+pub(crate) use shared::{Cx, Shared};
+pub use snapshot::CreateSnapshotError;
 
 use crate::message::{ApiVersionsResponse, Outbound};
 use crate::role::State;
 use crate::shutdown::Shutdown;
 use crate::timer::Timer;
 use crate::{RaftConfig, RaftFault, Role, VoterSet, WallClock};
-
-pub use shared::Waiting;
-pub(crate) use shared::{Cx, Shared};
-pub use snapshot::CreateSnapshotError;
 
 /// One replica of the metadata partition. It is a plain value with methods, and does not know the clock or the
 /// network.

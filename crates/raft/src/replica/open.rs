@@ -8,9 +8,8 @@ use records::build::Schemas;
 use releases::raft::SingleVoterStart;
 use releases::{Rules, Safeguard, mutant};
 
-use super::Replica;
-use super::mutants;
 use super::shared::{Cx, PollSchedule, Shared, Waiting};
+use super::{Replica, mutants};
 use crate::buffer_pool::BufferPool;
 use crate::message::Node;
 use crate::partition_state::PartitionState;

@@ -1,11 +1,10 @@
 use records::{NodeId, OffsetAndEpoch, ReplicaKey};
 use releases::{Rules, mutant};
 
-use super::Replica;
-use super::mutants;
 use super::poll_outcome::RoleChange;
 use super::request_context::RequestContext;
 use super::shared::{Cx, Shared, leader_endpoint, leader_id_or_sentinel};
+use super::{Replica, mutants};
 use crate::RaftFault;
 use crate::election::VoteState;
 use crate::message::{Errors, Node, VotePartitionResponse, VoteRequest, VoteResponse};

@@ -18,8 +18,6 @@ mod unattached;
 
 use std::ops::Deref;
 
-use records::{NodeId, ReplicaKey};
-
 pub(crate) use candidate::{Candidate, Elected};
 pub(crate) use change_voter::{AddVoter, RemoveVoter};
 pub(crate) use epoch_state::{EpochState, LogComparison, VoteKind};
@@ -27,6 +25,7 @@ pub(crate) use follower::Follower;
 pub(crate) use kraft_version_upgrade::KRaftVersionUpgrade;
 pub(crate) use leader::{Leader, LeaderRules, LeaderStart};
 pub(crate) use prospective::Prospective;
+use records::{NodeId, ReplicaKey};
 pub(crate) use replica_state::ReplicaState;
 pub(crate) use resigned::Resigned;
 pub(crate) use unattached::Unattached;

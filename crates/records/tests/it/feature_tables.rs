@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 
-use crate::common::{Row, fact_table, line};
 use records::feature::{
     Capability, FeatureTable, METADATA_VERSION, MetadataChange, MetadataVersion,
     MetadataVersionInfo, UnstableFeatureVersions,
 };
 use records::metadata::{RecordKind, record_version_for};
+
+use crate::common::{Row, fact_table, line};
 
 fn number(row: &Row, column: &str) -> i16 {
     row[column]

@@ -1,6 +1,5 @@
 //! Decodes bytes that real servers and tools wrote.
 
-use crate::common::{JsonWriter, hex};
 use records::control::{
     ControlKind, ControlRecord, KRaftVersionFeature, KRaftVersionRecord, LeaderChangeMessage,
     LeaderChangeVoter, SnapshotFooterRecord, SnapshotHeaderRecord, Voter, VoterEndpoint,
@@ -11,6 +10,8 @@ use records::metadata::{
     VersionedRecord,
 };
 use records::{DecodeError, Uuid};
+
+use crate::common::{JsonWriter, hex};
 
 fn assert_metadata_record(bytes: &[u8], record: impl Into<MetadataRecord>) {
     let record = VersionedRecord::new(0, record);

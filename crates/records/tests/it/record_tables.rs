@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use crate::common::{
-    FlatField, Row, default_as_json, default_text, fact_table, flatten, json_path, kind_text, line,
-};
 use records::control::ControlKind;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{RecordKind, record_version_for, valid_versions};
 use records::{FieldKind, StructSchema};
+
+use crate::common::{
+    FlatField, Row, default_as_json, default_text, fact_table, flatten, json_path, kind_text, line,
+};
 
 fn kind_named(name: &str) -> RecordKind {
     let mut all = RecordKind::ALL.iter().copied();

@@ -4,9 +4,10 @@
 //! hexadecimal, the type, the version, and the JSON. Ids, ports and times come from the bytes, and everything else
 //! from the tool.
 
-use crate::common::{JsonWriter, hex};
 use records::control::ControlRecord;
 use records::metadata::VersionedRecord;
+
+use crate::common::{JsonWriter, hex};
 
 const RECORDED: &str = include_str!("../fixtures/recorded.tsv");
 

@@ -1,6 +1,5 @@
 //! Checks which fields visitors see, with which names, and which of them are secret.
 
-use crate::common::JsonWriter;
 use bytes::Bytes;
 use records::metadata::{
     BrokerRegistrationChangeRecord, ClientQuotaRecord, ConfigRecord, EntityData, MetadataRecord,
@@ -8,6 +7,8 @@ use records::metadata::{
 };
 use records::visit::{Secrecy, Visitor};
 use records::{EncodeError, Exposure, Float64, TagProblem, TaggedFields, Uuid, metadata};
+
+use crate::common::JsonWriter;
 
 fn text(version: i16, record: impl Into<MetadataRecord>) -> String {
     let mut text = JsonWriter::default();

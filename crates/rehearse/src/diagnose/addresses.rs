@@ -8,6 +8,7 @@ use engine::describe::nodes;
 use node::{NodeConfig, NodeView, Reach};
 use raft::Address;
 use records::NodeId;
+use world::Machine;
 
 use super::assumption::Assumption;
 use super::cause::Cause;
@@ -17,7 +18,6 @@ use super::facts::NodeFacts;
 use super::finding::{Finding, RecoveryProcedure};
 use super::quorum::Quorum;
 use crate::plan::Edit;
-use world::Machine;
 
 /// The voters as one node knows them.
 type Voters = [(NodeId, Address)];

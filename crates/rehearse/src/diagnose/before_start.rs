@@ -2,9 +2,11 @@
 
 use config::{ProcessRole, meta_properties};
 use disk::path;
+use engine::describe::nodes;
 use raft_log::FileKind;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
+use world::Machine;
 
 use super::cause::Cause;
 use super::directories::{log_elsewhere, resync, set};
@@ -16,8 +18,6 @@ use super::shared_procedures::{move_away, newest_release};
 use crate::inventory::{DamageKind, Inventory, Source, original_segment};
 use crate::plan::{Edit, Plan, PlannedNode};
 use crate::plan_runner::PlanRunner;
-use engine::describe::nodes;
-use world::Machine;
 
 /// Finds corrupt files, mixed clusters, and logs or partitions in directories that no node reads.
 pub fn before_start(plan: &Plan, inventory: &Inventory) -> Vec<Finding> {

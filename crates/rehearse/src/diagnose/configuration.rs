@@ -2,11 +2,11 @@
 
 use config::preflight::{Effect, Fix};
 use records::NodeId;
+use world::World;
 
 use super::cause::Cause;
 use super::directories::set;
 use super::finding::{Finding, RecoveryProcedure};
-use world::World;
 
 /// The findings, and the nodes whose exit they explain.
 pub(super) fn findings(world: &World) -> (Vec<Finding>, Vec<NodeId>) {

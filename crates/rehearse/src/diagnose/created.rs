@@ -3,9 +3,9 @@ use config::meta_properties::{self, MetaProperties};
 use disk::path;
 use node::{Advertised, NodeConfig};
 use records::{NodeId, Uuid};
+use world::SimDisk;
 
 use crate::plan::{Plan, PlannedNode};
-use world::SimDisk;
 
 /// A node whose disk is lost, recreated with its old ids so that the other voters accept it as the same voter.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -7,12 +7,9 @@ use engine::describe::nodes;
 use node::NodeConfig;
 use records::{NodeId, Uuid};
 
-use super::addresses;
 use super::assumption::Assumption;
 use super::cause::Cause;
-use super::connections;
 use super::directories::resync;
-use super::epoch_checkpoint;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
@@ -20,6 +17,7 @@ use super::partition_folders::{
 };
 use super::quorum::{Quorum, stored_in};
 use super::shared_procedures::meta_properties;
+use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;

@@ -6,21 +6,20 @@ use config::ProcessRole;
 use config::meta_properties::FILE_NAME as META;
 use determinism::Rng;
 use disk::{Disk as _, EntryKind, path};
+use engine::describe::nodes;
 use raft_log::legacy;
 use raft_log::log::METADATA_LOG_DIR_NAME as LOG;
 use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
+use scenario::action::{Format, FormatVoters, Formatted};
+use world::Machine;
 
 use super::finding::RecoveryProcedure;
-
 use super::quorum::{Quorum, formatted_level, stored, stored_in};
 use super::shared_procedures::supports;
 use crate::edits::NODE_ID;
 use crate::facts::level_name;
 use crate::plan::{Edit, Step};
-use engine::describe::nodes;
-use scenario::action::{Format, FormatVoters, Formatted};
-use world::Machine;
 
 pub(super) const METADATA_LOG_DIR: &str = "metadata.log.dir";
 const NEVER_FORMATTED: &str =

@@ -6,6 +6,7 @@ use node::{DirectoryRefusal, Ended, ExitReason, StartRefusal};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::{FileKind, legacy};
 use records::feature::METADATA_VERSION;
+use world::{Down, Machine};
 
 use super::cause::Cause;
 use super::directories::{
@@ -19,7 +20,6 @@ use super::shared_procedures::{
     meta_properties, move_away, newer_release, raise_before, without_version,
 };
 use crate::facts::unsupported;
-use world::{Down, Machine};
 
 /// Explains why a machine's process is down, unless it was stopped on purpose.
 pub(super) fn finding(quorum: &Quorum<'_>, machine: &Machine) -> Option<Finding> {

@@ -3,6 +3,8 @@
 use config::meta_properties::{self, MetaProperties};
 use config::properties::Properties;
 use disk::{Disk, path};
+use engine::observer::LogBatches;
+use invariants::records;
 use node::NodeConfig;
 use raft_log::batch::{Batch, read_batches};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
@@ -11,11 +13,9 @@ use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{Corrupt, legacy};
 use records::control::{ControlRecord, Voter};
 use records::{NodeId, OffsetAndEpoch, ReplicaKey, Uuid};
+use world::{Machine, SimDisk};
 
 use crate::plan::PlannedNode;
-use engine::observer::LogBatches;
-use invariants::records;
-use world::{Machine, SimDisk};
 
 /// The facts in the files of one node.
 #[derive(Clone, Debug, Default)]

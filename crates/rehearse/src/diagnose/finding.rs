@@ -1,6 +1,7 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
+use engine::describe;
 use records::NodeId;
 use releases::Release;
 
@@ -8,7 +9,6 @@ use super::cause::Cause;
 use super::created::CreatedNode;
 use super::facts::Place;
 use crate::plan::{Edit, NodeChanges, Plan, StartOrder, Step};
-use engine::describe;
 
 /// Why a node does not run, or has no leader.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,12 +2,15 @@
 
 use std::collections::BTreeSet;
 
+use engine::describe::nodes;
 use node::NodeView;
 use raft::VoterNode;
 use records::feature::KRAFT_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
+use scenario::action::Change;
+use world::{Machine, World};
 
 use super::addresses::{set_static_voters, unreachable, voter_addresses};
 use super::cause::Cause;
@@ -19,9 +22,6 @@ use super::quorum::{Quorum, stored_in};
 use super::shared_procedures::{meta_properties, published};
 use crate::facts::{has_running_leader, key_of};
 use crate::plan::{NodeChanges, Step};
-use engine::describe::nodes;
-use scenario::action::Change;
-use world::{Machine, World};
 
 pub(super) fn findings(quorum: &Quorum<'_>) -> Vec<Finding> {
     let leaderless = quorum

@@ -1,8 +1,10 @@
 //! Findings about records that a majority of the voters lacks.
 
+use engine::describe::nodes;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
+use scenario::action::Format;
 
 use super::cause::Cause;
 use super::directories::{empty_condition, format_of, other_node_id};
@@ -13,8 +15,6 @@ use super::shared_procedures::meta_properties;
 use crate::inventory::{Inventory, Relation, Source};
 use crate::plan::{Edit, Plan};
 use crate::plan_runner::PlanRunner;
-use engine::describe::nodes;
-use scenario::action::Format;
 
 /// The end of the longest prefix that the logs of more than half of the voters have in common; 0 for none.
 pub fn majority_end(nodes: &[NodeFacts]) -> i64 {

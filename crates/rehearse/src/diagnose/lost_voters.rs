@@ -1,7 +1,9 @@
+use engine::describe::nodes;
 use node::NodeView;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use raft_log::quorum_state;
 use records::NodeId;
+use scenario::action::{Format, Nodes};
 
 use super::created::CreatedNode;
 use super::directories::format_of;
@@ -9,8 +11,6 @@ use super::finding::RecoveryProcedure;
 use super::logs::forget_votes;
 use super::quorum::Quorum;
 use crate::plan::Edit;
-use engine::describe::nodes;
-use scenario::action::{Format, Nodes};
 
 /// A procedure that recreates the voters that are not given, with new disks, their old ids and the longest given log.
 pub(super) fn recreate_voters(

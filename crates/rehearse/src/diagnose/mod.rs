@@ -31,9 +31,6 @@ mod quorum;
 mod shared_procedures;
 mod stuck;
 
-#[doc(hidden)]
-pub use crate::compat::{apart, gathered};
-pub use crate::trial::Trial;
 pub use assumption::Assumption;
 pub use before_start::{before_start, causes_of_loss};
 pub use cause::Cause;
@@ -50,10 +47,13 @@ pub use procedure::ProcedureKind;
 pub use quorum::voter_directory;
 pub use shared_procedures::UNKNOWN_CLUSTER_ID;
 pub(crate) use stuck::resigning;
+use world::{Machine, World};
 
 use self::quorum::Quorum;
+#[doc(hidden)]
+pub use crate::compat::{apart, gathered};
 use crate::facts::has_running_leader;
-use world::{Machine, World};
+pub use crate::trial::Trial;
 
 /// The current problems of the nodes in a world. Empty if every node is running and has a working leader.
 pub fn findings(world: &World) -> Vec<Finding> {

@@ -6,11 +6,11 @@ use config::{ProcessRole, meta_properties};
 use disk::path;
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
+use scenario::action::{Format, NodeSelector};
 
 use super::directories::{LOG_DIRS, METADATA_LOG_DIR, VOTERS};
 use super::finding::RecoveryProcedure;
 use crate::plan::{Edit, Plan, StartEvent, StartOrder, Step};
-use scenario::action::{Format, NodeSelector};
 
 /// Nine nodes have 126 majorities.
 const MAX_PERMUTED_NODES: usize = 9;

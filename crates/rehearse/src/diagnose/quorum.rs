@@ -8,10 +8,10 @@ use raft::VoterNode;
 use raft_log::legacy::{self, LegacyFile};
 use records::{NodeId, Uuid};
 use releases::Release;
+use world::{Machine, World};
 
 use super::facts::NodeFacts;
 use crate::facts::{has_running_leader, key_of};
-use world::{Machine, World};
 
 /// The facts and processes of all nodes.
 pub(super) struct Quorum<'a> {

@@ -7,14 +7,13 @@ use disk::path;
 use records::feature::METADATA_VERSION;
 use records::{NodeId, Uuid};
 use releases::Release;
+use scenario::action::Change;
 
 use super::facts::{NodeFacts, is_legacy};
 use super::finding::{RecoveryProcedure, restart_with};
 use super::quorum::Quorum;
-
 use crate::facts::{level_name, supported};
 use crate::plan::{Edit, NodeChanges, Step};
-use scenario::action::Change;
 
 /// A procedure that moves a file away. `why` explains what the node does without it.
 pub(super) fn move_away(node: NodeId, file: &str, why: &str) -> RecoveryProcedure {

@@ -1,13 +1,13 @@
 //! Findings about a leader that is elected but makes no progress.
 
 use listener::AppendError;
+use world::{Machine, World};
 
 use super::cause::Cause;
 use super::facts::NodeFacts;
 use super::finding::Finding;
 use super::quorum::Quorum;
 use super::shared_procedures::without_version;
-use world::{Machine, World};
 
 /// A committed log with metadata and without metadata.version, which no release repairs by itself (KAFKA-20839).
 pub(super) fn finding(world: &World) -> Option<Finding> {

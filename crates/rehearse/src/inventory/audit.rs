@@ -2,10 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use engine::run::Run;
 use node::{ExitReason, NodeView};
 use quorum_controller::request::ResourceKind;
 use records::NodeId;
 use records::feature::ELIGIBLE_LEADER_REPLICAS_VERSION;
+use world::Machine;
 
 use super::comparison::{judge, lost_span};
 use super::contents::Lookup;
@@ -16,8 +18,6 @@ use crate::leftover::LeftoverRegistration;
 use crate::loss::{LogsByNode, Loss, LossCause};
 use crate::messages::{Messages, UnknownReason, UnknownReplica};
 use crate::plan::{Plan, Step};
-use engine::run::Run;
-use world::Machine;
 
 /// The data loss and unavailability that a phase causes.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -6,6 +6,7 @@ use determinism::Digest;
 use image::MetadataImage;
 use image::parts::configs::TOPIC;
 use image::parts::topics::merge;
+use invariants::records;
 use raft_log::batch::Batch;
 use records::control::ControlRecord;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
@@ -17,7 +18,6 @@ use records::{NodeId, Uuid};
 
 use super::entity::{Entity, State, Value};
 use crate::messages::Metadata;
-use invariants::records;
 
 /// The state in which a cluster must have an entity.
 #[derive(Clone, Debug, PartialEq, Eq)]

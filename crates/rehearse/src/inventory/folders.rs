@@ -5,6 +5,7 @@ use disk::{Disk, EntryKind, path};
 use image::MetadataImage;
 use raft_log::partition_metadata::{self, PartitionMetadata};
 use records::{NodeId, Uuid};
+use world::{Machine, World, is_metadata_log};
 
 use super::contents::Contents;
 use super::entity::Entity;
@@ -12,8 +13,6 @@ use super::salvage::{DamageKind, FileDamage};
 use super::source::Source;
 use crate::messages::Partitions;
 use crate::plan::PlannedNode;
-use world::is_metadata_log;
-use world::{Machine, World};
 
 /// A folder such as `orders-0`.
 #[derive(Clone, Debug)]

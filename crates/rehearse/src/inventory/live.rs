@@ -4,16 +4,16 @@ use std::fmt;
 
 use bytes::Bytes;
 use disk::path;
+use engine::describe::counted;
 use raft_log::batch::read_batches;
 use raft_log::leader_epochs::{self, EpochEntry};
 use raft_log::quorum_state::{self, QuorumStateFile};
 use records::NodeId;
+use world::SimDisk;
 
 use super::source::by_offset;
 use super::{Inventory, Relation, Source};
 use crate::plan::Plan;
-use engine::describe::counted;
-use world::SimDisk;
 
 /// Logs that are prefixes of the longest one.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -30,6 +30,7 @@ use std::sync::Arc;
 use config::{ProcessRole, meta_properties};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::{NodeId, Uuid};
+use world::is_metadata_log;
 
 pub use self::audit::Audit;
 pub(super) use self::audit::{Auditor, losses};
@@ -46,7 +47,6 @@ pub use self::salvage::{DamageKind, FileDamage};
 pub(super) use self::source::{Source, original_segment};
 use super::messages::{Copies, Metadata, Partitions, Segments};
 use super::plan::{Plan, PlannedNode};
-use world::is_metadata_log;
 
 /// What the nodes of a plan hold before the first start. It is read once, and serves all seeds and recovery procedures.
 #[derive(Clone, Debug, Default)]

@@ -8,6 +8,9 @@ use bytes::Bytes;
 use config::meta_properties;
 use config::properties::Properties;
 use disk::path;
+use invariants::is_no_op;
+use invariants::logs::identity;
+use node::NodeConfig;
 use raft_log::batch::{BATCH_OVERHEAD, Batch};
 use raft_log::checkpoint::{parse_name, snapshot_file_name};
 use raft_log::log::METADATA_LOG_DIR_NAME;
@@ -15,13 +18,10 @@ use raft_log::quorum_state::{self, QuorumStateFile};
 use raft_log::{FileKind, leader_epochs, legacy};
 use records::control::ControlRecord;
 use records::{NodeId, OffsetAndEpoch};
+use world::SimDisk;
 
 use super::relation::Cache;
 use super::salvage::{DamageKind, FileDamage, pieces};
-use invariants::is_no_op;
-use invariants::logs::identity;
-use node::NodeConfig;
-use world::SimDisk;
 
 /// The metadata log in a log directory, with its snapshots and bootstrap files.
 #[derive(Clone, Debug, Default)]

@@ -4,11 +4,11 @@ use disk::Operation;
 use records::NodeId;
 use records::feature::METADATA_VERSION;
 use releases::Release;
+use scenario::action::{Change, DiskPoint, QuorumKind};
+use scenario::limits::MAX_NODES;
 
 use super::path::{Checkpoints, Path, PathStep, Start};
 use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
-use scenario::action::{Change, DiskPoint, QuorumKind};
-use scenario::limits::MAX_NODES;
 
 /// Why a path cannot be run.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -3,17 +3,17 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use engine::observer::ResponseCode;
+use invariants::Symptom;
 use invariants::known_failures::{Circumstance, FORMATTED_IN_OUTAGE};
 use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use releases::{KnownBug, Mutant, Rules};
+use search::{Evidence, Failure, Subject, bugs_that_exit_first, causes};
 
 use super::finding::failures_of;
 use super::outcome::{Outcome, OutcomeKind, run_in};
 use super::unsupported::UnsupportedOperation;
 use crate::{PhaseVerdict, Step};
-use engine::observer::ResponseCode;
-use invariants::Symptom;
-use search::{Evidence, Failure, Subject, bugs_that_exit_first, causes};
 
 /// The id of the failure of a path that has neither a violation nor an exit.
 const UNEXPECTED_OUTCOME: &str = "ending";

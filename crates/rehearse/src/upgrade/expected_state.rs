@@ -7,11 +7,11 @@ use records::feature::{
 use releases::Release;
 use releases::raft::KRaftVersionUpgrade;
 use releases::storage::BootstrapFile;
+use scenario::action::{Change, QuorumKind};
 
 use super::path::Path;
 use super::unsupported::UnsupportedOperation;
 use crate::{NodeChanges, QuorumFacts, Step};
-use scenario::action::{Change, QuorumKind};
 
 /// The expected state of a cluster after some steps, if Kafka behaves as documented.
 #[derive(Clone, Debug, PartialEq, Eq)]

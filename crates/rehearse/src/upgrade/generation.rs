@@ -6,11 +6,11 @@ use records::NodeId;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
 use releases::Release;
 use releases::raft::VoterRecords;
+use scenario::action::{Change, DiskPoint, QuorumKind};
 
 use super::expected_state::ExpectedState;
 use super::path::{Checkpoints, Path, PathStep, Start};
 use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
-use scenario::action::{Change, DiskPoint, QuorumKind};
 
 /// Which operations a generated path may contain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -32,8 +32,6 @@ mod tests;
 mod topology;
 mod unsupported;
 
-#[doc(hidden)]
-pub use crate::compat::{Beyond, Ending, Leg, Passage, Standing, troubles};
 pub use broker_path::BrokerPath;
 pub use builder::{PathBuilder, PathError};
 pub use coverage::{Coverage, STEPS, Transition, fault_names};
@@ -47,3 +45,6 @@ pub use path::{Checkpoints, Path, PathStep, Start};
 pub use table::Table;
 pub use topology::Topology;
 pub use unsupported::UnsupportedOperation;
+
+#[doc(hidden)]
+pub use crate::compat::{Beyond, Ending, Leg, Passage, Standing, troubles};

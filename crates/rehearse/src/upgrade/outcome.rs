@@ -1,6 +1,10 @@
 use std::fmt;
 
+use engine::observer::ResponseCode;
+use engine::run::BugOverrides;
+use invariants::{Breach, CustomInvariant, Violation};
 use node::ExitReason;
+use scenario::document::Scenario;
 
 use super::expected_state::ExpectedState;
 use super::path::Path;
@@ -8,10 +12,6 @@ use super::topology::Topology;
 use super::unsupported::UnsupportedOperation;
 use crate::step_audit::StepAudit;
 use crate::{PhaseFault, PhaseVerdict, Rehearsal, rehearse_in};
-use engine::observer::ResponseCode;
-use engine::run::BugOverrides;
-use invariants::{Breach, CustomInvariant, Violation};
-use scenario::document::Scenario;
 
 /// The result of running a path with one seed.
 #[derive(Clone, Debug)]

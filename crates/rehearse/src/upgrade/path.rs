@@ -2,17 +2,16 @@ use std::collections::BTreeSet;
 use std::fmt;
 
 use determinism::Time;
+use engine::describe::counted;
+use engine::run::{BugOverrides, version_name};
 use records::NodeId;
 use records::feature::MetadataVersion;
 use releases::Release;
+use scenario::action::QuorumKind;
+use search::cluster::{Cluster, ClusterShape, Supervision};
 
 use super::topology::Topology;
 use crate::{PhaseFault, Plan, Step};
-use engine::describe::counted;
-use engine::run::BugOverrides;
-use engine::run::version_name;
-use scenario::action::QuorumKind;
-use search::cluster::{Cluster, ClusterShape, Supervision};
 
 /// Simulated time that a phase may take.
 const PHASE_LIMIT: Time = Time::from_secs(30);

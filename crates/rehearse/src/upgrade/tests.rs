@@ -1,8 +1,9 @@
-use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
-use crate::Step;
 use engine::playback as scenarios;
 use engine::playback::Options;
 use scenario::parse;
+
+use super::{OutcomeKind, Path, PathStep, Scope, Table, UnsupportedOperation, run};
+use crate::Step;
 
 #[test]
 fn a_path_is_a_scenario_with_the_same_hash() {

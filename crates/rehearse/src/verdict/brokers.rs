@@ -1,7 +1,8 @@
 //! Describes the problems of brokers and partitions.
 
-use crate::{Availability, OldBroker, level_name, sequence};
 use records::NodeId;
+
+use crate::{Availability, OldBroker, level_name, sequence};
 
 /// Partitions that clients cannot fully use.
 #[derive(Clone, Debug, PartialEq)]

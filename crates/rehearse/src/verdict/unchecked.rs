@@ -3,15 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use crate::inventory::{Doubt, LogStatus, Obligation};
-use crate::text::abbreviated;
-use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
-
 use engine::describe::{counted, nodes};
 use invariants::Skip;
 use records::NodeId;
 
 use super::inputs::Inputs;
+use crate::inventory::{Doubt, LogStatus, Obligation};
+use crate::text::abbreviated;
+use crate::{Messages, Timings, UnknownReason, entity_list, sequence};
 
 /// More brokers than this are counted, not named.
 const MAX_NAMED_BROKERS: usize = 6;

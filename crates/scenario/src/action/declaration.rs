@@ -1,8 +1,8 @@
+use protocol::delivery::Wire;
 use records::NodeId;
 use releases::Release;
 
 use crate::Spanned;
-use protocol::delivery::Wire;
 
 /// A command that describes the world.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 use determinism::Time;
+use disk::DiskState;
 
 use super::Nodes;
-use disk::DiskState;
 
 /// A change to a machine's clock or disk while its process keeps running.
 #[derive(Clone, Debug, PartialEq, Eq)]

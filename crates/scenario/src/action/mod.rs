@@ -14,8 +14,7 @@ mod network;
 mod nodes;
 mod process;
 
-pub use client::RELEASE_VERSION;
-pub use client::{Change, ClientAction};
+pub use client::{Change, ClientAction, RELEASE_VERSION};
 pub use declaration::{Declaration, QuorumKind};
 pub use disk::{DiskAction, Format, FormatVoters, Formatted, Keep};
 pub use file_ref::FileRef;

@@ -1,8 +1,8 @@
 use determinism::Time;
+use protocol::delivery::MessageFate;
 
 use super::{NodeSelector, Nodes};
 use crate::Spanned;
-use protocol::delivery::MessageFate;
 
 /// A change of the network links.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,14 +1,15 @@
 //! Makes random scenarios.
 
+use disk::DiskState;
 use proptest::collection::vec;
 use proptest::option;
 use proptest::prelude::*;
 use proptest::sample::select;
 use protocol::controller::Execution;
+use protocol::delivery::Wire;
 
 use super::conditions::condition;
 use super::words::{Gen, any_text, feature, file, id, node, nodes, release, time, version, word};
-use crate::Action;
 use crate::action::{
     Change, ClientAction, ClockChange, Declaration, DiskAction, DiskPoint, Format, FormatVoters,
     Formatted, Keep, LinkEnds, MachineAction, MessageFate, NetworkAction, PowerLoss, ProcessAction,
@@ -19,9 +20,7 @@ use crate::verbs::looking::Looking;
 use crate::verbs::network::MESSAGE_KINDS;
 use crate::verbs::process::OPERATIONS;
 use crate::verbs::time::{Else, Timing, WriteUntil};
-use crate::{Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
-use disk::DiskState;
-use protocol::delivery::Wire;
+use crate::{Action, Command, Demand, Scenario, ScenarioLine, Spanned, Statement};
 
 fn declaration() -> Gen<Declaration> {
     let made = |text: Gen<String>| text.prop_map(Spanned::made).boxed();

@@ -7,9 +7,8 @@ use proptest::sample::select;
 use records::NodeId;
 use releases::Release;
 
-use crate::Spanned;
 use crate::action::{FileRef, NodeSelector, Nodes};
-use crate::known;
+use crate::{Spanned, known};
 
 pub(super) type Gen<T> = BoxedStrategy<T>;
 

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use protocol::delivery::Wire;
 use records::NodeId;
 use winnow::combinator::{alt, opt, preceded, repeat};
 use winnow::prelude::*;
@@ -13,7 +14,6 @@ use crate::grammar::{
 use crate::nodes::node_numbers;
 use crate::token::{quoted, word_or_quoted};
 use crate::{Spanned, moment};
-use protocol::delivery::Wire;
 
 const QUORUM_KINDS: [(&str, QuorumKind); 2] = [
     ("static", QuorumKind::Static),

@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use disk::DiskState;
 use winnow::combinator::alt;
 use winnow::prelude::*;
 
@@ -9,7 +10,6 @@ use crate::action::{ClockChange, MachineAction};
 use crate::duration;
 use crate::grammar::{Input, Parsed, after, keyword, time};
 use crate::nodes::nodes;
-use disk::DiskState;
 
 pub(crate) fn machine(input: &mut Input<'_>) -> Parsed<MachineAction> {
     alt((

@@ -8,21 +8,19 @@ use determinism::Time;
 use winnow::combinator::{alt, opt, peek};
 use winnow::prelude::*;
 
+pub use super::judging::Else;
 use super::judging::{ElseClause, else_clause};
 use super::process::{on, on_release};
-use crate::Problem;
 use crate::action::Nodes;
 use crate::condition_syntax::condition;
-use crate::duration;
 use crate::grammar::{
     Input, Parsed, after, after_either, keyword, nested, number, refuse, release, text, time,
 };
 use crate::nodes::nodes;
 use crate::token::word_or_quoted;
 use crate::verbs::syntax::Command;
-
-pub use super::judging::Else;
 pub use crate::verbs::syntax::{Timing, WriteUntil};
+use crate::{Problem, duration};
 
 /// Parses a command of this group; `command` parses the one inside it. A `repeat` is returned without its body, which is on the following lines.
 pub(crate) fn timing(

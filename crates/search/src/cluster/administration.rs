@@ -1,13 +1,12 @@
 //! Random changes by an administrator while faults happen.
 
 use determinism::{Rng, Time};
+use engine::run::Run;
 use node::NodeView;
 use quorum_controller::request::Execution;
 use records::feature::{KRAFT_VERSION, METADATA_VERSION, UnstableFeatureVersions};
 use records::{NodeId, ReplicaKey};
 use releases::Release;
-
-use engine::run::Run;
 use scenario::Spanned;
 use scenario::action::{Change, ClientAction};
 

@@ -1,10 +1,9 @@
 //! Random requests of clients while faults happen.
 
 use determinism::{Rng, Time};
+use engine::run::Run;
 use node::NodeView;
 use records::NodeId;
-
-use engine::run::Run;
 use scenario::Spanned;
 use scenario::action::ClientAction;
 

@@ -1,19 +1,18 @@
 use std::collections::BTreeMap;
 
 use determinism::Time;
-use records::NodeId;
-use releases::Release;
-
-use super::custom_invariant::BoxedInvariant;
-use super::director::{Director, Supervision};
 use engine::run::Run;
 use invariants::Skip;
-use scenario::Command;
+use records::NodeId;
+use releases::Release;
 use scenario::action::{Action, Declaration, NodeSelector, Nodes, ProcessAction};
 use scenario::verbs::judging::Judging;
 use scenario::verbs::time::{Else, Timing};
-use scenario::{Condition, Spanned};
+use scenario::{Command, Condition, Spanned};
 use world::Machine;
+
+use super::custom_invariant::BoxedInvariant;
+use super::director::{Director, Supervision};
 
 /// A run with its director. The run is recorded: the commands from [`Cluster::into_script`] are a scenario with the
 /// same events and the same hash.

@@ -1,4 +1,5 @@
-use invariants::{CustomInvariant, Invariant, Observation, logs::Logs};
+use invariants::logs::Logs;
+use invariants::{CustomInvariant, Invariant, Observation};
 
 /// Wraps a type-erased copy of one of the caller's invariants.
 #[derive(Clone, Debug)]

@@ -1,19 +1,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use determinism::{Fingerprint, Rng, Time};
+use engine::run::{Agent, Run};
 use records::NodeId;
 use releases::Release;
+use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
+use scenario::verbs::time::Timing;
+use scenario::{Action, Command, Problem};
+use world::{DiskState, Machine};
 
 use super::administration::{AdminAction, Administration};
 use super::clients::Clients;
 use super::faults::Faults;
-use engine::run::{Agent, Run};
-use scenario::Command;
-use scenario::action::{ClockChange, MachineAction, NetworkAction, Nodes, ProcessAction};
-use scenario::verbs::time::Timing;
-use scenario::{Action, Problem};
-use world::DiskState;
-use world::Machine;
 
 /// A planned task of the director.
 #[derive(Clone, Debug)]

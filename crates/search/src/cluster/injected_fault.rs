@@ -2,20 +2,18 @@
 
 use determinism::{Rng, Time};
 use disk::Operation;
+use engine::run::Run;
 use records::NodeId;
 use releases::raft::VoterRecords;
-
-use super::fault_kind::FaultKind;
-use super::faults::{FaultContract, Faults};
-use engine::run::Run;
 use scenario::Action;
 use scenario::action::{
     ClockChange, DiskPoint, LinkEnds, MachineAction, MessageFate, MessageKind, NetworkAction,
     Nodes, PowerLoss, ProcessAction, Which,
 };
-use world::DiskState;
-use world::Machine;
+use world::{DiskState, Machine};
 
+use super::fault_kind::FaultKind;
+use super::faults::{FaultContract, Faults};
 use super::selector;
 
 /// A random crash happens within this number of disk operations. The first start of a node makes about forty.

@@ -26,8 +26,6 @@ mod requests;
 mod sequential;
 mod shape;
 
-#[doc(hidden)]
-pub use crate::compat::Strikes;
 pub(crate) use administration::{
     Administration, add, leader_voters, non_voters, remove, supports, upgrade_request,
 };
@@ -37,10 +35,12 @@ pub(crate) use cluster::selector;
 pub(crate) use director::Director;
 pub use director::Supervision;
 pub use fault_kind::{FAULT_ALIASES, UnknownFault, stored_fault};
-pub use faults::FaultContract;
-pub use faults::{FaultPlan, FaultTiming, Faults};
+pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub(crate) use metadata_requests::MetadataRequests;
 pub(crate) use requests::any_request;
 pub(crate) use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};
+
+#[doc(hidden)]
+pub use crate::compat::Strikes;

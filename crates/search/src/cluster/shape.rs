@@ -2,11 +2,10 @@ use std::fmt;
 
 use config::AutoJoin;
 use determinism::{Rng, Time};
+use engine::run::BugOverrides;
 use records::NodeId;
 use releases::raft::VoterRecords;
 use releases::{Definitions, Release, Rules};
-
-use engine::run::BugOverrides;
 use scenario::action::QuorumKind;
 
 /// The cluster of a seed: its quorum and the releases of its nodes.

@@ -3,13 +3,13 @@
 use determinism::{Rng, Time};
 use disk::Operation;
 use records::NodeId;
+use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
+use scenario::condition::Fact;
+use scenario::{Condition, Spanned};
 
 use super::liveness::{CLUSTER_RECOVERS, beyond};
 use super::staging::{lose_disk, new_disk};
 use crate::cluster::{Cluster, selector};
-use scenario::action::{DiskAction, DiskPoint, FileRef, NodeSelector, Nodes, ProcessAction};
-use scenario::condition::Fact;
-use scenario::{Condition, Spanned};
 
 /// The smallest quorum in which one voter can lose acknowledged data.
 const MIN_VOTERS: usize = 3;

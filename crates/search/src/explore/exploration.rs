@@ -1,22 +1,23 @@
 use std::collections::BTreeSet;
 
 use determinism::{Rng, Time};
+use engine::run::BugOverrides;
 use releases::{Release, RuleInForce, Rules, UnknownBug};
+use scenario::action::QuorumKind;
 
-use super::liveness;
 use super::outcome::SeedOutcome;
 use super::profile::Profile;
 use super::reached::{self, Reached};
 use super::recipe::{Recipe, RecipeError};
 use super::selection::Selection;
 use super::situation::Situation;
-use super::{admin, brokers, directories, limits, membership, metadata, setup, storage, voters};
+use super::{
+    admin, brokers, directories, limits, liveness, membership, metadata, setup, storage, voters,
+};
 use crate::cluster::{
     Administration, Cluster, ClusterShape, FaultPlan, FaultTiming, Faults, Supervision,
 };
 use crate::delta_bugs;
-use engine::run::BugOverrides;
-use scenario::action::QuorumKind;
 
 /// The maximum time between the first and the last process start.
 const START_SPREAD_MS: u64 = 3_000;

@@ -6,12 +6,12 @@ use invariants::Skip;
 use records::NodeId;
 use records::metadata::MetadataRecord;
 use releases::raft::HighWatermarkNews;
-
-use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, leader_voters, supports};
 use scenario::action::{NodeSelector, Nodes, ProcessAction};
 use scenario::condition::{Count, Fact};
 use scenario::{Condition, Spanned};
+
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, leader_voters, supports};
 
 /// The invariant that is violated if the cluster does not recover in time.
 pub(super) const CLUSTER_RECOVERS: &str = "LIVE-1";

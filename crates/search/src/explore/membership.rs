@@ -5,13 +5,13 @@ use invariants::Skip;
 use records::{NodeId, ReplicaKey};
 use releases::Rules;
 use releases::raft::{ObserverFetchTimeout, UpdateVoter};
-
-use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
-use crate::cluster::{Cluster, add, leader_voters, non_voters, remove};
 use scenario::Spanned;
 use scenario::action::{ClientAction, Declaration, Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::Machine;
+
+use super::liveness::{CLUSTER_RECOVERS, LIVENESS_BOUND};
+use crate::cluster::{Cluster, add, leader_voters, non_voters, remove};
 
 /// How long the administrator waits before retrying a request after the faults.
 const RETRY_INTERVAL: Time = Time::from_secs(2);

@@ -56,12 +56,14 @@ mod workload;
 
 #[doc(hidden)]
 pub use baseline::{Comparison, OTHER_SCHEDULES};
+pub use engine::run::BugOverrides;
 pub use exploration::{Exploration, ImpossibleSelection};
 pub use liveness::LIVENESS_BOUND;
 pub use outcome::SeedOutcome;
 pub use profile::{Profile, UnknownProfile};
 pub use reached::{NOT_AS_FORMATTED, Reached};
 pub use recipe::{Recipe, RecipeError};
+pub use scenario::action::QuorumKind;
 pub use selection::Selection;
 pub use situation::{Situation, UnknownSituation};
 pub use workload::{Measured, USUAL_VOTERS, Workload};
@@ -71,5 +73,3 @@ pub use crate::cluster::{FAULT_ALIASES, stored_fault};
 pub use crate::cluster::{FaultContract, UnknownFault};
 #[doc(hidden)]
 pub use crate::compat::Quirks;
-pub use engine::run::BugOverrides;
-pub use scenario::action::QuorumKind;

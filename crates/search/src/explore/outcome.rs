@@ -1,13 +1,12 @@
 use std::collections::BTreeSet;
 
 use determinism::Time;
+use invariants::{Remarks, Violation};
+use scenario::Command;
+use scenario::document::Scenario;
 
 use super::reached::{self, Reached};
 use crate::cluster::Cluster;
-use invariants::Remarks;
-use invariants::Violation;
-use scenario::Command;
-use scenario::document::Scenario;
 
 /// The result of one seed: its violations, drawn parameters, counters and hash.
 #[derive(Clone, Debug, PartialEq, Eq)]

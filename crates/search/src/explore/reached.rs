@@ -2,16 +2,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use engine::describe::without_numbers;
+use engine::observer::{EventData, JournalEvent};
 use raft::Role;
 use raft::Role::{Candidate, Follower, Leader, Prospective, Resigned, Unattached};
 use records::NodeId;
 use releases::raft::PreVote;
 use releases::{RuleInForce, Rules};
+use scenario::verbs::network::MESSAGE_KINDS;
 
 use crate::cluster::Cluster;
-use engine::describe::without_numbers;
-use engine::observer::{EventData, JournalEvent};
-use scenario::verbs::network::MESSAGE_KINDS;
 
 /// A coverage point: something that happened at least once in a run.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

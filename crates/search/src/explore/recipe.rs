@@ -3,16 +3,15 @@ use std::collections::BTreeMap;
 use determinism::{Rng, Time};
 use invariants::Skip;
 use releases::{Rules, UnknownBug};
+use scenario::action::QuorumKind;
 
 use super::disk_damage::PlannedDamage;
-use super::liveness;
 use super::outcome::SeedOutcome;
-use super::rejoin;
+use super::{liveness, rejoin};
 use crate::cluster::{
     Administration, Clients, ClusterShape, FaultContract, FaultPlan, FaultTiming, Faults,
     Supervision, UnknownFault,
 };
-use scenario::action::QuorumKind;
 
 /// The parameters of a profile. Each seed starts a cluster, injects faults for some time, and then checks recovery.
 ///

@@ -4,13 +4,13 @@ use determinism::Time;
 use invariants::Skip;
 use node::NodeView;
 use releases::raft::PreVote;
-
-use super::liveness::ALL_CATCH_UP;
-use crate::cluster::{Cluster, leader_voters};
 use scenario::Spanned;
 use scenario::action::{NetworkAction, Nodes};
 use scenario::condition::Fact;
 use world::Machine;
+
+use super::liveness::ALL_CATCH_UP;
+use crate::cluster::{Cluster, leader_voters};
 
 const STABLE_LEADER: &str = "LDR-3";
 /// A follower that receives nothing for 2 s looks for another leader.

@@ -3,10 +3,10 @@
 //! The code reads most rules in every run, so a count of the reads would say little. Here a rule counts only if the same commands
 //! give a different hash when the rule is varied.
 
+use engine::playback::{Options, trial};
 use releases::{RuleInForce, Variation};
 
 use super::outcome::SeedOutcome;
-use engine::playback::{Options, trial};
 
 impl SeedOutcome {
     /// The `rules` that affected this run, up to its first violation. If there are none, this costs about one run.

@@ -4,10 +4,6 @@ use determinism::{Rng, Time};
 use invariants::Skip;
 use records::NodeId;
 use releases::raft::PreVote;
-
-use super::liveness::{CLUSTER_RECOVERS, beyond};
-use super::situation::Situation;
-use crate::cluster::{Cluster, selector};
 use scenario::action::{
     DiskAction, Format, FormatVoters, Formatted, NetworkAction, NodeSelector, Nodes, ProcessAction,
     QuorumKind,
@@ -15,6 +11,10 @@ use scenario::action::{
 use scenario::condition::Fact;
 use scenario::{Condition, Spanned};
 use world::Machine;
+
+use super::liveness::{CLUSTER_RECOVERS, beyond};
+use super::situation::Situation;
+use crate::cluster::{Cluster, selector};
 
 /// The invariant that is violated by a needless leader change.
 const STABLE_LEADER: &str = "LDR-3";

@@ -3,16 +3,16 @@
 use bytes::Bytes;
 use determinism::Time;
 use disk::Disk as _;
+use engine::observer::log_reader;
 use raft_log::batch::BatchBuilder;
 use records::NodeId;
 use releases::Release;
-
-use super::outcome::SeedOutcome;
-use crate::cluster::{Cluster, ClusterShape, Supervision};
-use engine::observer::log_reader;
 use scenario::action::{Nodes, ProcessAction, QuorumKind};
 use scenario::condition::Fact;
 use world::SimDisk;
+
+use super::outcome::SeedOutcome;
+use crate::cluster::{Cluster, ClusterShape, Supervision};
 
 const FOLDER: &str = "/data/__cluster_metadata-0";
 const LOG: &str = "00000000000000000000.log";

@@ -1,6 +1,5 @@
-use releases::Release;
-
 use engine::playback::{Options, run};
+use releases::Release;
 use scenario::{Problem, parse};
 
 use super::{BugOverrides, Exploration, Profile, QuorumKind, Selection, Situation};

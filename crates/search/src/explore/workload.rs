@@ -1,12 +1,12 @@
 use determinism::Time;
 use releases::Release;
+use scenario::Condition;
+use scenario::action::{Nodes, QuorumKind};
+use scenario::condition::Fact;
 
 use super::outcome::SeedOutcome;
 use super::situation::Situation;
 use crate::cluster::{Cluster, ClusterShape, Supervision};
-use scenario::Condition;
-use scenario::action::{Nodes, QuorumKind};
-use scenario::condition::Fact;
 
 /// How many controllers the workloads have, except for [`Workload::Rig`].
 pub const USUAL_VOTERS: u64 = 3;

@@ -1,6 +1,7 @@
-use super::*;
 use engine::observer::{JournalEntry, JournalEvent};
 use scenario::parse;
+
+use super::*;
 
 const BOOTSTRAP: &str =
     "controllers 1 2 3\nformat all\nstart all\nrun until working within 20s\nrun 3s\n";

@@ -125,8 +125,9 @@ fn joined(extents: &[Bytes]) -> Bytes {
 
 #[cfg(test)]
 mod tests {
-    use super::FileContent;
     use bytes::Bytes;
+
+    use super::FileContent;
 
     #[test]
     fn every_range_and_every_cut_equals_the_plain_vector() {

@@ -2,11 +2,11 @@
 
 use bytes::Bytes;
 use determinism::Rng;
+use disk::DiskState;
 use disk::{DiskError, Operation, Result};
 
 use super::fault::FaultEffect;
 use super::sim_disk::{Power, SimDisk, failed};
-use disk::DiskState;
 
 pub(super) const NO_SPACE: &str = "no space left on device";
 

@@ -1,13 +1,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use disk::DiskState;
 use disk::{Disk, DiskError, Entry, EntryKind, Operation, Result, SharedFiles, Via, path as paths};
 
 use super::file::{File, Mode};
 use super::injection::NO_SPACE;
 use super::names::{Name, below, children, is_root, key, prefix_of};
 use super::sim_disk::{SimDisk, failed};
-use disk::DiskState;
 
 impl Disk for SimDisk {
     fn list(&mut self, dir: &str) -> Result<Vec<Entry>> {

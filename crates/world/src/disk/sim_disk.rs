@@ -2,6 +2,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use determinism::{Rng, Time};
+use disk::DiskState;
 use disk::{DiskError, Operation, Result, SharedFiles, path as paths};
 use imbl::OrdMap;
 
@@ -10,7 +11,6 @@ use super::content::FileContent;
 use super::fault::DiskFault;
 use super::file::{File, FileId, Mode};
 use super::names::{Name, below, is_root, is_shareable, key, prefix_of};
-use disk::DiskState;
 
 /// The disk of a machine, in memory.
 ///

@@ -1,10 +1,10 @@
 use std::collections::BTreeSet;
 
-use crate::SimDisk;
-use crate::{DiskFault, DiskState, FaultEffect, NamePattern};
 use bytes::Bytes;
 use determinism::Time;
 use disk::{Disk, DiskError, Operation};
+
+use crate::{DiskFault, DiskState, FaultEffect, NamePattern, SimDisk};
 
 #[test]
 fn implements_the_disk_contract() {

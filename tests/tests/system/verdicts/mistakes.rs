@@ -9,13 +9,12 @@ use std::path::Path;
 
 use determinism::Rng;
 use image::{Delta, Dialect, MetadataImage, metadata_records};
+use kraftsim_tests::tier::sample_or_whole;
 use raft_log::batch::read_batches;
-
 use releases::Release;
 use serde_json::Value;
 
 use super::site::{LOG, Site, change, files, get, list, metadata_dir, set};
-use kraftsim_tests::tier::sample_or_whole;
 
 /// The topics, partitions, configs, ACLs, users and quotas after the newest checkpoint and the log.
 fn entities(log: &Path) -> BTreeSet<String> {

@@ -1,9 +1,8 @@
 //! Reads CPU time and memory of this process from the operating system. Without Linux, the wall clock is used
 //! instead.
 
-use std::fs;
-use std::thread;
 use std::time::{Duration, Instant};
+use std::{fs, thread};
 
 /// Measures CPU time from a certain moment on.
 pub(crate) struct CpuClock {

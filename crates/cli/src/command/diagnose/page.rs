@@ -8,12 +8,12 @@ use rehearse::diagnose::{Cause, NodeFacts};
 use rehearse::recovery::{Diagnosis, Instruction, Procedure};
 use rehearse::verdict::{ProblemKind, Status};
 use rehearse::{MessageState, level_name};
+use terminal::console::Tone;
+use terminal::{CommandError, Console};
 
 use crate::command::rehearse::summary::{self, COUNTS_NOTE, SummaryLine, line, lines_of};
 use crate::command::rehearse::{text, tool_outputs};
 use crate::output::print_line;
-use terminal::console::Tone;
-use terminal::{CommandError, Console};
 
 /// Without `--verbose`, the output has at most this many lines. The constants below limit its sections.
 const MAX_LINES: usize = 25;

@@ -1,6 +1,7 @@
 //! The result of a search, as text or as a document.
 
 use engine::describe::{counted, visible};
+use scenario::Command;
 use search::exhaust::{Bounds, Searched};
 use serde::Serialize;
 use serde_json::Value;
@@ -12,7 +13,6 @@ use crate::command::outcomes::{self, Row};
 use crate::command::run::report::RunReport;
 use crate::output::{print_line, strings};
 use crate::output_args::OutputForm;
-use scenario::Command;
 
 /// The limit that stopped a search before all its paths had run.
 #[derive(Clone, Copy, Debug)]

@@ -3,10 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
+use campaign::jobs::MAX_JOBS;
+use campaign::shard::Shard;
+use campaign::{SeedKind, Seeds, UNBOUNDED};
 use clap::Args;
 use clap::builder::{ArgPredicate, PossibleValuesParser, TypedValueParser as _};
 use determinism::Digest;
 use engine::describe::shell;
+use rehearse::upgrade::published;
 use search::explore::{QuorumKind, Selection, Situation};
 
 use super::profile_parser::ProfileParser;
@@ -16,10 +20,6 @@ use crate::log_args::LogArgs;
 use crate::output_args::OutputArgs;
 use crate::release_args::QuirkArgs;
 use crate::trace_args::TraceArgs;
-use campaign::jobs::MAX_JOBS;
-use campaign::shard::Shard;
-use campaign::{SeedKind, Seeds, UNBOUNDED};
-use rehearse::upgrade::published;
 
 const AFTER_HELP: &str = "\
 A seed generates a cluster, its faults and their times; the same seed is always the same run. After the faults, a controller must \

@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use campaign::Replay;
 use engine::describe::visible;
 use engine::playback::Options;
+use files::scenarios::{ScenarioText, write_new};
 use scenario::action::Declaration;
+use terminal::{CommandError, Console, Diagnosis, Exit};
 
 use super::arguments::ExploreArgs;
 use crate::command::run::report::{RunReport, RunStatus};
 use crate::command::run::{self, html, keep};
-use files::scenarios::{ScenarioText, write_new};
-use terminal::{CommandError, Console, Diagnosis, Exit};
 
 pub(super) const NOT_REPRODUCED_NOTE: &str = "# `explore` failed with a check that this scenario does not contain, so `run` does not repeat the failure.\n";
 

@@ -1,6 +1,5 @@
 //! Prints the coverage of a campaign.
 
-use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
@@ -10,6 +9,8 @@ use engine::describe::visible;
 use serde::Serialize;
 use terminal::Console;
 use terminal::console::Tone;
+
+use crate::output::print_line;
 
 /// Unreached coverage points are not reported for smaller campaigns.
 const MIN_SEEDS_TO_REPORT: u64 = 100;

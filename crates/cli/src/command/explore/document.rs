@@ -2,11 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use campaign::{Ended, SeedResult, Seeds, Summary, ViolationRecord};
+use scenario::action::QuorumKind;
 use serde::Serialize;
 
 use super::arguments::ExploreArgs;
-use campaign::{Ended, SeedResult, Seeds, Summary, ViolationRecord};
-use scenario::action::QuorumKind;
 
 #[derive(Serialize)]
 struct Recovery {

@@ -3,12 +3,18 @@
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 
+use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
 use engine::describe::counted;
+use engine::describe::shell;
+use files::format_version;
+use files::limits::MAX_CONFIG_BYTES;
+use files::new_folder::NewFolder;
 use invariants::known_failures::findings;
 use releases::KNOWN_BUGS;
 use search::{Given, Shrunk};
 use serde::Serialize;
 use serde_json::Value;
+use terminal::Diagnosis;
 
 use super::arguments::ExploreArgs;
 use super::as_scenario;
@@ -16,12 +22,6 @@ use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::kafka_logs::KafkaLogs;
 use crate::command::run::report::RunReport;
 use crate::command::shrink::{Shrinking, report_of};
-use campaign::{Campaign, DistinctFailure, Runner, Summary, ViolationRecord};
-use engine::describe::shell;
-use files::format_version;
-use files::limits::MAX_CONFIG_BYTES;
-use files::new_folder::NewFolder;
-use terminal::Diagnosis;
 
 const SUMMARY_NAME: &str = "failure.json";
 /// The name of the shortest scenario.

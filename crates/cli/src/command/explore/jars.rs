@@ -5,6 +5,7 @@ use std::io;
 
 use campaign::{ComparedFailure, SeedKind, Summary};
 use engine::describe::counted;
+use engine::judge::describe_causes;
 use invariants::Skip;
 use releases::Release;
 use search::explore::Profile;
@@ -16,7 +17,6 @@ use super::arguments::ExploreArgs;
 use super::{accept, comparison, verdict};
 use crate::jars_args;
 use crate::output::print_line;
-use engine::judge::describe_causes;
 
 impl ExploreArgs {
     /// The releases in `--kafka`, `--from` and `--to` that run real jars.

@@ -4,9 +4,14 @@ use std::collections::BTreeMap;
 use std::io;
 use std::time::{Duration, Instant};
 
+use campaign::{Campaign, Ended, Runner, Seeds, Summary};
 use engine::describe::counted;
+use engine::judge::describe_causes;
+use files::json;
 use search::explore::{QuorumKind, Selection, Situation};
 use serde::Serialize;
+use terminal::console::Tone;
+use terminal::{CommandError, Console, Exit};
 
 use super::arguments::ExploreArgs;
 use super::document::by_invariant;
@@ -14,11 +19,6 @@ use super::page;
 use super::release_set::ReleaseSet;
 use crate::output::print_line;
 use crate::output_args::OutputForm;
-use campaign::{Campaign, Ended, Runner, Seeds, Summary};
-use engine::judge::describe_causes;
-use files::json;
-use terminal::console::Tone;
-use terminal::{CommandError, Console, Exit};
 
 /// How many voters are tried, unless a number is given.
 const VOTERS: [u64; 2] = [3, 5];

@@ -1,16 +1,15 @@
 //! One start of one server with one disk.
 
 use engine::judge::{Judgement, Policy};
+use files::given::node_files;
 use invariants::SourceKind;
 use records::feature::{FeatureTable, Line, MetadataVersion};
 use records::metadata::{MetadataRecord, VersionedRecord};
 use rehearse::{PhaseVerdict, Plan, PlannedNode, rehearse};
 use releases::Release;
-
 use scenario::action::QuorumKind;
 
 use super::prepared::Prepared;
-use files::given::node_files;
 
 /// A cell of the matrix. `T` is the type of its rows.
 pub(super) struct Cell<T> {

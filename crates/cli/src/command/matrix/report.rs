@@ -3,11 +3,13 @@
 use std::path::{Path, PathBuf};
 
 use engine::observer::{JournalEntry, JournalEvent};
+use files::scenarios::ScenarioText;
 use invariants::SourceKind;
 use rayon::prelude::*;
 use rehearse::PhaseVerdict;
 use releases::{Release, RuleSet};
 use scenario::action::QuorumKind;
+use terminal::Diagnosis;
 use viewer::{Grid, GridCell, GridRow};
 
 use super::cell::{Cell, CellOutcome, Write};
@@ -15,8 +17,6 @@ use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
 use crate::command::run::report::RunReport;
 use crate::command::run::{self, html};
-use files::scenarios::ScenarioText;
-use terminal::Diagnosis;
 
 const NOTE: &str = "A row is a disk, a column the release that starts with it. A cell says where the first bootstrap records \
                     come from, and their metadata.version. Where a cell says “exits”, the process does not stay alive. Each cell opens its run.";

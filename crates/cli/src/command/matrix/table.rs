@@ -6,12 +6,12 @@ use comfy_table::{Cell as TableCell, CellAlignment, Color, Table, presets};
 use rehearse::PhaseVerdict;
 use releases::Release;
 use scenario::action::QuorumKind;
+use terminal::console::Tone;
+use terminal::{Console, Style};
 
 use super::cell::{Cell, CellOutcome};
 use super::cells::{Matrix, with_quorum};
 use super::prepared::DirectoryState;
-use terminal::console::Tone;
-use terminal::{Console, Style};
 
 const LEGEND: &str = "\
 L  from the legacy file, bootstrap.checkpoint     -  active, and no bootstrap records are written

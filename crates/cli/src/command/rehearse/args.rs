@@ -2,17 +2,17 @@
 
 use std::path::PathBuf;
 
+use campaign::jobs::MAX_JOBS;
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Command, FromArgMatches, ValueEnum};
+use files::given::NodesArgs;
+use rehearse::diagnose::Assumption;
+use rehearse::verdict;
 
 use super::assignment::Assignment;
 use super::steps::PathArgs;
 use crate::log_args::LogArgs;
 use crate::release_args::QuirkArgs;
-use campaign::jobs::MAX_JOBS;
-use files::given::NodesArgs;
-use rehearse::diagnose::Assumption;
-use rehearse::verdict;
 
 /// The upper limit of `--seeds`.
 const MAX_SEEDS: u64 = 10_000;

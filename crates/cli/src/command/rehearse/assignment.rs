@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::str::FromStr;
 
+use files::given::no_such_node;
 use records::NodeId;
 use releases::Release;
-
-use files::given::no_such_node;
 use terminal::Diagnosis;
 
 /// One release for all nodes, or for one.

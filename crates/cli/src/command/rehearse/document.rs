@@ -2,6 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use files::given::node_files::{indexed_log, list, shown_batches};
+use files::given::subject::Subject;
+use files::json;
+use files::json::Secrets;
 use records::NodeId;
 use rehearse::diagnose::deduplicate;
 use rehearse::verdict::VerdictReport;
@@ -17,10 +21,6 @@ use super::descriptions;
 use super::runner::Runs;
 use crate::builds::{Builds, JarsCaveats};
 use crate::output::{node_numbers, strings};
-use files::given::node_files::{indexed_log, list, shown_batches};
-use files::given::subject::Subject;
-use files::json;
-use files::json::Secrets;
 
 /// An object with node ids as keys, in the order of insertion.
 struct ByNode<T>(Vec<(NodeId, T)>);

@@ -5,11 +5,16 @@ use std::path::Path;
 
 use disk::{Disk as _, SharedFiles};
 use engine::playback::FinalNodeState;
+use files::given::DataLocation;
+use files::json::Secrets;
+use files::loader::Loader;
+use files::new_folder::{Access, NewFolder, WriteError};
+use files::scenarios::ScenarioText;
 use records::NodeId;
 use rehearse::{Plan, PlannedNode, Rehearsal, RunGroup};
-use scenario::Spanned;
 use scenario::action::DiskAction;
-use scenario::{Command, Scenario, ScenarioLine, Statement};
+use scenario::{Command, Scenario, ScenarioLine, Spanned, Statement};
+use terminal::{Console, Diagnosis};
 
 use super::descriptions;
 use super::runner::Runs;
@@ -17,12 +22,6 @@ use crate::command::run;
 use crate::command::run::html::{PAGE_NAME, PageOptions};
 use crate::command::run::keep;
 use crate::command::run::report::RunReport;
-use files::given::DataLocation;
-use files::json::Secrets;
-use files::loader::Loader;
-use files::new_folder::{Access, NewFolder, WriteError};
-use files::scenarios::ScenarioText;
-use terminal::{Console, Diagnosis};
 
 /// The folder for the directories that the scenarios load.
 const INPUT_DIR: &str = "found";

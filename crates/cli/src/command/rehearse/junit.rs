@@ -3,10 +3,10 @@
 use std::io;
 
 use quick_junit::{NonSuccessKind, Report, TestCase, TestCaseStatus, TestSuite};
-
-use super::summary::Summary;
 use rehearse::verdict::Status;
 use terminal::Console;
+
+use super::summary::Summary;
 
 /// Prints the report as XML.
 pub(super) fn print(console: &mut Console, summaries: &[Summary]) -> io::Result<()> {

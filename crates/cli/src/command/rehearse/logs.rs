@@ -4,10 +4,9 @@ use std::io;
 
 use engine::describe;
 use engine::observer::LogBatches;
-use rehearse::PhaseOutcome;
-
 use files::given::node_files::{indexed_log, shown_batches};
 use files::given::subject::Subject;
+use rehearse::PhaseOutcome;
 use terminal::Console;
 
 /// A node's log at the end of a phase, and what it was before.

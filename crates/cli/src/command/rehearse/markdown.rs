@@ -2,8 +2,9 @@
 
 use std::io;
 
-use super::summary::Summary;
 use terminal::Console;
+
+use super::summary::Summary;
 
 /// Prints a heading, a table of phases, and what follows from them.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {

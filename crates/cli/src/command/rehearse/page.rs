@@ -4,15 +4,15 @@ use std::io;
 
 use engine::describe;
 use engine::describe::visible;
+use files::given::node_files::{NodeFile, files};
+use files::given::subject::Subject;
 use invariants::SourceKind;
 use rehearse::diagnose::deduplicate;
 use rehearse::{ActivationOutcome, NodeOutcome, PhaseEnd, PhaseOutcome, PhaseVerdict, Rehearsal};
-
-use super::{logs, tool_outputs};
-use files::given::node_files::{NodeFile, files};
-use files::given::subject::Subject;
 use terminal::Console;
 use terminal::console::Tone;
+
+use super::{logs, tool_outputs};
 
 /// Prints the files that were found, and then the result of each phase.
 pub(super) fn print(

@@ -6,15 +6,15 @@ use std::path::Path;
 use campaign::Seeds;
 use clap::error::ErrorKind;
 use clap::{Arg, Args as _, Command};
+use files::limits::MAX_CONFIG_BYTES;
+use files::text_file;
 use scenario::nearest;
 use scenario::rule_file::{is_rule_file, release_words};
+use terminal::Diagnosis;
 
 use super::args::{CopiesArgs, RehearseArgs};
 use super::scenario_steps::{self, SCENARIO_VERBS, SHARED_VERBS};
 use super::steps::{SCENARIO_STEP, STEP_PLACE, is_step};
-use files::limits::MAX_CONFIG_BYTES;
-use files::text_file;
-use terminal::Diagnosis;
 
 /// Options whose values name files: in a path file they are relative to that file.
 const FILE_OPTIONS: [&str; 3] = ["config", "then-config", "data"];

@@ -5,20 +5,18 @@ mod groups;
 use std::collections::BTreeMap;
 
 use config::ProcessRole;
+use files::given::{Image, Subject, no_such_node};
 use node::{Advertised, NodeConfig};
 use records::NodeId;
 use rehearse::{NodeChanges, Plan, PlannedNode, RollOrder, StartEvent, StartOrder, Step};
 use releases::{Release, Rules};
 use scenario::action::{Change, RELEASE_VERSION};
-use scenario::known_feature;
-use scenario::{Spanned, feature_level};
+use scenario::{Spanned, feature_level, known_feature};
+use terminal::Diagnosis;
 
 use super::args::CopiesArgs;
 use super::assignment::assign;
 use super::typed_step::{TypedRollOrder, TypedStep};
-use files::given::no_such_node;
-use files::given::{Image, Subject};
-use terminal::Diagnosis;
 
 /// The largest number of nodes for which every roll order is tried.
 const MAX_PERMUTED: usize = 5;

@@ -2,18 +2,17 @@
 
 use std::time::Duration;
 
+use campaign::jobs::Jobs;
+use engine::describe::counted;
 use indicatif::ProgressBar;
 use records::NodeId;
 use rehearse::{
     Inventory, Plan, Rehearsal, RollbackCheck, RunKey, Timings, crash_points, first_leader,
     rehearse_against,
 };
+use terminal::{Diagnosis, progress_bar, until_interrupted};
 
 use super::args::CopiesArgs;
-use campaign::jobs::Jobs;
-use engine::describe::counted;
-use terminal::Diagnosis;
-use terminal::{progress_bar, until_interrupted};
 
 /// How many additional seeds are searched for runs in which a wanted node wins the first election.
 const ELECTIONS_TRIED: u64 = 64;

@@ -3,18 +3,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use engine::describe::{self, visible};
+use files::given::node_files::NodeFile;
+use files::given::subject::Subject;
 use records::NodeId;
-
 use rehearse::diagnose::deduplicate;
+use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
 use rehearse::{PhaseOutcome, PhaseVerdict, Rehearsal, RunGroup, Timings};
+use terminal::console::Tone;
 
 use super::cluster::LoadedCluster;
 use super::descriptions;
 use super::runner::Runs;
-use files::given::node_files::NodeFile;
-use files::given::subject::Subject;
-use rehearse::verdict::{Problem, ProblemKind, Status, Verdict, named_brokers, unit};
-use terminal::console::Tone;
 
 /// Printed once below all counts.
 pub(in crate::command) const COUNTS_NOTE: &str =

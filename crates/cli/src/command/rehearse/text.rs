@@ -2,9 +2,10 @@
 
 use std::io;
 
-use super::summary::{Summary, SummaryLine};
 use terminal::Console;
 use terminal::console::Tone;
+
+use super::summary::{Summary, SummaryLine};
 
 /// Prints the summary, with the worst problem first.
 pub(super) fn print(console: &mut Console, summary: &Summary) -> io::Result<()> {

@@ -3,7 +3,6 @@
 use std::io;
 
 use rehearse::ToolOutput;
-
 use terminal::Console;
 use terminal::console::Tone;
 

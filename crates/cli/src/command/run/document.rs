@@ -2,6 +2,7 @@
 
 use engine::judge::{JudgedViolation, Status};
 use engine::observer::{BootstrapOutcome, EventData, JournalEntry};
+use files::json;
 use scenario::{Place, Problem};
 use serde::{Serialize, Serializer};
 use serde_json::Value;
@@ -9,7 +10,6 @@ use serde_json::Value;
 use super::report::{RunReport, RunStatus};
 use crate::builds::JarsCaveats;
 use crate::command::{checks, outcomes};
-use files::json;
 
 /// The optional parts of each scenario.
 #[derive(Clone, Copy)]

@@ -3,12 +3,12 @@
 use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
-use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
-
-use super::report::RunReport;
 use files::json::Secrets;
 use files::new_folder::{Access, not_completed};
 use terminal::{Diagnosis, Exit};
+use viewer::{Embedding, Grid, Recording, Report, Status, Verdict};
+
+use super::report::RunReport;
 
 /// The name of the page in a folder of scenarios.
 pub(crate) const PAGE_NAME: &str = "report.html";

@@ -6,11 +6,11 @@ use std::path::{Path, absolute};
 use config::properties::Properties;
 use disk::Disk as _;
 use engine::playback::FinalNodeState;
-
-use super::report::RunReport;
 use files::new_folder::{Access, NewFolder, WriteError};
 use files::scenarios::{ScenarioText, access_for};
 use terminal::Diagnosis;
+
+use super::report::RunReport;
 
 /// Settings whose values are lists of directories.
 const LOG_DIR_KEYS: [&str; 2] = ["log.dirs", "log.dir"];

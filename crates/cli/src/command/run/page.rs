@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
+use engine::describe::shell;
 use engine::describe::{counted, visible};
+use engine::judge::{Checks, Status, describe_causes};
 use engine::observer::ActivationRow;
 use engine::playback::Mismatch;
+use files::problems::rendered;
+use files::scenarios::ScenarioText;
 use invariants::SourceKind;
 use scenario::{Place, Problem};
+use terminal::console::Tone;
+use terminal::{CommandError, Console};
 
 use super::kafka_logs::KafkaLogs;
 use super::report::{RunReport, RunStatus};
 use crate::output::print_line;
-use engine::describe::shell;
-use engine::judge::{Checks, Status, describe_causes};
-use files::problems::rendered;
-use files::scenarios::ScenarioText;
-use terminal::console::Tone;
-use terminal::{CommandError, Console};
 
 const MAX_CAUSAL_EVENTS: usize = 20;
 

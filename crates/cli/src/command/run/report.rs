@@ -2,17 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use campaign::runs_hash::RunsHash;
 use engine::describe::visible;
 use engine::judge::Checks;
 use engine::observer::JournalEntry;
 use engine::playback::{Files, Options, Refusals, ScenarioOutcome, States, converted};
-use scenario::Scenario;
-use scenario::{Problem, versioned};
-
-use crate::command::outcomes::{self, Row, Tally};
-use campaign::runs_hash::RunsHash;
 use files::json::Secrets;
 use files::scenarios::ScenarioText;
+use scenario::{Problem, Scenario, versioned};
+
+use crate::command::outcomes::{self, Row, Tally};
 
 /// A scenario that was run.
 pub(crate) struct RunReport {

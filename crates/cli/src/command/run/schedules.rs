@@ -2,15 +2,15 @@
 
 use std::ops::ControlFlow;
 
-use crate::command::outcomes;
+use campaign::Seeds;
+use campaign::jobs::Jobs;
 use engine::playback::{Options, ScenarioOutcome, run};
 use scenario::{Problem, Scenario};
 use search::Repeatable;
+use terminal::Diagnosis;
 
 use super::report::{RunReport, Schedules, SeedFailure};
-use campaign::Seeds;
-use campaign::jobs::Jobs;
-use terminal::Diagnosis;
+use crate::command::outcomes;
 
 const MAX_SEEDS: u64 = 1_000_000;
 

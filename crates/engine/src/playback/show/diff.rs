@@ -2,10 +2,10 @@ use std::collections::BTreeSet;
 
 use disk::path;
 use raft_log::batch::Batch;
+use world::Machine;
 
 use crate::describe;
 use crate::observer::log_reader::batches;
-use world::Machine;
 
 /// Suffixes of file names that differ between nodes anyway, or that depend on the log.
 const IGNORED_SUFFIXES: [&str; 7] = [

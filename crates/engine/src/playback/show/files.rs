@@ -1,6 +1,7 @@
+use world::Machine;
+
 use crate::describe;
 use crate::playback::table::Table;
-use world::Machine;
 
 /// Suffixes of files that every start creates again from the log.
 const INDEXES: [&str; 3] = [".index", ".timeindex", ".txnindex"];

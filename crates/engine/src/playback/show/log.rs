@@ -1,10 +1,10 @@
+use invariants::is_no_op;
 use raft_log::batch::Batch;
+use world::Machine;
 
 use crate::describe;
 use crate::observer::log_reader::batches;
 use crate::playback::table::Table;
-use invariants::is_no_op;
-use world::Machine;
 
 /// The batches of a metadata log from an offset on, record by record, and the high watermark.
 ///

@@ -2,6 +2,7 @@
 
 use invariants::SourceKind;
 use node::NodeView;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 use scenario::condition::{Count, On};
 
 use super::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
@@ -9,7 +10,6 @@ use super::{Explanation, Truth, all_nodes, number};
 use crate::describe::version_name;
 use crate::observer::ActivationRow;
 use crate::run::Run;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION};
 
 impl Run {
     /// Checks the given nodes, or else all running nodes. A dead process has no image.

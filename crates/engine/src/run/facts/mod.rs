@@ -11,15 +11,15 @@ mod writable;
 
 use node::{NodeView, RegistrationState};
 use records::NodeId;
+use scenario::action::{NodeSelector, Nodes};
+use scenario::condition::{Clause, Condition, Count, Fact, Quantifier, Sense};
+use scenario::{Spanned, group};
+use world::Machine;
 
 pub use self::truth::Truth;
 use self::truth::{IS_DOWN, NO_SUCH_NODE, NONE_RUNNING};
 use super::select::is_active;
 use super::{Phrase, Run, Wording};
-use scenario::action::{NodeSelector, Nodes};
-use scenario::condition::{Clause, Condition, Count, Fact, Quantifier, Sense};
-use scenario::{Spanned, group};
-use world::Machine;
 
 /// Collects a description of the actual state if the caller requested one. After most events it does not, so no text is
 /// formatted.

@@ -1,13 +1,13 @@
 //! Facts about the whole quorum.
 
+use invariants::is_no_op;
+use invariants::one_line::joined;
 use node::{NodeView, RegistrationState, Thread};
 use records::NodeId;
+use scenario::action::Nodes;
 
 use super::{Explanation, Truth};
 use crate::run::{Phrase, Run, Wording, is_active};
-use invariants::is_no_op;
-use invariants::one_line::joined;
-use scenario::action::Nodes;
 
 impl Run {
     pub(super) fn leads(&self, id: NodeId, epoch: i32, found: &mut Explanation<'_>) -> bool {

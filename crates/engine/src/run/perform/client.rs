@@ -16,6 +16,9 @@ use records::feature::{
 use records::metadata::RegisterBrokerRecord;
 use records::{NodeId, Uuid};
 use releases::Release;
+use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
+use scenario::{Problem, Span, Spanned, feature_level};
+use world::AdminRequest;
 
 use super::metadata::broker_endpoints;
 use crate::observer::CommandKind;
@@ -23,10 +26,6 @@ use crate::run::Run;
 use crate::run::effects::{Awaited, Effect, Refusal};
 use crate::run::phrase::Phrase;
 use crate::run::responses::LastRequest;
-use scenario::action::{Change, ClientAction, NodeSelector, RELEASE_VERSION};
-use scenario::feature_level;
-use scenario::{Problem, Span, Spanned};
-use world::AdminRequest;
 
 /// The timeout of requests, which is `request.timeout.ms` in Kafka's tools.
 const TIMEOUT_MS: i32 = 30_000;

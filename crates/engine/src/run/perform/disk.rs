@@ -8,16 +8,13 @@ use disk::path;
 use raft_log::batch::{Batch, BatchBuilder, read_batches};
 use raft_log::log::METADATA_LOG_DIR_NAME;
 use records::NodeId;
+use scenario::action::{DiskAction, FileRef, Keep};
+use scenario::{Problem, Span, Spanned, nearest};
+use world::{DiskState, Machine, SimDisk};
 
 use crate::observer::DiskChange;
 use crate::run::Run;
 use crate::run::setting::DIRECTORY;
-use scenario::action::{DiskAction, FileRef, Keep};
-use scenario::nearest;
-use scenario::{Problem, Span, Spanned};
-use world::DiskState;
-use world::Machine;
-use world::SimDisk;
 
 impl Run {
     pub(in crate::run) fn change_disks(

@@ -1,17 +1,17 @@
 //! Reports the content of formatted disks to the invariants.
 
-use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
-use records::NodeId;
-use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
-use releases::Rules;
-
-use crate::observer::{checkpoint_content, legacy_records};
-use crate::run::Run;
 use invariants::Observed;
 use invariants::format_model::{FormatOptions, QuorumOption};
 use invariants::inspection::Inspection;
 use invariants::observation::FormattedDisk;
+use raft_log::checkpoint::BOOTSTRAP_SNAPSHOT_ID;
+use records::NodeId;
+use records::feature::{KRAFT_VERSION, METADATA_VERSION, MetadataVersion};
+use releases::Rules;
 use scenario::action::{Format, FormatVoters};
+
+use crate::observer::{checkpoint_content, legacy_records};
+use crate::run::Run;
 
 impl Run {
     /// In a strict run, compares the tool's decision about an empty disk with the model.

@@ -1,11 +1,12 @@
 //! Performs `clock` and `disk`.
 
-use super::process::Printed;
-use crate::run::Run;
-use crate::run::effects::Awaited;
 use records::NodeId;
 use scenario::Span;
 use scenario::action::{ClockChange, MachineAction, Nodes};
+
+use super::process::Printed;
+use crate::run::Run;
+use crate::run::effects::Awaited;
 
 impl Run {
     pub(in crate::run) fn perform_machine(&mut self, action: &MachineAction, span: &Span) {

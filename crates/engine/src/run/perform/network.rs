@@ -6,16 +6,15 @@ use std::collections::BTreeSet;
 use config::ProcessRole;
 use determinism::Time;
 use records::NodeId;
-
-use crate::run::Run;
-use crate::run::effects::{Awaited, Impairment};
-use crate::run::phrase::Phrase;
 use scenario::action::{
     LinkEnds, MessageFate, MessageKind, NetworkAction, NodeSelector, Nodes, Which,
 };
 use scenario::{Span, Spanned};
-use world::Machine;
-use world::{Direction, LinkState, MessageRule, Resolved};
+use world::{Direction, LinkState, Machine, MessageRule, Resolved};
+
+use crate::run::Run;
+use crate::run::effects::{Awaited, Impairment};
+use crate::run::phrase::Phrase;
 
 impl Run {
     pub(in crate::run) fn perform_network(&mut self, action: &NetworkAction, span: &Span) {

@@ -3,14 +3,12 @@
 use determinism::Time;
 use records::NodeId;
 use releases::Release;
+use scenario::Span;
+use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
+use world::{DiskFault, Down, FaultEffect, Machine, NamePattern, STOP_LIMIT};
 
 use crate::run::Run;
 use crate::run::effects::{Awaited, Effect, Refusal};
-use scenario::Span;
-use scenario::action::{DiskPoint, Nodes, PowerLoss, ProcessAction};
-use world::Down;
-use world::{DiskFault, FaultEffect, NamePattern};
-use world::{Machine, STOP_LIMIT};
 
 /// Whether a transcript has a warning for a node on which a command has no effect.
 #[derive(Clone, Copy, PartialEq, Eq)]

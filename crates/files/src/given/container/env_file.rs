@@ -4,9 +4,10 @@
 
 use std::collections::BTreeSet;
 
+use terminal::Diagnosis;
+
 use super::interpolation::{Dialect, Interpolation, printable_names};
 use super::variables::{Environment, Lookup};
-use terminal::Diagnosis;
 
 const BLANKS: [char; 2] = [' ', '\t'];
 

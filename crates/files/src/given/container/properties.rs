@@ -9,6 +9,7 @@ use std::path::Path;
 use config::environment;
 use config::properties::Properties;
 use disk::path;
+use terminal::Diagnosis;
 
 use super::bitnami;
 use super::image::Image;
@@ -16,7 +17,6 @@ use super::interpolation::{Dialect, Interpolation};
 use super::service::{Service, Start};
 use crate::given::lines::Lines;
 use crate::given::setting::Setting;
-use terminal::Diagnosis;
 
 /// The single-node defaults common to Apache's image (`4.4:docker/server.properties`) and `confluent-local`.
 const SINGLE_NODE: [(&str, &str); 5] = [

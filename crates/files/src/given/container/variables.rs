@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use terminal::Diagnosis;
+
 use crate::limits::MAX_CONFIG_BYTES;
 use crate::misplaced_secret::shown_name;
-use terminal::Diagnosis;
 
 /// Looks a variable up outside the file that is being read.
 pub(crate) type Lookup<'a> = dyn Fn(&str) -> Option<String> + 'a;

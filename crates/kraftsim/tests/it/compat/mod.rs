@@ -13,13 +13,12 @@ mod versions;
 use std::collections::BTreeMap;
 use std::fs;
 
-use clap::CommandFactory as _;
-use kraftsim::cli::Cli;
-use sha2::{Digest as _, Sha256};
-
 use answers::{Answer, incompatibilities};
+use clap::CommandFactory as _;
 use files::{Files, frozen};
+use kraftsim::cli::Cli;
 use release::{RELEASES, Release};
+use sha2::{Digest as _, Sha256};
 
 const FAILURE: &str = "BOOT-1-it-is-active-in-epoch-all-that-it-wrote-is-committed";
 const SCENARIOS_0_SHA256: &str = "1924fff8813351500c60021e89529b055e231898d9bc87ca67850d54331beac0";

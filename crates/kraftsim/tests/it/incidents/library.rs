@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use kraftsim::simulator::SimDisk;
+use kraftsim::simulator::rehearse::diagnose::Cause;
 use kraftsim::simulator::rehearse::recovery::{Diagnosis, ProcedureStep, Runner as _, Sequential};
 use kraftsim::simulator::rehearse::verdict::{Inputs, Status};
 use kraftsim::simulator::rehearse::{Edit, Plan, PlannedNode, Step, rehearse_against};
-use kraftsim::simulator::{SimDisk, rehearse::diagnose::Cause};
 use kraftsim::{NodeId, Release};
 
 use super::{Incident, strings_at};

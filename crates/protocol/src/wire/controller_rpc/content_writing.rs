@@ -28,7 +28,8 @@ macro_rules! request {
     }};
 }
 
-pub(super) use {form, request};
+pub(super) use form;
+pub(super) use request;
 
 pub(super) fn map_all<A, B>(items: &[A], convert: impl Fn(&A) -> B) -> Vec<B> {
     items.iter().map(convert).collect()

@@ -40,10 +40,9 @@ pub use content_forms::{
     QuotaEntityPart, QuotaEntry, QuotaEntryResult, QuotaOp, ScramCredentialDeletion,
     ScramCredentialResult, ScramCredentialUpsertion,
 };
+pub use reading::Unmodelled;
 
 use crate::message::{ContentError, Rpc, impl_identity_rpc};
-
-pub use reading::Unmodelled;
 
 macro_rules! controller_apis {
     ($($api:ident = $code:literal, flexible since $flexible:literal: $request:ident, $response:ident;)*) => {

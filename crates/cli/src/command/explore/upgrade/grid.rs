@@ -1,14 +1,14 @@
 //! The coverage of upgrade paths, as two small tables instead of one with thousands of cells.
 
-use crate::output::print_line;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 
 use campaign::{Counts, Transition};
 use rehearse::upgrade::{STEPS, fault_names};
-
 use terminal::Console;
 use terminal::console::Tone;
+
+use crate::output::print_line;
 
 /// How many of the first entries of `STEPS` change the release.
 const RELEASE_CHANGING_STEPS: usize = 3;

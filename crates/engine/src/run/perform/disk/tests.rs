@@ -1,7 +1,7 @@
 use records::NodeId;
+use scenario::action::NodeSelector;
 
 use super::*;
-use scenario::action::NodeSelector;
 
 fn name() -> Spanned<FileRef> {
     Spanned::made(FileRef {

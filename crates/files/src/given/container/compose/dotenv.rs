@@ -4,9 +4,10 @@
 
 use std::collections::BTreeSet;
 
+use terminal::Diagnosis;
+
 use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::given::container::variables::{Environment, Lookup};
-use terminal::Diagnosis;
 
 /// The `format` of an `env_file`.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -3,12 +3,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
+use terminal::Diagnosis;
+
 use super::merge::with_override_history;
 use super::yaml::{Node, Tag, Value};
 use crate::given::container::interpolation::{Dialect, Interpolation, printable_names};
 use crate::given::container::variables::Lookup;
 use crate::limits::MAX_CONFIG_BYTES;
-use terminal::Diagnosis;
 
 /// The size charged for a node in addition to its text. Otherwise aliases could repeat empty collections without limit.
 const NODE_BYTES: usize = 8;

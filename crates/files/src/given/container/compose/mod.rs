@@ -14,10 +14,11 @@ mod scalar;
 mod volumes;
 mod yaml;
 
+use terminal::Diagnosis;
+
 use self::project::Project;
 use super::service::Service;
 use super::variables::Lookup;
-use terminal::Diagnosis;
 
 /// A service, as far as it could be read. An error matters only if the service turns out to run Kafka.
 pub(crate) type ReadService = (Service, Result<(), Diagnosis>);

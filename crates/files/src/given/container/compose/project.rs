@@ -6,6 +6,7 @@ use std::path::Path;
 use std::rc::Rc;
 
 use disk::path;
+use terminal::Diagnosis;
 
 use super::dotenv::{self, Format};
 use super::expansion::Expansion;
@@ -14,7 +15,6 @@ use super::yaml::{self, Node, Origin, Value};
 use crate::given::container::variables::{Environment, Lookup};
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH, MAX_SERVICES};
 use crate::text_file;
-use terminal::Diagnosis;
 
 /// Compose takes the first file of each list that exists (`compose-spec/compose-go`: `cli/options.go`).
 const MAIN_FILES: [&str; 4] = [

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use disk::path;
+use terminal::Diagnosis;
 
 use super::command_line;
 use super::dotenv::{self, Format};
@@ -14,7 +15,6 @@ use super::yaml::{Node, Value};
 use crate::given::container::mounts::Mount;
 use crate::given::container::service::Service;
 use crate::given::container::variables::Environment;
-use terminal::Diagnosis;
 
 /// Keys that change neither the configuration nor the files of a node, nor whether it starts or is reachable.
 const HARMLESS: &str = "annotations attach cap_add cgroup_parent cpu_count cpu_percent cpu_period cpu_quota cpu_shares \

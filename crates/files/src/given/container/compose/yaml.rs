@@ -7,11 +7,11 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::rc::Rc;
 
 use libyaml_safer::{Event, EventData, Parser, ScalarStyle};
+use terminal::Diagnosis;
 
 use super::scalar;
 use crate::limits::{MAX_CONFIG_BYTES, MAX_CONFIG_DEPTH};
 use crate::misplaced_secret::shown_name;
-use terminal::Diagnosis;
 
 /// The expansion of the tag prefix `!!`.
 const CORE_TAG: &str = "tag:yaml.org,2002:";
