@@ -13,12 +13,13 @@ use super::directories::resync;
 use super::facts::{NodeFacts, Position};
 use super::finding::Finding;
 use super::partition_folders::{
-    damaged_files, renamed_folders, replicas_behind, with_holes, without_topic_id,
+    damaged_files, damaged_replica, renamed_folders, replicas_behind, with_holes, without_topic_id,
 };
 use super::quorum::{Quorum, stored_in};
 use super::shared_procedures::meta_properties;
 use super::{addresses, connections, epoch_checkpoint};
 use crate::inventory::Inventory;
+use crate::messages::UnknownReason;
 use crate::plan::{Plan, Step};
 use crate::plan_runner::PlanRunner;
 use crate::text::sequence;
@@ -83,6 +84,14 @@ impl CrossCheck {
         let mut warnings = renamed_folders(inventory);
         warnings.extend(with_holes(inventory));
         warnings.extend(without_topic_id(inventory));
+        for ((node, reason), names) in inventory.partitions.damaged_replicas() {
+            let finding = damaged_replica(node, reason, &names);
+            // A crash can leave an outdated log start in a healthy cluster.
+            match reason {
+                UnknownReason::WrongLogStart => warnings.push(finding),
+                _ => faults.push(finding),
+            }
+        }
         CrossCheck {
             faults,
             warnings,

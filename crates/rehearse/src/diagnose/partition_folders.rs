@@ -11,7 +11,7 @@ use records::NodeId;
 use super::cause::Cause;
 use super::finding::{Finding, RecoveryProcedure};
 use crate::inventory::Inventory;
-use crate::messages::{Candidacy, Placement};
+use crate::messages::{Candidacy, Placement, UnknownReason};
 use crate::plan::{Edit, Plan};
 use crate::text::abbreviated;
 
@@ -59,6 +59,18 @@ pub(super) fn damaged_files(plan: &Plan, inventory: &Inventory) -> Vec<Finding> 
         Finding::for_node(Cause::DamagedFile, *node, &fact)
     });
     findings.chain(padded).collect()
+}
+
+pub(super) fn damaged_replica(
+    node: NodeId,
+    reason: UnknownReason,
+    partitions: &[String],
+) -> Finding {
+    let names = abbreviated(partitions);
+    let fact = format!(
+        "can delete messages of {names} at its start, because {reason}: back those folders up first"
+    );
+    Finding::for_node(Cause::DamagedFile, node, &fact)
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

@@ -12,6 +12,7 @@ use super::partition::{Folder, Origin, Partition, ReplicaFiles};
 use super::placement::Placement;
 use super::shutdown::{MARKER, Shutdown};
 use super::traces::{Irregular, read_directory};
+use super::{UnknownReason, UnreadFolder};
 use crate::plan::{Plan, PlannedNode};
 
 /// What the given metadata logs say about brokers.
@@ -325,6 +326,31 @@ impl Partitions {
             })
         });
         folders.collect()
+    }
+
+    /// The names of the partitions whose files are damaged, by node and kind of damage. The files of a running broker can
+    /// contradict each other without any damage, so they are left out.
+    pub(crate) fn damaged_replicas(&self) -> BTreeMap<(NodeId, UnknownReason), Vec<String>> {
+        let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
+        for partition in &self.all {
+            for files in partition
+                .on_disk
+                .iter()
+                .filter(|files| !files.log.is_growing)
+            {
+                if let Err(
+                    reason @ (UnknownReason::WrongLogStart
+                    | UnknownReason::Unread(UnreadFolder::WrongChecksum)),
+                ) = files.log.evidence()
+                {
+                    names
+                        .entry((files.node, reason))
+                        .or_default()
+                        .push(partition.name());
+                }
+            }
+        }
+        names
     }
 
     /// The folders of replicas with a hole whose records another replica has: node and path.

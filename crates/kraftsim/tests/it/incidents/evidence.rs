@@ -100,6 +100,16 @@ fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
 
 /// A power loss can leave the size of a file, but not its last pages. Equal replicas are no proof then.
 #[test]
+fn a_corrupt_batch_on_any_replica_is_unhealthy() {
+    for (nodes, position) in [("1", 30), ("2", 400), ("3", 700), ("?", 1200)] {
+        let incident = Incident::new("empty-partitions");
+        incident.shell(&format!(r"for log in n{nodes}/data/orders-0/*.log; do printf '\245' | dd of=$log bs=1 seek={position} conv=notrunc; done"));
+        let document = incident.json("diagnose --on 4.3.1 --seeds 1");
+        assert_eq!(document["verdict"]["status"], "unhealthy", "{nodes}");
+    }
+}
+
+#[test]
 fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
     let is_kept = |damage: &str| {
         let incident = healthy_after(&format!(

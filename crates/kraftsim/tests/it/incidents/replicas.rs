@@ -87,6 +87,13 @@ fn an_unknown_replica_has_its_name_and_its_reason() {
 }
 
 #[test]
+fn a_wrong_log_start_is_a_warning() {
+    let incident = single_node(r"printf '0\n1\norders 0 15\n' > log-start-offset-checkpoint");
+    let document = incident.json(&format!("diagnose {ON_4_4}"));
+    assert_eq!(document["verdict"]["status"], "warning");
+}
+
+#[test]
 fn only_a_tiered_topic_on_a_tiered_broker_may_lack_its_first_segments() {
     assert_eq!(
         messages(&single_node("rm orders-0/*[012]0.*"), "")["losses"],
