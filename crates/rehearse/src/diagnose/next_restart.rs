@@ -89,6 +89,31 @@ fn absent_nodes_warning(
     )
 }
 
+/// Explains a snapshot that an earlier restart has left wrong. The runs show only that it differs from the log.
+fn earlier_damage(log: &Source) -> Option<Finding> {
+    // The files do not say which release has restarted, and this one has both bugs.
+    let hazards = Replay::of_whole_log(log)?.hazards(&Release::V4_4_0.rules())?;
+    let damage = hazards.in_snapshot_of(log);
+    let fact = if !damage.inherited.is_empty() {
+        let configs = config_list(&damage.inherited);
+        format!(
+            "already has {configs} back from a deleted topic ({RETURNING_CONFIG}): set each such key to its intended value now"
+        )
+    } else if !damage.lost_users.is_empty() {
+        let users = abbreviated(&Vec::from_iter(damage.lost_users));
+        format!("has already lost the credentials of {users} ({LOST_USERS}): set them again")
+    } else {
+        return None;
+    };
+    let headline = "an earlier restart has left wrong metadata in a snapshot";
+    let finding = Finding::for_node(Cause::UnsafeRestart, log.node, &fact);
+    Some(
+        finding
+            .with_key(Some(log.node), headline)
+            .with_headline(headline.to_owned()),
+    )
+}
+
 impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
         let mut found = NextRestart::default();
@@ -96,6 +121,7 @@ impl NextRestart {
             return found;
         };
         for log in inventory.configured() {
+            found.faults.extend(earlier_damage(log));
             let Some(replay) = Replay::of(log, longest) else {
                 continue;
             };

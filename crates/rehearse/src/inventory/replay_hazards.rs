@@ -27,6 +27,42 @@ pub(crate) struct ReplayHazards {
     pub(crate) fails: bool,
 }
 
+impl ReplayHazards {
+    /// Keeps the hazards that the latest snapshot of `log` already shows, because an earlier restart has triggered them.
+    pub(crate) fn in_snapshot_of(self, log: &Source) -> Self {
+        let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
+        let stored = latest.iter().flat_map(|(_, snapshot)| &snapshot.batches);
+        let mut damage = ReplayHazards {
+            lost_users: self.lost_users,
+            ..Self::default()
+        };
+        let later = log
+            .batches
+            .range(log.snapshot_end()..)
+            .map(|(_, batch)| batch);
+        for record in stored.chain(later).flat_map(relevant_records) {
+            match record.record {
+                MetadataRecord::UserScramCredential(user) => {
+                    _ = damage.lost_users.remove(&user.name)
+                }
+                MetadataRecord::Config(config) if config.resource_type == TOPIC => {
+                    damage.inherited.extend(
+                        self.inherited
+                            .get(&(config.resource_name, config.name))
+                            .cloned(),
+                    );
+                }
+                // The configs so far belonged to an earlier topic of that name.
+                MetadataRecord::Topic(topic) => {
+                    damage.inherited.retain(|(name, _)| *name != topic.name)
+                }
+                _ => {}
+            }
+        }
+        damage
+    }
+}
+
 /// Decodes only the kinds that matter. Most records of a large cluster are partitions.
 fn relevant_records(batch: &Batch) -> Vec<VersionedRecord> {
     use RecordKind as Kind;
@@ -128,6 +164,22 @@ impl<'a> Replay<'a> {
         Self::new(
             base.map(|(_, snapshot)| snapshot),
             longest.batches.range(base.map_or(0, |(id, _)| id.offset)..),
+        )
+    }
+
+    /// The replay of all that `log` has retained. `None` if no snapshot lies within it, or it has no hazard.
+    pub(crate) fn of_whole_log(log: &'a Source) -> Option<Self> {
+        let usable = log
+            .whole_snapshots()
+            .filter(|(id, _)| log.start() > 0 && id.offset >= log.start());
+        let base = usable.min_by_key(|(id, _)| id.offset);
+        let start = base.map_or(0, |(id, _)| id.offset);
+        if log.snapshot_end() <= start {
+            return None;
+        }
+        Self::new(
+            base.map(|(_, snapshot)| snapshot),
+            log.batches.range(start..),
         )
     }
 

@@ -123,3 +123,20 @@ fn a_config_in_the_snapshots_and_a_broker_that_is_not_given_are_named() {
     let unseen = cluster("4.4.0", 1_000_000, &[RESTART, CONFIGURED, DELETE, PLAIN]);
     unseen.expect(CONTROLLER, 0, &["\"unsafe-restart\""]);
 }
+
+#[test]
+fn damage_in_a_snapshot_has_its_cause() {
+    let restart = format!("{RESTART}\nexpect violation SNAP-3");
+    let users = [
+        "set-credential alice SCRAM-SHA-256",
+        "set-credential bob SCRAM-SHA-256",
+        "delete-credential bob SCRAM-SHA-256",
+    ];
+    for history in [[CONFIGURED, DELETE, PLAIN], users] {
+        let case = cluster("4.4.0", 1_000_000, &[&history[..], &[&restart]].concat());
+        let command =
+            "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
+        case.expect(command, 1, &["already"]);
+        assert!(!is_warned(&cluster("4.4.0", 1, &history), "4.4.0"));
+    }
+}
