@@ -99,7 +99,7 @@ impl Collected {
         };
         let opened = archive::open(Path::new(file), &mut Budget::default(), &mut want);
         let opened = opened.map_err(|error| {
-            Diagnosis::new(format!("cannot read the archive: {error}")).at(file)
+            Diagnosis::new(format!("cannot read the archive: {error}")).at(file).advice("give an archive of `kraftsim collect`, or each node's server.properties with -c")
         })?;
         let (_, reading) =
             opened.ok_or_else(|| damaged("it does not begin like a .tar.gz".to_owned()))?;

@@ -69,7 +69,7 @@ pub(super) fn lines(args: &ExploreArgs, summary: &Summary) -> Vec<String> {
     if args.baseline.is_some() {
         let (changed, missed) = (summary.changed_classes.len(), not_loaded(summary));
         lines.push(format!(
-            "changed classes: {changed}, of which {} loaded; seeds with another run on the baseline: {}",
+            "changed classes: {changed}, of which {} loaded; seeds that run differently on the baseline: {}",
             changed - missed.len(),
             summary.diverged
         ));
