@@ -8,13 +8,13 @@ use super::player::{Player, StepResult, leader};
 use super::recording::{Item, items};
 use crate::recorded::Batch;
 use crate::recorded::lived::{
-    Action, ConfigureNodes, Done, FormatNodes, Nodes, Operation, StartNodes, StopNodes, Wait,
-    WipeNodes,
+    Action, ConfigureNodes, FormatNodes, Nodes, Operation, RecordedAction, StartNodes, StopNodes,
+    Wait, WipeNodes,
 };
 
 impl Player<'_, '_, '_> {
     /// Repeats an action, and waits for its recorded effects.
-    pub(super) fn act(&mut self, entry: &Done) -> StepResult<()> {
+    pub(super) fn act(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let mut pending = items(entry);
         match &entry.action.operation {
             Operation::Format(action) => self.format(action)?,

@@ -20,7 +20,7 @@ use super::header::{Quorum, header, ids, quorum_settings, quoted};
 use super::player::StepResult;
 use super::recording::Recording;
 use super::{features, tools};
-use crate::recorded::lived::{Done, FormatNodes, Nodes, Operation, Tool, Wait};
+use crate::recorded::lived::{FormatNodes, Nodes, Operation, RecordedAction, Tool, Wait};
 use crate::recorded::{Batch, Record};
 
 /// Long enough for two broker session timeouts and an election.
@@ -91,7 +91,7 @@ fn state(image: &MetadataImage, before: &MetadataImage, ignored: &[NodeId]) -> S
 
 /// Replays a history. `None` if it has no brokers, or if it interrupts a controller in the middle of a write.
 pub fn judge_brokers(recording: &Recording) -> Option<BrokerVerdict> {
-    let interrupts = |done: &Done| {
+    let interrupts = |done: &RecordedAction| {
         matches!(
             done.action.operation,
             Operation::KillDuring(_) | Operation::InterruptActivation(_)
@@ -212,7 +212,7 @@ impl Replay<'_, '_, '_> {
     }
 
     /// A recorded unregistration must name the epoch that the broker has here.
-    fn adopt_epochs(&self, done: &Done) {
+    fn adopt_epochs(&self, done: &RecordedAction) {
         let mut file = self.file.borrow_mut();
         let batches = file["actions"][done.n as usize - 1]["records"]
             .as_array_mut()
@@ -295,7 +295,7 @@ impl Replay<'_, '_, '_> {
     }
 
     /// Returns a difference in the response to the action.
-    fn act(&mut self, done: &Done, generated: &mut usize) -> StepResult<Option<String>> {
+    fn act(&mut self, done: &RecordedAction, generated: &mut usize) -> StepResult<Option<String>> {
         let tool_batches = tool_batches(done);
         let own = done
             .records
@@ -412,7 +412,11 @@ impl Replay<'_, '_, '_> {
     }
 
     /// The controller grants or refuses a level by the registrations of the simulated brokers.
-    fn update_features(&mut self, done: &Done, tool: &Tool) -> StepResult<Option<String>> {
+    fn update_features(
+        &mut self,
+        done: &RecordedAction,
+        tool: &Tool,
+    ) -> StepResult<Option<String>> {
         let args: Vec<&str> = tool.args.iter().map(String::as_str).collect();
         let is_sent = !done.said.iter().any(|line| line.starts_with("usage:"));
         let Some(command) = features::command(&args).filter(|_| is_sent) else {
@@ -448,7 +452,7 @@ fn changes_partition(record: &Record) -> bool {
 }
 
 /// The batches that a tool has caused itself. Of the partition changes in an election or a reassignment, that is only the first batch.
-fn tool_batches(done: &Done) -> Vec<&Batch> {
+fn tool_batches(done: &RecordedAction) -> Vec<&Batch> {
     let Operation::Tool(Tool { tool, .. }) = &done.action.operation else {
         return Vec::new();
     };

@@ -7,12 +7,16 @@ use super::actions::registers;
 use super::header::ids;
 use super::player::{Player, StepResult, leader};
 use super::recording::{Item, items};
-use crate::recorded::lived::{Done, KillDuring};
+use crate::recorded::lived::{KillDuring, RecordedAction};
 use crate::recorded::{Batch, Record};
 
 impl Player<'_, '_, '_> {
     /// The leader was killed while it wrote, another one became leader, and the killed one returned.
-    pub(super) fn kill_during(&mut self, entry: &Done, action: &KillDuring) -> StepResult<()> {
+    pub(super) fn kill_during(
+        &mut self,
+        entry: &RecordedAction,
+        action: &KillDuring,
+    ) -> StepResult<()> {
         let n = entry.n;
         let Some(killed) = action.killed.map(NodeId) else {
             self.differ("the recording does not say who was killed");
@@ -92,7 +96,7 @@ impl Player<'_, '_, '_> {
 
     /// Batches of data records were delayed between the controllers, until one process became active for the second
     /// time.
-    pub(super) fn interrupt_activation(&mut self, entry: &Done) -> StepResult<()> {
+    pub(super) fn interrupt_activation(&mut self, entry: &RecordedAction) -> StepResult<()> {
         let parts = items(entry);
         let leaders = parts
             .iter()
@@ -141,7 +145,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// Whether there are records of the epoch that a batch begins, truncated or not.
-fn has_data_of(entry: &Done, batch: &Batch) -> bool {
+fn has_data_of(entry: &RecordedAction, batch: &Batch) -> bool {
     let mut all = entry.records.iter().chain(&entry.truncated);
     all.any(|other| !other.control && other.epoch == batch.epoch)
 }

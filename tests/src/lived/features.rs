@@ -3,13 +3,13 @@
 use super::player::{Player, StepResult};
 use super::recording::Item;
 use super::tools::{after, field};
-use crate::recorded::lived::Done;
+use crate::recorded::lived::RecordedAction;
 
 impl Player<'_, '_, '_> {
     /// Sends the same feature change as the tool.
     pub(super) fn update_features(
         &mut self,
-        entry: &Done,
+        entry: &RecordedAction,
         args: &[&str],
         pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
@@ -25,7 +25,7 @@ impl Player<'_, '_, '_> {
     }
 
     /// Compares the finalized levels.
-    pub(super) fn features(&mut self, entry: &Done) {
+    pub(super) fn features(&mut self, entry: &RecordedAction) {
         let Some(node) = self.session.leader().and_then(|id| self.session.node(id)) else {
             if entry.ok {
                 self.differ("features were described there, and nobody leads here");

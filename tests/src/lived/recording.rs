@@ -5,7 +5,7 @@ use records::NodeId;
 use serde::Deserialize as _;
 use serde_json::Value;
 
-use crate::recorded::lived::{Done, Operation, Outcome, SavedFile, Spec};
+use crate::recorded::lived::{Operation, Outcome, RecordedAction, SavedFile, Spec};
 use crate::recorded::{self, Batch, ReadError};
 
 /// A cluster history: the actions, and the results of real Kafka.
@@ -52,7 +52,7 @@ impl Recording {
     }
 
     /// The actions in order, with their results.
-    pub fn actions(&self) -> &[Done] {
+    pub fn actions(&self) -> &[RecordedAction] {
         &self.outcome.actions
     }
 
@@ -88,7 +88,7 @@ impl Recording {
     }
 }
 
-/// The recorder follows the log of the leader. Batches that were written while the last leader ended are found only
+/// The recorder follows the log of the leader. Batches that were written just before the previous leader stopped are found only
 /// when there is a new leader. This function moves them to the action in which the leader was lost.
 fn reassign_late_batches(outcome: &mut Outcome) {
     let actions = &mut outcome.actions;
@@ -103,18 +103,18 @@ fn reassign_late_batches(outcome: &mut Outcome) {
         };
         let known = newest_epoch(&outcome.directories, &actions[lost..at]);
         let records = &actions[at].records;
-        let early = records
+        let late = records
             .iter()
             .take_while(|batch| !batch.control || batch.epoch <= known)
             .count();
-        if early == records.len() {
+        if late == records.len() {
             continue;
         }
         let number = actions[at].n;
-        let early: Vec<Batch> = actions[at].records.drain(..early).collect();
+        let late: Vec<Batch> = actions[at].records.drain(..late).collect();
         actions[lost]
             .records
-            .extend(early.into_iter().map(|batch| Batch {
+            .extend(late.into_iter().map(|batch| Batch {
                 found_in_action: Some(number),
                 ..batch
             }));
@@ -124,7 +124,7 @@ fn reassign_late_batches(outcome: &mut Outcome) {
 /// The newest epoch in directories that were saved in the meantime.
 fn newest_epoch(
     directories: &BTreeMap<String, BTreeMap<String, Vec<SavedFile>>>,
-    actions: &[Done],
+    actions: &[RecordedAction],
 ) -> i64 {
     let saves = actions
         .iter()
@@ -140,7 +140,7 @@ fn newest_epoch(
 }
 
 /// The parts of an action's records.
-pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
+pub(super) fn items(entry: &RecordedAction) -> Vec<Item<'_>> {
     let mut items: Vec<Item<'_>> = Vec::new();
     let updates = updates_features(entry);
     for batch in &entry.records {
@@ -170,7 +170,7 @@ pub(super) fn items(entry: &Done) -> Vec<Item<'_>> {
 }
 
 /// Whether an action calls the tool that changes features.
-pub(super) fn updates_features(entry: &Done) -> bool {
+pub(super) fn updates_features(entry: &RecordedAction) -> bool {
     matches!(&entry.action.operation, Operation::Tool(tool) if tool.tool == "features")
 }
 
@@ -184,7 +184,7 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
         .iter()
         .filter(|record| !record.is_registration());
     let others: Vec<&str> = others.map(|record| record.kind.as_str()).collect();
-    let own = match others.first() {
+    let is_generated = match others.first() {
         None => return false,
         // A feature level can come with other records: eligible leader replicas need a `min.insync.replicas` for the
         // cluster.
@@ -200,7 +200,7 @@ pub(super) fn is_injected(batch: &Batch, updates_features: bool) -> bool {
         ) => true,
         Some(_) => false,
     };
-    !own
+    !is_generated
 }
 
 #[cfg(test)]
@@ -225,7 +225,7 @@ mod tests {
             batch(5, false, &["TOPIC_RECORD", registration]),
             batch(7, false, &["CONFIG_RECORD"]),
         ]});
-        let action: Done = serde_json::from_value(action).unwrap();
+        let action: RecordedAction = serde_json::from_value(action).unwrap();
         let batches = &action.records;
         let expected = [
             Item::NewLeader(NodeId(3), &batches[0]),

@@ -8,7 +8,7 @@ use simulator::AdminResponse;
 
 use super::player::{Player, StepResult};
 use super::recording::Item;
-use crate::recorded::lived::{Done, Tool, Volatile};
+use crate::recorded::lived::{RecordedAction, Tool, Volatile};
 
 /// A replica in the description of the quorum: id, name of its directory, and other values.
 type Row = (i32, String, Vec<String>);
@@ -26,7 +26,7 @@ impl Player<'_, '_, '_> {
     /// Sends the same request as a tool.
     pub(super) fn tool(
         &mut self,
-        entry: &Done,
+        entry: &RecordedAction,
         tool: &Tool,
         pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
@@ -71,7 +71,7 @@ impl Player<'_, '_, '_> {
     /// mentions them.
     fn await_described_effects(
         &mut self,
-        entry: &Done,
+        entry: &RecordedAction,
         pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
         let end = described_end(entry).unwrap_or(i64::MAX);
@@ -116,7 +116,7 @@ impl Player<'_, '_, '_> {
     /// Sends a request, controls the election that it causes, and compares whether it was successful.
     pub(super) fn ask(
         &mut self,
-        entry: &Done,
+        entry: &RecordedAction,
         command: &str,
         pending: &mut Vec<Item<'_>>,
     ) -> StepResult<()> {
@@ -148,14 +148,14 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    fn compare_code(&mut self, entry: &Done, code: &str) {
+    fn compare_code(&mut self, entry: &RecordedAction, code: &str) {
         let expected = recorded_code(entry);
         if expected != code {
             self.differ(format!("the answer was {expected} there, {code} here"));
         }
     }
 
-    fn describe(&mut self, entry: &Done, replication: bool) -> StepResult<()> {
+    fn describe(&mut self, entry: &RecordedAction, replication: bool) -> StepResult<()> {
         if self.session.leader().is_none() {
             if entry.ok {
                 self.differ("the quorum was described there, and nobody leads here");
@@ -188,7 +188,7 @@ impl Player<'_, '_, '_> {
         Ok(())
     }
 
-    fn compare_status(&mut self, entry: &Done, quorum: &DescribeQuorumResponse) {
+    fn compare_status(&mut self, entry: &RecordedAction, quorum: &DescribeQuorumResponse) {
         let Some(ours) = &quorum.partition else {
             return;
         };
@@ -268,7 +268,7 @@ impl Player<'_, '_, '_> {
         }
     }
 
-    fn compare_replication(&mut self, entry: &Done, quorum: &DescribeQuorumResponse) {
+    fn compare_replication(&mut self, entry: &RecordedAction, quorum: &DescribeQuorumResponse) {
         let Some(ours) = &quorum.partition else {
             return;
         };
@@ -323,7 +323,7 @@ impl Player<'_, '_, '_> {
 }
 
 /// The end offset of the log when the quorum was described.
-fn described_end(entry: &Done) -> Option<i64> {
+fn described_end(entry: &RecordedAction) -> Option<i64> {
     let ends = entry.said.iter().filter_map(|line| {
         let status = line.strip_prefix("HighWatermark:").map(str::trim);
         let row = || line.split('\t').nth(2).map(str::trim);
@@ -396,7 +396,7 @@ pub(super) fn code_of(answer: &AdminResponse) -> String {
 }
 
 /// The error code for the exception that a tool reported.
-pub(super) fn recorded_code(entry: &Done) -> String {
+pub(super) fn recorded_code(entry: &RecordedAction) -> String {
     if entry.ok {
         return "NONE".to_owned();
     }

@@ -56,7 +56,7 @@ fn one() -> i32 {
 #[derive(Clone, Debug, Deserialize)]
 pub struct Outcome {
     /// The actions in order.
-    pub actions: Vec<Done>,
+    pub actions: Vec<RecordedAction>,
     /// Checkpoint files, in the order in which they were first found.
     #[serde(default)]
     pub checkpoints_seen: Vec<SeenCheckpoint>,
@@ -74,7 +74,7 @@ pub struct Outcome {
 
 /// An action with its results.
 #[derive(Clone, Debug, Deserialize)]
-pub struct Done {
+pub struct RecordedAction {
     /// Number of the action, counted from 1.
     pub n: u64,
     pub action: Action,

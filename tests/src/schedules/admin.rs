@@ -128,7 +128,7 @@ impl Generator {
         }
     }
 
-    /// Up to `most` items, and rarely none.
+    /// Up to `max_len` items, and rarely none.
     fn list_of(&mut self, max_len: u64, item: impl Fn(&mut Self) -> Value) -> Value {
         let count = if self.rng.chance(1, 25) {
             0

@@ -31,7 +31,7 @@ pub struct Generator {
 
 impl Generator {
     /// The schedule of a seed, and the answers of kraftsim. `profile` describes the cluster, like the result of
-    /// [`Profile::of`] for this seed.
+    /// the [`Profile`] for this seed.
     pub fn schedule(
         release: Release,
         profile: Profile,

@@ -9,7 +9,7 @@ use crate::lived::Recording;
 use crate::lived::log::{Log, batches_on, shared, simulated_batch};
 use crate::lived::names::Names;
 use crate::lived::tools::field;
-use crate::recorded::lived::{Done, Operation};
+use crate::recorded::lived::{Operation, RecordedAction};
 
 /// The outcome of a path, without its random parts: the leader, epochs, no-ops, registrations of controllers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -34,7 +34,7 @@ struct Voter {
 
 impl PathOutcome {
     /// The recorded outcome. `phases` has the actions of each step, followed by the final queries.
-    pub fn recorded(recording: &Recording, phases: &[&[Done]]) -> Self {
+    pub fn recorded(recording: &Recording, phases: &[&[RecordedAction]]) -> Self {
         let (steps, queries) = phases.split_at(phases.len().saturating_sub(1));
         let last_of_each = steps.iter().filter_map(|phase| phase.last());
         let mut output = queries
@@ -150,7 +150,7 @@ impl PathOutcome {
     }
 }
 
-fn recorded_phase(last: &Done) -> String {
+fn recorded_phase(last: &RecordedAction) -> String {
     let is_request = matches!(&last.action.operation, Operation::Tool(_));
     phase(last.leader.is_some(), is_request.then_some(last.ok))
 }

@@ -51,22 +51,22 @@ pub fn describe_path(path: &Path) -> String {
     let mut path = path.clone();
     path.legs.dedup_by(|next, roll| {
         let (
-            Step::Roll(more, RollOrder::Given(ids)),
+            Step::Roll(next_changes, RollOrder::Given(ids)),
             Step::Roll(changes, RollOrder::Given(order)),
         ) = (&next.step, &mut roll.step)
         else {
             return false;
         };
-        let is_same = more
+        let can_merge = next_changes
             .releases
             .values()
             .eq(changes.releases.values().take(1))
             && !order.contains(&ids[0]);
-        if is_same {
-            changes.releases.extend(more.releases.clone());
+        if can_merge {
+            changes.releases.extend(next_changes.releases.clone());
             order.extend(ids);
         }
-        is_same
+        can_merge
     });
     path.to_string()
 }

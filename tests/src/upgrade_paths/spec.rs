@@ -14,7 +14,7 @@ use simulator::upgrade::{Checkpoints, Path, Start};
 use super::drawn::{CONTROLLERS, legs, restarted, rolled};
 use crate::lived::Recording;
 use crate::lived::tools::after;
-use crate::recorded::lived::{Done, Nodes, Operation, StartNodes, StopNodes, Tool};
+use crate::recorded::lived::{Nodes, Operation, RecordedAction, StartNodes, StopNodes, Tool};
 
 /// Makes Kafka's tools time out if there is no leader.
 const ADMIN_TIMEOUTS: &str = "default.api.timeout.ms=40000\nrequest.timeout.ms=15000\n";
@@ -158,7 +158,7 @@ fn tool(name: &str, args: &[&str]) -> Value {
 }
 
 /// The path of a recording, and its actions grouped by phase: the first start, each step, and the final queries.
-pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
+pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[RecordedAction]>)> {
     let actions = recording.actions();
     let (setup, mut rest) = actions.split_at_checked(2)?;
     let [Operation::Format(format), Operation::Start(first)] =
@@ -199,7 +199,7 @@ pub(super) fn path_of(recording: &Recording) -> Option<(Path, Vec<&[Done]>)> {
 }
 
 /// The next step, and the number of its actions.
-fn step_of(actions: &[Done]) -> Option<(Step, usize)> {
+fn step_of(actions: &[RecordedAction]) -> Option<(Step, usize)> {
     let kind_at = |at: usize| actions.get(at).map(|done| &done.action.operation);
     Some(match (kind_at(0)?, kind_at(1)) {
         (Operation::Stop(stopped), Some(Operation::Wipe(_))) => {

@@ -9,7 +9,7 @@ use kraftsim_tests::lived::{
     KnownDifferences, LivedVerdict, Recording, judge, judge_against, judge_brokers, page,
 };
 use kraftsim_tests::recorded::Batch;
-use kraftsim_tests::recorded::lived::{Done, Outcome};
+use kraftsim_tests::recorded::lived::{Outcome, RecordedAction};
 use kraftsim_tests::repository::root;
 use rayon::prelude::*;
 use serde_json::json;
@@ -183,7 +183,7 @@ fn another_directory_or_end_is_found() {
 fn another_answer_is_found() {
     let mut changed = recording("l3-membership-4.4.0");
     let actions = &mut changed.outcome.actions;
-    let is_status = |done: &&mut Done| {
+    let is_status = |done: &&mut RecordedAction| {
         let mut lines = done.said.iter();
         lines
             .next()

@@ -317,7 +317,7 @@ fn assert_cluster_resumes(cell: &str, directories: &[(NodeId, Saved)], release: 
 }
 
 /// The form of a `quorum-state`, without the leader, the epoch and the vote, which are random.
-fn form(state: &Bytes) -> serde_json::Value {
+fn masked_quorum_state(state: &Bytes) -> serde_json::Value {
     let mut state: serde_json::Value = serde_json::from_slice(state).unwrap();
     for field in ["leaderId", "leaderEpoch", "votedId", "votedDirectoryId"] {
         if let Some(value) = state.get_mut(field) {
@@ -379,8 +379,8 @@ fn compare_final_files(archive: &Path) -> usize {
         };
         let (theirs, ours) = file("quorum-state");
         assert_eq!(
-            theirs.as_ref().map(form),
-            ours.as_ref().map(form),
+            theirs.as_ref().map(masked_quorum_state),
+            ours.as_ref().map(masked_quorum_state),
             "{cell}, node {id}"
         );
         for (whose, epochs, batches) in [

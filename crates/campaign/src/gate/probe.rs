@@ -25,7 +25,7 @@ pub(super) enum Probe<'a> {
 /// How the releases of the suspected build translate to the other.
 pub(super) struct Translation {
     pub(super) releases: Vec<(Release, Release)>,
-    /// The names of the suspected build, bound to the jars of the other.
+    /// The scenario's release names, mapped to the jars of the other build.
     pub(super) bindings: Vec<Release>,
 }
 
@@ -34,13 +34,13 @@ impl<'a> Probe<'a> {
     pub(super) fn from_seed(
         [suspected, other]: [&'a Campaign; 2],
         translation: &Translation,
-        (seed, wanted): (u64, &str),
+        (seed, target): (u64, &str),
         (effort, is_over): (u64, &(dyn Fn() -> bool + Sync)),
     ) -> Option<Self> {
         if let Some(paths) = suspected.upgrades() {
             let checker = paths.checker(&Accepted::All);
             let path = checker
-                .shrink_to(paths.verdict(seed, &Accepted::All), wanted, effort, is_over)
+                .shrink_to(paths.verdict(seed, &Accepted::All), target, effort, is_over)
                 .path;
             let translated = path.on_releases(&translation.releases);
             return Some(Probe::Path(checker, Box::new([Some(path), translated])));
@@ -49,7 +49,7 @@ impl<'a> Probe<'a> {
         let outcome = explorations[0].seed(seed);
         let violation = outcome
             .all_violations()
-            .find(|violation| signature(violation) == wanted)?;
+            .find(|violation| signature(violation) == target)?;
         // The scenario of a seed waits for the epochs and offsets of its own run, so a wait can fail under any other schedule.
         let scenarios = violation.node.and_then(|_| {
             let is_endless = violation.breach.exit_reason() == Some(ExitReason::EndlessLoop);
@@ -69,11 +69,12 @@ impl<'a> Probe<'a> {
             let translated = scenario::parse(&shrunk.to_string())
                 .ok()?
                 .with_jars(&translation.bindings);
-            let has_started = play(&translated)?
+            // Every run with a real node records this skip.
+            let ran_real_node = play(&translated)?
                 .checks()
                 .skipped()
                 .any(|skip| skip == Skip::RealNode);
-            has_started.then_some([shrunk, translated])
+            ran_real_node.then_some([shrunk, translated])
         });
         Some(Probe::Faults(explorations, seed, scenarios))
     }

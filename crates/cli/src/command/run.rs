@@ -56,7 +56,7 @@ pub struct RunArgs {
     /// Print each scenario with the output of its commands
     #[arg(long)]
     pub transcript: bool,
-    /// Let a scenario fail if it has a warning, such as a command without effect in version 1
+    /// Let a scenario fail if it has a warning, such as a command without effect in a scenario of version 1
     #[arg(long)]
     pub deny_warnings: bool,
     /// Also check the expectations with other seeds, each with random delays: 1 to N, A..B without B, or A..=B
@@ -73,19 +73,19 @@ pub struct RunArgs {
     #[arg(long, value_name = "[LINE:]COMMANDS")]
     pub insert: Option<String>,
     /// Let every process run this release, rule-set file or jars:DIR, whatever the scenarios say; their output is not compared then.
-    /// In version 2, it also formats where a scenario names no release
+    /// From scenario version 2 on, it is also the default release of `format`
     #[arg(long, visible_alias = "on", value_name = "RELEASE", value_parser = build_parser(), conflicts_with = "bound")]
     pub kafka: Option<Release>,
     /// The releases that run real Kafka jars.
     #[command(flatten)]
     pub jars: JarsArgs,
-    /// Also run each scenario on the jars in this directory, instead of those of --jars or --kafka. Only failures that they lack fail
+    /// Also run each scenario on the jars in this directory, instead of those of --jars or --kafka. Fail only on failures that this baseline lacks
     #[arg(long, value_name = "DIR", value_parser = jars_args::parse_jars, conflicts_with_all = ["seeds", "schedule"])]
     pub baseline: Option<Release>,
     /// The known bugs; with any, output is not compared.
     #[command(flatten)]
     pub quirks: QuirkArgs,
-    /// Let every message pass through real bytes, or none, whatever the scenarios say
+    /// Turn the wire encoding of messages on or off, whatever the scenarios say
     #[arg(long, value_name = "on|off", value_parser = wire)]
     pub wire: Option<Wire>,
     /// Write what every node leaves behind into DIR/SCENARIO/node-N: its directories, and a server.properties that

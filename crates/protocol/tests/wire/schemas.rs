@@ -24,8 +24,8 @@ fn facts() -> Fields {
         };
         let api = Api::all().find(|api| api.name() == value("api"));
         // 3.9 has other names for three fields of Vote, but the bytes are the same.
-        let renamed = value("differs") == "field not in 4.4";
-        let (Some(api), "field", false) = (api, value("row"), renamed) else {
+        let absent_in_4_4 = value("differs") == "field not in 4.4";
+        let (Some(api), "field", false) = (api, value("row"), absent_in_4_4) else {
             continue;
         };
         let kind = match value("side") {
@@ -136,13 +136,13 @@ fn schemas_match_the_released_jars() {
         for side in [Side::Request, Side::Response] {
             let kind = Kind { api, side };
             let expected = facts.remove(&kind).unwrap_or_default();
-            // The facts have no fields of these RPCs. `controller` compares them with another implementation.
+            // `FACTS` omits the fields of controller RPCs. The `controller` tests compare them with another implementation.
             if [20, 30, 31, 37, 43, 44, 45, 49, 51].contains(&api.code()) {
                 continue;
             }
             let mut rows = Vec::new();
             push_rows(schema(kind), "", ALL_VERSIONS, &mut rows);
-            // The facts list the fields that only 3.9 has last, and `facts` leaves them out.
+            // Skip the fields that only 3.9 has, as `facts()` does.
             rows.retain(|row| !row.ends_with(".topicname: String 0-1 - - yes"));
             if rows != expected {
                 let _ = writeln!(differences, "{kind}:\n{rows:#?}\n{expected:#?}");

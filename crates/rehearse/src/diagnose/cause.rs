@@ -1,4 +1,4 @@
-/// The category of a finding. The names are stable, so programs can rely on them.
+/// The category of a finding. The names are stable, so programs can rely on them. `Other` means a mismatch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Cause {
     NoVoterKnown,
@@ -12,7 +12,7 @@ pub enum Cause {
     StartedTooEarly,
     /// The logs of the nodes differ, so an election may lose records.
     LogsApart,
-    /// Only the error message of the process is known.
+    /// Unclassified: only the error message of the process is known.
     OwnWords,
     Configuration,
     LogElsewhere,

@@ -93,7 +93,7 @@ impl Finding {
     }
 }
 
-/// A power loss can leave a file full of zero bytes. An error message quotes them, and each is printed as six characters.
+/// Shortens runs of NUL bytes, which error messages quote from files that a power loss has zero-filled.
 fn with_short_zero_runs(mut text: String) -> String {
     while let Some(start) = text.find("\0\0\0") {
         let rest = text[start..].trim_start_matches('\0');

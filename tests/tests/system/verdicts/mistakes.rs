@@ -127,7 +127,7 @@ fn mistake(kind: u64, config: &str, may_wipe: bool, rng: &mut Rng) -> Option<()>
     Some(())
 }
 
-/// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `truth`.
+/// Runs the nodes. Returns the verdict, and whether every run that has a leader leaves it with all of `expected`.
 fn start(
     site: &Site,
     configs: &[String],

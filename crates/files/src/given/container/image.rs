@@ -50,7 +50,7 @@ impl Image {
                 .keys()
                 .any(|name| name.starts_with(prefix))
         };
-        // Every node needs this property, and Bitnami has no alias for it.
+        // Every node needs `controller.listener.names`, and Bitnami has no alias for it.
         if has_prefix("BITNAMI_APP_NAME")
             || has_prefix(bitnami::PREFIX) && !has_prefix("KAFKA_CONTROLLER_LISTENER_NAMES")
         {
