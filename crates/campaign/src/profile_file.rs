@@ -357,6 +357,10 @@ mod tests {
             };
             assert!(error.starts_with(&(place + message)), "{bad_line}: {error}");
         }
+    }
+
+    #[test]
+    fn a_missing_key_is_named() {
         let missing = recipe("voters = [1]\n").unwrap_err();
         assert!(
             missing.contains("the key `faults-for` is missing; it is two times"),

@@ -1,7 +1,5 @@
 //! Recognizes the files of a controller's directories by their names.
 
-use crate::batch::{ATTRIBUTES_AT, BATCH_OVERHEAD, CONTROL_BIT, MAGIC_AT};
-
 /// The kinds of files in a controller's directories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum FileKind {
@@ -97,9 +95,10 @@ impl FileKind {
 
     /// The kind of a file without a known name, recognized by its first bytes.
     pub fn of_content(content: &[u8]) -> FileKind {
-        let is_batch = content.get(MAGIC_AT) == Some(&2) && content.len() >= BATCH_OVERHEAD;
+        // A batch header has 61 bytes. Byte 16 is the magic, and byte 22 has the control bit.
+        let is_batch = content.get(16) == Some(&2) && content.len() >= 61;
         if is_batch {
-            let control = i16::from(content[ATTRIBUTES_AT + 1]) & CONTROL_BIT != 0;
+            let control = content[22] & 0x20 != 0;
             return if control && content.starts_with(&0_i64.to_be_bytes()) {
                 FileKind::Checkpoint
             } else {

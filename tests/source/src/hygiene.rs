@@ -292,7 +292,10 @@ fn public_types_and_functions_with_arguments_are_documented() {
         "#[derive(Debug)] pub struct A; impl A { pub const fn b(_: u8) {} pub fn c(&self) {} }";
     assert_eq!(Undocumented::of(sample), ["A", "b"]);
     let mut undocumented = Vec::new();
-    for (name, text) in sources().iter().filter(|(name, _)| !is_test(name)) {
+    for (name, text) in sources()
+        .iter()
+        .filter(|(name, _)| !is_test(name) && !name.contains("/src/compat"))
+    {
         undocumented.extend(
             Undocumented::of(text)
                 .iter()

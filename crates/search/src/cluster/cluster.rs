@@ -5,7 +5,7 @@ use engine::run::Run;
 use invariants::Skip;
 use records::NodeId;
 use releases::Release;
-use scenario::action::{Action, Declaration, NodeSelector, Nodes, ProcessAction};
+use scenario::action::{Action, Declaration, Nodes, ProcessAction};
 use scenario::verbs::judging::Judging;
 use scenario::verbs::time::{Else, Timing};
 use scenario::{Command, Condition, Spanned};
@@ -205,11 +205,6 @@ impl Cluster {
         script.splice(..0, self.preamble);
         (script, faults)
     }
-}
-
-/// Selects one node by its id.
-pub(crate) fn selector(id: NodeId) -> Spanned<NodeSelector> {
-    Spanned::made(NodeSelector::Number(id))
 }
 
 fn else_clause(id: Option<&str>) -> Else {

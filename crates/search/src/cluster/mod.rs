@@ -23,6 +23,7 @@ mod metadata_changes;
 mod metadata_requests;
 mod preamble;
 mod requests;
+mod selector;
 mod sequential;
 mod shape;
 
@@ -31,7 +32,6 @@ pub(crate) use administration::{
 };
 pub(crate) use clients::Clients;
 pub use cluster::Cluster;
-pub(crate) use cluster::selector;
 pub(crate) use director::Director;
 pub use director::Supervision;
 pub use fault_kind::{FAULT_ALIASES, UnknownFault, stored_fault};
@@ -39,6 +39,7 @@ pub use faults::{FaultContract, FaultPlan, FaultTiming, Faults};
 pub use metadata_requests::BROKERS as SCRIPTED_BROKERS;
 pub(crate) use metadata_requests::MetadataRequests;
 pub(crate) use requests::any_request;
+pub(crate) use selector::selector;
 pub(crate) use shape::has_segment_key;
 pub use shape::{ClusterShape, FIRST_BROKER};
 

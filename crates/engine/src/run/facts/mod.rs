@@ -166,7 +166,7 @@ impl Run {
             }
             Fact::SameImage(nodes) => {
                 let hash = |machine: &Machine| Some(machine.process()?.image().hash());
-                self.all_equal(nodes, "image", found, hash, entities::image_difference)
+                self.all_equal(nodes, "image", found, hash, Self::image_difference)
             }
         }
     }
