@@ -170,8 +170,13 @@ impl RunReport {
 
     /// The cause as text: one line for each event, with its simulated time.
     pub(crate) fn cause_lines(&self) -> Vec<String> {
-        let line =
-            |entry: &JournalEntry| format!("{:>12}  {}", entry.at.to_string(), entry.description());
+        let line = |entry: &JournalEntry| {
+            let text = match entry.data {
+                engine::observer::EventData::Format => entry.description(),
+                _ => self.describe(entry),
+            };
+            format!("{:>12}  {text}", entry.at.to_string())
+        };
         self.cause.iter().map(line).collect()
     }
 
