@@ -191,7 +191,10 @@ fn console(block: &Block) -> (Result<(), String>, String) {
         let (_, out, _) = kraftsim(&args);
         let is_whole = !shown.lines().any(|line| line == "…");
         let kept = if is_whole { &out } else { shown };
-        updated = format!("{updated}$ kraftsim {line}\n{}\n", kept.trim_end());
+        updated = format!("{updated}$ kraftsim {line}\n{kept}")
+            .trim_end()
+            .to_owned()
+            + "\n";
         if !matches(shown.trim_end(), out.trim_end()) {
             wrong = Err(format!("`kraftsim {line}` prints\n{out}"));
         }
@@ -245,7 +248,7 @@ fn every_example_prints_what_its_page_shows() {
         let page = fs::read_to_string(&path).unwrap();
         enter_folder(&folders.path().join(index.to_string()), &page).unwrap();
         let mut updated = page.clone();
-        for (number, block) in blocks(&page).into_iter().enumerate().rev() {
+        for (number, block) in blocks(&page).into_iter().enumerate() {
             let line = page[..block.span.start].lines().count();
             let (result, blessed) = if block.kind == "console" {
                 console(&block)
@@ -253,7 +256,10 @@ fn every_example_prints_what_its_page_shows() {
                 scenario(&block, number)
             };
             if update {
-                updated.replace_range(block.span, &blessed);
+                // Earlier replacements have moved the block, but not relative to the end of the page.
+                let moved = |at| updated.len() - (page.len() - at);
+                let span = moved(block.span.start)..moved(block.span.end);
+                updated.replace_range(span, &blessed);
             } else if let Err(error) = result {
                 wrong.push(format!("{name}:{line}: {error}"));
             }
