@@ -30,7 +30,12 @@ fn shrunk(scenario: &str) -> Vec<String> {
     for text in [scenario, text] {
         let failure = &kraftsim::play(text).unwrap().failures[0].message;
         let shown = document["expectation"].as_str().unwrap();
-        assert!(failure.starts_with(shown), "{failure}\n{text}");
+        // The shrunk scenario has version 3, which words this finding differently.
+        let standard = |message: &str| message.replace("nobody", "no node");
+        assert!(
+            standard(failure).starts_with(&standard(shown)),
+            "{failure}\n{text}"
+        );
     }
     let is_command = |line: &&str| !line.starts_with(['#', '|']) && !line.starts_with("version");
     text.lines().filter(is_command).map(str::to_owned).collect()
