@@ -31,7 +31,7 @@ pub struct Generator {
 
 impl Generator {
     /// The schedule of a seed, and the answers of kraftsim. `profile` describes the cluster, like the result of
-    /// the [`Profile`] for this seed.
+    /// [`Profile::of`] for this seed.
     pub fn schedule(
         release: Release,
         profile: Profile,
