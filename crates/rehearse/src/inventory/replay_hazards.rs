@@ -43,7 +43,7 @@ impl ReplayHazards {
         for record in stored.chain(later).flat_map(relevant_records) {
             match record.record {
                 MetadataRecord::UserScramCredential(user) => {
-                    _ = damage.lost_users.remove(&user.name)
+                    _ = damage.lost_users.remove(&user.name);
                 }
                 MetadataRecord::Config(config) if config.resource_type == TOPIC => {
                     damage.inherited.extend(
@@ -54,7 +54,7 @@ impl ReplayHazards {
                 }
                 // The configs so far belonged to an earlier topic of that name.
                 MetadataRecord::Topic(topic) => {
-                    damage.inherited.retain(|(name, _)| *name != topic.name)
+                    damage.inherited.retain(|(name, _)| *name != topic.name);
                 }
                 _ => {}
             }
