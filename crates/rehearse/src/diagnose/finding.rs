@@ -31,6 +31,8 @@ pub struct Finding {
 }
 
 impl Finding {
+    pub(super) const DAMAGED_REPLICA: &str = "damaged-replica";
+
     pub(crate) fn new(cause: Cause, sentence: impl Into<String>) -> Self {
         Finding {
             cause,
@@ -72,6 +74,11 @@ impl Finding {
     /// Whether `--assume` with this name dismisses it.
     pub(crate) fn is_dismissed_by(&self, name: &str) -> bool {
         super::Assumption::NAMES.contains(&name) && self.key.1 == name
+    }
+
+    /// Whether it concerns only the messages of some replicas, and so does not keep the cluster from starting.
+    pub(crate) fn is_about_replicas(&self) -> bool {
+        self.cause == Cause::ReplicaBehind || self.key.1 == Self::DAMAGED_REPLICA
     }
 
     /// Whether both have the same cause, node and location, regardless of their descriptions.

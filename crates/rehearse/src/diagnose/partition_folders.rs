@@ -71,6 +71,7 @@ pub(super) fn damaged_replica(
         "can delete messages of {names} at its start, because {reason}: back those folders up first"
     );
     Finding::for_node(Cause::DamagedFile, node, &fact)
+        .with_key(Some(node), Finding::DAMAGED_REPLICA)
 }
 
 pub(super) fn renamed_folders(inventory: &Inventory) -> Vec<Finding> {

@@ -9,7 +9,7 @@ use super::known_ids::KnownIds;
 use super::runner::Runner;
 use super::schedule::{Hold, Schedule};
 use super::step::{BackupScope, ProcedureStep};
-use crate::diagnose::{Cause, Finding, ProcedureKind, RecoveryProcedure, Trial};
+use crate::diagnose::{Finding, ProcedureKind, RecoveryProcedure, Trial};
 use crate::run::rehearse_by;
 use crate::verdict::Inputs;
 use crate::{Edit, MessageState, PhaseOutcome, Plan, Timings};
@@ -208,13 +208,11 @@ impl Search<'_> {
         })
     }
 
-    /// The contradictions that remain after the edits, except lagging replicas, which the schedule handles. `None` if the edits need a
-    /// new assumption.
+    /// The contradictions that remain after the edits, except those about replicas: the schedule handles lagging ones, and a
+    /// procedure that depends on a corrupt one is withheld later. `None` if the edits need a new assumption.
     fn faults_after(&self, plan: &Plan) -> Option<Vec<Finding>> {
         let mut check = self.inputs.cross_check(plan);
-        check
-            .faults
-            .retain(|fault| fault.cause != Cause::ReplicaBehind);
+        check.faults.retain(|fault| !fault.is_about_replicas());
         let known = &self.inputs.check.assumptions;
         let is_known =
             |new: &crate::diagnose::Assumption| known.iter().any(|old| new.follows_from(old));

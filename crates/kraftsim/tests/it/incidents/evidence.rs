@@ -98,7 +98,6 @@ fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
     }
 }
 
-/// A power loss can leave the size of a file, but not its last pages. Equal replicas are no proof then.
 #[test]
 fn a_corrupt_batch_on_any_replica_is_unhealthy() {
     for (nodes, position) in [("1", 30), ("2", 400), ("3", 700), ("?", 1200)] {
@@ -109,6 +108,19 @@ fn a_corrupt_batch_on_any_replica_is_unhealthy() {
     }
 }
 
+#[test]
+fn a_corrupt_batch_does_not_block_the_repair_of_another_fault() {
+    let incident = Incident::new("empty-partitions");
+    incident.shell(r"printf '\245' | dd of=$(ls n1/data/orders-0/*.log) bs=1 seek=30 conv=notrunc");
+    let diagnose = || incident.json("diagnose --on 4.3.1 --seeds 1");
+    assert!(diagnose()["ways_out"][0].is_null());
+    incident.shell("mkdir n2/data/lost+found");
+    let procedure = &diagnose()["ways_out"][0];
+    assert_eq!(procedure["kind"], "move-aside");
+    assert_eq!(procedure["then"]["messages"]["state"], "unchecked");
+}
+
+/// A power loss can leave the size of a file, but not its last pages. Equal replicas are no proof then.
 #[test]
 fn equal_damage_to_the_end_of_every_replica_is_never_kept() {
     let is_kept = |damage: &str| {
