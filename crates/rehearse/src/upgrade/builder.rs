@@ -6,6 +6,7 @@ use records::feature::METADATA_VERSION;
 use releases::Release;
 use scenario::action::{Change, DiskPoint, QuorumKind};
 use scenario::limits::MAX_NODES;
+use search::cluster::FIRST_BROKER;
 
 use super::path::{Checkpoints, Path, PathStep, Start};
 use crate::{NodeChanges, PhaseFault, RollOrder, StartOrder, Step};
@@ -74,10 +75,10 @@ impl Path {
                     Step::AddVoter(id)
                     | Step::RemoveVoter(id)
                     | Step::Kill(id)
-                    | Step::Stop(id)
-                    | Step::Start(id, _)
                     | Step::Reformat(id),
                 ) => vec![*id],
+                // A `BrokerPath` can also stop and start its brokers, which this path does not list.
+                Some(Step::Stop(id) | Step::Start(id, _)) if id.0 < FIRST_BROKER => vec![*id],
                 Some(Step::Roll(_, RollOrder::Given(ids))) => ids.clone(),
                 _ => Vec::new(),
             };

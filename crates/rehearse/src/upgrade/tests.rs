@@ -92,5 +92,6 @@ fn a_start_needs_a_known_node_and_adds_its_release() {
             .build()
     };
     assert!(matches!(path(9), Err(super::PathError::UnknownNode { .. })));
+    assert!(path(search::cluster::FIRST_BROKER).is_ok());
     assert!(path(1).is_ok_and(|path| path.releases().contains(&V4_4_0)));
 }
