@@ -333,9 +333,14 @@ pub(crate) fn clears_elr_after_deletion(log: &[CommittedBatch], first: usize) ->
             .flat_map(CommittedBatch::metadata)
             .map(|record| &record.record)
     };
-    records(first).any(
-        |record| matches!(record, MetadataRecord::ClearElr(clear) if clear.topic_name.is_empty()),
-    ) && records(0).any(|record| matches!(record, MetadataRecord::RemoveTopic(_)))
+    let clears_all = |record: &MetadataRecord| match record {
+        MetadataRecord::ClearElr(clear) => clear.topic_name.is_empty(),
+        _ => false,
+    };
+    records(first).any(clears_all)
+        && records(0)
+            .skip_while(|record| !matches!(record, MetadataRecord::RemoveTopic(_)))
+            .any(clears_all)
 }
 
 #[cfg(test)]

@@ -36,6 +36,8 @@ macro_rules! digest_text {
     ($($name:ident { $first:ident $(, $field:ident)* })+) => {
         $crate::digest_text! {$(
             $name => |value, out| {
+                // A field that is missing from the list must not compile, or it would stay out of the hash.
+                let $name { $first: _ $(, $field: _)* } = value;
                 out(stringify!($name));
                 $crate::digest_text::field(" { ", stringify!($first), &value.$first, out);
                 $($crate::digest_text::field(", ", stringify!($field), &value.$field, out);)*

@@ -27,15 +27,12 @@ fn shrunk(scenario: &str) -> Vec<String> {
     let (code, document) = json(&["shrink"], scenario);
     assert_eq!((code, &document["violation"]), (0, &Value::Null));
     let text = document["scenario"].as_str().unwrap();
-    for text in [scenario, text] {
+    let shown = document["expectation"].as_str().unwrap();
+    // The shrunk scenario has version 3, which words a failed wait differently.
+    let in_version_3 = shown.replace("nobody is active", "no node is active");
+    for (text, expected) in [(scenario, shown), (text, in_version_3.as_str())] {
         let failure = &kraftsim::play(text).unwrap().failures[0].message;
-        let shown = document["expectation"].as_str().unwrap();
-        // The shrunk scenario has version 3, which words this finding differently.
-        let standard = |message: &str| message.replace("nobody", "no node");
-        assert!(
-            standard(failure).starts_with(&standard(shown)),
-            "{failure}\n{text}"
-        );
+        assert!(failure.starts_with(expected), "{failure}\n{text}");
     }
     let is_command = |line: &&str| !line.starts_with(['#', '|']) && !line.starts_with("version");
     text.lines().filter(is_command).map(str::to_owned).collect()

@@ -104,3 +104,14 @@ fn a_failure_folder_is_recognised_under_its_legacy_name() {
     assert_eq!(second["folder"].as_str(), stored.to_str());
     assert_eq!(second["existed"], true);
 }
+
+#[test]
+fn a_legacy_folder_name_has_the_words_of_the_place() {
+    let place = "the voter set at offset # has # new members and lacks # of the one at offset #";
+    let mut violation = campaign::ViolationRecord::default();
+    (violation.id, violation.place) = ("Q-1".to_owned(), place.to_owned());
+    assert_eq!(
+        super::long_folder_name(&violation),
+        "Q-1-the-voter-set-at-offset-has-new-members-and-lacks-of-the"
+    );
+}
