@@ -98,10 +98,7 @@ fn write_struct(
     let empty = Map::new();
     let data = data.as_object().unwrap_or(&empty);
     let mut tagged: Vec<(u32, Vec<u8>)> = Vec::new();
-    let known = schema
-        .fields
-        .iter()
-        .filter(|field| (field.since..=field.until).contains(&version));
+    let known = schema.fields.iter().filter(|field| field.is_in(version));
     for field in known {
         match (data.get(field.name), field.tag) {
             (Some(value), None) => write_value(field, &field.kind, value, version, out)?,

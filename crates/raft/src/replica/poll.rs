@@ -184,8 +184,6 @@ impl Replica {
 
 /// The time `ms` after `now`, at the millisecond resolution of Kafka's clock; `Time::MAX` if `ms` is `i64::MAX`.
 /// A wait of 0 counts as 1 ms, because polling again within the same millisecond has no effect.
-///
-/// If the thread does not wait at all, the result is the same until the clock shows the next millisecond.
 fn deadline(now: Time, ms: i64) -> Time {
     match u64::try_from(ms) {
         Ok(ms) if ms < i64::MAX.unsigned_abs() => {

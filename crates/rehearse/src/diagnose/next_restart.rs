@@ -106,12 +106,13 @@ fn earlier_damage(log: &Source) -> Option<Finding> {
         return None;
     };
     let headline = "an earlier restart has left wrong metadata in a snapshot";
-    let finding = Finding::for_node(Cause::UnsafeRestart, log.node, &fact);
-    Some(
-        finding
-            .with_key(Some(log.node), headline)
-            .with_headline(headline.to_owned()),
-    )
+    Some(node_finding(log.node, headline, &fact))
+}
+
+fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
+    Finding::for_node(Cause::UnsafeRestart, node, fact)
+        .with_key(Some(node), headline)
+        .with_headline(headline.to_owned())
 }
 
 impl NextRestart {
@@ -141,11 +142,7 @@ impl NextRestart {
     }
 
     fn add(&mut self, node: NodeId, release: Release, hazards: ReplayHazards) {
-        let finding = |headline: &'static str, fact: String| {
-            Finding::for_node(Cause::UnsafeRestart, node, &fact)
-                .with_key(Some(node), headline)
-                .with_headline(headline.to_owned())
-        };
+        let finding = |headline, fact: String| node_finding(node, headline, &fact);
         if !hazards.inherited.is_empty() {
             let configs = config_list(&hazards.inherited);
             self.reported_bugs.insert(RETURNING_CONFIG);

@@ -30,6 +30,9 @@ pub(crate) struct ReplayHazards {
 impl ReplayHazards {
     /// Keeps the hazards that the latest snapshot of `log` already shows, because an earlier restart has triggered them.
     pub(crate) fn in_snapshot_of(self, log: &Source) -> Self {
+        if self.inherited.is_empty() && self.lost_users.is_empty() {
+            return Self::default();
+        }
         let latest = log.whole_snapshots().max_by_key(|(id, _)| id.offset);
         let stored = latest.iter().flat_map(|(_, snapshot)| &snapshot.batches);
         let mut damage = ReplayHazards {

@@ -208,8 +208,6 @@ fn no_procedure_message(diagnosis: &Diagnosis) -> String {
         .all(|facts| facts.voter_ids().iter().all(is_given))
     {
         ": give the other voters too"
-    } else if verdict.has(|kind| matches!(kind, ProblemKind::Fault(fault) if fault.cause == rehearse::diagnose::Cause::UnsafeRestart)) {
-        ": follow the advice above"
     } else if verdict.has(|kind| match kind {
         ProblemKind::Loss { missing, ranges } => {
             !ranges.is_empty()
