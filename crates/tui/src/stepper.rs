@@ -136,12 +136,14 @@ impl Stepper {
     }
 
     pub(super) fn selected(&self) -> NodeId {
-        // An edit can remove the selected node.
-        let nodes = self.play.lanes.nodes();
-        nodes
-            .take(self.node + 1)
-            .last()
-            .expect("a scenario has nodes")
+        let mut nodes = self.play.lanes.nodes();
+        nodes.nth(self.node).expect("a scenario has nodes")
+    }
+
+    /// Returns the previous run. The new one may lack the selected node.
+    fn replace_play(&mut self, play: Play) -> Play {
+        self.node = self.node.min(play.lanes.nodes().count().saturating_sub(1));
+        std::mem::replace(&mut self.play, play)
     }
 
     pub(super) fn next_of_node(&mut self) {
@@ -296,7 +298,7 @@ impl Stepper {
             let line = Place::of(text, problem.span.start).line;
             format!("line {line}: {}", describe(&problem.without_secrets(text)))
         })?;
-        let before = std::mem::replace(&mut self.play, play);
+        let before = self.replace_play(play);
         self.undo_stack.push((before.text, self.cursor));
         Ok(())
     }
@@ -307,7 +309,10 @@ impl Stepper {
             return;
         };
         match Play::of(&text, self.play.secrets, &mut self.load) {
-            Ok(play) => (self.play, self.cursor) = (play, at),
+            Ok(play) => {
+                self.replace_play(play);
+                self.cursor = at;
+            }
             Err(problem) => self.message = describe(&problem),
         }
     }
