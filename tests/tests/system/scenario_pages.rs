@@ -238,6 +238,7 @@ fn enter_folder(folder: &Path, page: &str) -> std::io::Result<()> {
 
 #[test]
 fn every_example_prints_what_its_page_shows() {
+    let original_dir = std::env::current_dir().unwrap();
     let folders = tempfile::tempdir().unwrap();
     let update = std::env::var_os("UPDATE_EXPECT").is_some();
     let mut wrong = Vec::new();
@@ -268,7 +269,7 @@ fn every_example_prints_what_its_page_shows() {
             fs::write(&path, updated).unwrap();
         }
     }
-    std::env::set_current_dir(repository::root()).unwrap();
+    std::env::set_current_dir(original_dir).unwrap();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
 }
 
