@@ -60,13 +60,13 @@ impl PathVerdict {
     }
 }
 
-/// Rehearses a recorded path under seeds 1 to `timings`, first without and then with network faults, until one has the recorded
+/// Rehearses a recorded path under seeds 1 to `max_seed`, first without and then with network faults, until one has the recorded
 /// outcome.
 ///
 /// # Errors
 ///
 /// If the recorded actions do not form a path, or the nodes cannot be created.
-pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String> {
+pub fn judge(recording: &Recording, max_seed: u64) -> Result<PathVerdict, String> {
     let no_path = || format!("{}: its actions are no path", recording.id());
     let (path, phases) = path_of(recording).ok_or_else(no_path)?;
     let (mut plan, names) = plan(&path, recording)?;
@@ -80,7 +80,7 @@ pub fn judge(recording: &Recording, timings: u64) -> Result<PathVerdict, String>
         if network == Network::CutsOffFirstLeaders {
             plan.troubles.insert(0, PhaseFault::LeadersCutOff);
         }
-        for seed in 1..=timings {
+        for seed in 1..=max_seed {
             plan.seed = seed;
             let predicted = PathOutcome::rehearsed(&rehearse(&plan), &names);
             let differences = verdict.real.differences_from(&predicted);
