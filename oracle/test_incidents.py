@@ -163,7 +163,7 @@ class Judge(unittest.TestCase):
 
 
 class Draw(unittest.TestCase):
-    incidents = [draw.drawn(seed) for seed in range(1, 301)]
+    incidents = [draw.drawn(seed) for seed in range(1, 1001)]
 
     def test_a_seed_decides_everything(self) -> None:
         self.assertEqual(self.incidents, [draw.drawn(incident.seed) for incident in self.incidents])

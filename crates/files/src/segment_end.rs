@@ -46,7 +46,7 @@ impl From<io::Error> for Unread {
 pub(crate) struct End {
     /// The offset after its last complete batch.
     pub(crate) offset: i64,
-    /// The offset after an incomplete batch that follows, as far as its header shows.
+    /// The offset after an incomplete batch that follows, as far as its header or the time index shows.
     pub(crate) torn: Option<i64>,
     /// The number of bytes after the last complete batch.
     pub(crate) excess: u64,
@@ -152,6 +152,17 @@ pub(crate) fn of_file(path: &Path, base: i64) -> Result<End, Unread> {
         has_wrong_index: entry.is_some_and(is_inside),
         ..end
     })
+}
+
+/// The offset after the last entry in the time index of a closed segment. `None` if the index is missing or empty.
+pub(crate) fn indexed_end(time_index: &Path, base: i64) -> Option<i64> {
+    let Regular { file, metadata } = regular::open(time_index).ok()?;
+    // An entry is a timestamp of 8 bytes and a relative offset of 4.
+    let mut entry = [0; 12];
+    file.read_exact_at(&mut entry, metadata.len().checked_sub(12)?)
+        .ok()?;
+    let mut fields = entry.as_slice();
+    (fields.get_i64() > 0).then(|| base.saturating_add(i64::from(fields.get_u32()) + 1))
 }
 
 /// The relative offset and the position. The index of an active segment is padded with zeros.

@@ -10,6 +10,8 @@ pub struct SegmentOffsets {
     pub offsets: Range<i64>,
     /// From the end of a segment to the base offset of the next one. Compaction leaves such gaps too.
     pub gaps: Vec<Range<i64>>,
+    /// The parts of `gaps` that a torn batch or a time index shows to have had records. Compaction does not explain them.
+    pub truncated: Vec<Range<i64>>,
     /// A later offset that an incomplete last batch, an index or a producer snapshot shows.
     pub torn_end: Option<i64>,
     /// The files that [are misnamed](crate::FileKind::is_misnamed), or are not regular files.

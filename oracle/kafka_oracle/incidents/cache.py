@@ -49,7 +49,8 @@ def copy_disks(source: Path, target: Path, *, is_running: bool = False) -> None:
     def ignored(folder: str, names: list[str]) -> list[str]:
         # The indexes of the metadata log are preallocated with 10 MB each, and Kafka rebuilds them.
         is_metadata = folder.endswith(stored.METADATA_FOLDER)
-        return [name for name in names if name.endswith(endings) or is_metadata and name.endswith("index")]
+        indexes = [name for name in names if is_metadata and name.endswith("index") and f"{Path(name).stem}.log" in names]
+        return indexes + [name for name in names if name.endswith(endings)]
 
     shutil.copytree(source, target, ignore=ignored)
 

@@ -7,7 +7,7 @@ from fnmatch import fnmatch
 
 from ..servers import CLUSTER_ID
 from ..stored import METADATA_FOLDER
-from .bases import BASES, HOST, MOVED_OFFSET, OLD_TOPICS, SECOND_SEGMENT, Base
+from .bases import BASES, COMPACTED, HOST, MOVED_OFFSET, OLD_TOPICS, SECOND_SEGMENT, Base
 from .history import Stop
 
 OTHER_CLUSTER_ID = "b3RoZXItY2x1c3Rlci1pZA"
@@ -175,6 +175,19 @@ class Operator:
         step = f"truncate -s {size} data-{node}/*/{partition}/{base:020}.log"
         return mistake("segment-cut", [step], self.for_replicas(node, partition))
 
+    def on_all_replicas(self, nodes: Sequence[int], partition: str, end: str) -> list[str]:
+        """Deletes or empties the first (`head`) or the last (`tail`) segment, as a script does that frees disk space."""
+        # The bases are stored without the indexes of the metadata log, which `rm` would leave.
+        damage = self.rng.choice(["rm $log && touch ${log%log}index", "truncate -s 0 $log"])
+        return [f"log=$(ls data-{node}/*/{partition}/*.log | {end} -1) && {damage}" for node in self.take(self.disks, nodes, len(nodes))]
+
+    def segment_lost_everywhere(self) -> Mistake:
+        partition, nodes = self.rng.choice(list(self.base.partitions(self.rng.choice([COMPACTED, "orders"])).items()))
+        return mistake("segment-lost-everywhere", self.on_all_replicas(nodes, partition, "head"), ["replicas-gone"])
+
+    def newest_metadata_lost(self) -> Mistake:
+        return mistake("newest-metadata-lost", self.on_all_replicas(self.base.nodes, METADATA_FOLDER, "tail"), ["damaged-file"])
+
     def checkpoint_damaged(self) -> Mistake:
         node, partition = self.replica()
         names = ["replication-offset", "recovery-point-offset", "log-start-offset", "cleaner-offset", f"{partition}/leader-epoch"]
@@ -276,6 +289,8 @@ KINDS: dict[Callable[[Operator], Mistake], int] = {
     Operator.partition_folders_deleted: 3,
     Operator.segments_deleted: 3,
     Operator.segment_cut: 2,
+    Operator.segment_lost_everywhere: 3,
+    Operator.newest_metadata_lost: 4,
     Operator.checkpoint_damaged: 2,
     Operator.folder_renamed: 1,
     Operator.topic_id_deleted: 2,

@@ -141,7 +141,8 @@ def judge(recording: Json, report: Json) -> Judgement:
     if judgement.is_healthy:
         judgement.fail(FALSE_ALARM, "healthy cluster", alarms(report))
     if state(verdict, "metadata") == "kept":
-        judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}))
+        destroyed = [mistake["kind"] for mistake in recording["mistakes"] if mistake.get("kind") == "newest-metadata-lost"]
+        judgement.fail(FALSELY_GREEN, "the metadata is called kept", describe(plain["lost"] | {"messages": {}}) + destroyed)
     if is_green(verdict):
         # Offline partitions lose nothing, so a warning is enough for them.
         offline = [f"{partition} offline" for partition in plain["offline"] if verdict["status"] == "passed" and not down(plain)]

@@ -110,6 +110,8 @@ pub(super) enum Log {
     Known {
         offsets: Range<i64>,
         gaps: Vec<Range<i64>>,
+        #[serde(default)]
+        truncated: Vec<Range<i64>>,
         torn_end: Option<i64>,
         misnamed: Vec<String>,
         excess: Vec<(String, u64, bool)>,
@@ -126,6 +128,7 @@ impl From<Result<SegmentOffsets, Unread>> for Log {
         summary.map_or_else(Log::Unknown, |known| Log::Known {
             offsets: known.offsets,
             gaps: known.gaps,
+            truncated: known.truncated,
             torn_end: known.torn_end,
             misnamed: known.misnamed,
             excess: known.excess,
@@ -142,6 +145,7 @@ impl From<Log> for Result<SegmentOffsets, Unread> {
             Log::Known {
                 offsets,
                 gaps,
+                truncated,
                 torn_end,
                 misnamed,
                 excess,
@@ -149,7 +153,7 @@ impl From<Log> for Result<SegmentOffsets, Unread> {
                 samples,
             } => {
                 let mut known = SegmentOffsets::from(offsets);
-                (known.gaps, known.torn_end) = (gaps, torn_end);
+                (known.gaps, known.truncated, known.torn_end) = (gaps, truncated, torn_end);
                 (known.misnamed, known.excess) = (misnamed, excess);
                 (known.skips_offsets, known.samples) = (skips_offsets, samples);
                 Ok(known)

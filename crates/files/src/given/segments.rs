@@ -184,8 +184,17 @@ impl PartitionFiles {
 
     /// Reads the ends of the segments from a folder on this machine.
     pub(super) fn read_ends(&mut self, place: &Path) {
-        for (base, end) in &mut self.segments {
-            *end = segment_end::of_file(&place.join(format!("{base:020}.log")), *base);
+        let mut next_base = 0;
+        for (base, end) in self.segments.iter_mut().rev() {
+            let segment = place.join(format!("{base:020}.log"));
+            *end = segment_end::of_file(&segment, *base);
+            if let Ok(end) = end
+                && end.offset < next_base
+            {
+                let time_index = segment.with_extension("timeindex");
+                end.torn = end.torn.max(segment_end::indexed_end(&time_index, *base));
+            }
+            next_base = *base;
         }
     }
 
@@ -211,6 +220,10 @@ impl PartitionFiles {
         }
         let mut offsets = SegmentOffsets::from(first..last.offset);
         let pairs = self.segments.values().zip(self.segments.keys().skip(1));
+        let truncated = pairs
+            .clone()
+            .filter_map(|(end, next)| Some(end.ok()?.offset..end.ok()?.torn?.min(*next)));
+        offsets.truncated = truncated.filter(|range| !range.is_empty()).collect();
         let gaps = pairs.filter_map(|(end, next)| Some(end.ok()?.offset..*next));
         offsets.gaps = gaps.filter(|gap| !gap.is_empty()).collect();
         let ends = self

@@ -63,11 +63,16 @@ impl Subject {
         let (mut seen, mut has_links) = (SeenSegments::default(), false);
         let is_broker = config.has_role(config::ProcessRole::Broker);
         let (mut paths, mut has_lock_file) = (Vec::new(), false);
+        let mut metadata_indexes = Vec::new();
         let mut loaded = load(config, |_, want| {
             let found = directories.read(budget, &mut |dir, found| {
                 seen.add(dir, found);
                 if is_broker && crate::topic_data::is_unmodelled(found) {
                     paths.push(disk::path::join(dir, found.path));
+                }
+                if world::is_metadata_log(disk::path::parent(found.path)) {
+                    let stem = found.path.strip_suffix(".index");
+                    metadata_indexes.extend(stem.map(|stem| disk::path::join(dir, stem)));
                 }
                 has_lock_file |= found.path == ".lock";
                 has_links |= found.via == Via::Link;
@@ -89,6 +94,14 @@ impl Subject {
             &mut loaded.disk,
             clock_ms,
         );
+        // Indexes are not loaded, but one without its segment can be the only trace of that segment.
+        for stem in metadata_indexes {
+            if !loaded.disk.has_entry(&format!("{stem}.log")) {
+                loaded
+                    .disk
+                    .put(&format!("{stem}.index"), bytes::Bytes::new());
+            }
+        }
         let summaries = seen.summaries(directories);
         // A procedure can move only what is on the simulated disk.
         for (folder, offsets) in &summaries.known {

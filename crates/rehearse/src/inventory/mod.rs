@@ -3,7 +3,7 @@
 //! Reading order: `salvage` (the valid batches of a file, including those after damage), `source` (one metadata log directory), `history`
 //! (logs that continue each other), `contents` (records folded into entities), `bootstrap` (formatted records), `folders` (topic data),
 //! `state` (a log at one offset), `obligation` (what must be verified), `comparison` (kept or lost), `audit` (each phase of a run),
-//! `live` (copies of running nodes).
+//! `log_end` (records that all logs lack), `live` (copies of running nodes).
 //!
 //! Apart from `replay_hazards`, the inventory does not use the code with which a node opens its log or builds its image, because it
 //! checks that code's result.
@@ -17,6 +17,7 @@ mod entity;
 mod folders;
 mod history;
 mod live;
+mod log_end;
 mod obligation;
 mod relation;
 pub(crate) mod replay_hazards;
@@ -59,6 +60,8 @@ pub struct Inventory {
     /// The nodes that are known to have been stopped, so that their logs cannot be behind merely because they were copied earlier.
     pub(crate) stopped: BTreeSet<NodeId>,
     obligations: Vec<Obligation>,
+    /// A node and its folder that shows later records than any metadata log has.
+    pub(crate) later_records: Option<(NodeId, String)>,
     folders: Vec<Folder>,
     /// The folders of topics that disappear within a gap between two logs.
     pub(crate) doubtful_folders: BTreeSet<Entity>,
@@ -170,6 +173,10 @@ impl Inventory {
             ..Inventory::default()
         };
         inventory.obligations = inventory.list_obligations(plan, &voters);
+        if inventory.has_whole_log() {
+            inventory.later_records =
+                log_end::trace_of_later_records(&inventory.sources, &voters, &inventory.partitions);
+        }
         inventory
     }
 

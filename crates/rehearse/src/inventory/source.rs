@@ -43,6 +43,10 @@ pub(crate) struct Source {
     pub(super) no_ops: Vec<(i64, u32)>,
     /// The offset that the log is known to have reached, although its last records may be unreadable.
     pub(crate) end: i64,
+    /// Whether an index, a snapshot or an empty segment suggests that records followed the last batch. A crash can cause that too.
+    pub(super) lacks_last_segment: bool,
+    /// The epoch in `quorum-state`, if that file names another node as the leader.
+    pub(super) followed_epoch: Option<i32>,
     /// Append time of the last valid batch, in ms since 1970.
     pub(super) last_append_ms: i64,
     pub(super) snapshots: Vec<(OffsetAndEpoch, Snapshot)>,
@@ -113,6 +117,12 @@ impl Source {
         source.read_snapshots(disk, &folder);
         source.read_renamed_segments(disk, &folder, log_end);
         source.check_extent(disk, &folder, segments.first().map(|(base, ..)| *base));
+        if let Some((base, _, bytes)) = segments.last() {
+            let last_index = by_offset(disk, &folder, ".index").pop();
+            source.lacks_last_segment = last_index.is_some_and(|(offset, ..)| offset > *base)
+                || source.snapshot_end() > log_end.max(*base)
+                || bytes.is_empty() && source.snapshot_end() < *base;
+        }
         Some(source)
     }
 
@@ -346,13 +356,6 @@ impl Source {
         }
     }
 
-    /// The `quorum-state` file, if it names this node as the leader. A leader appends a record at once.
-    fn leader_state_file(&self, disk: &SimDisk, folder: &str) -> Option<String> {
-        let file = path::join(folder, quorum_state::FILE_NAME);
-        let state = QuorumStateFile::parse(&file, &disk.look(&file)?).ok()?;
-        (self.is_configured && state.leader_id == Some(self.node)).then_some(file)
-    }
-
     /// Deleted segments and snapshots leave traces: Kafka names producer snapshots by the log end offset, and lists where epochs begin.
     fn check_extent(&mut self, disk: &SimDisk, folder: &str, first_segment: Option<i64>) {
         let producers = by_offset(disk, folder, ".snapshot").pop();
@@ -368,7 +371,16 @@ impl Source {
         let traces = producers
             .map(|(offset, file, _)| (offset, file))
             .into_iter();
-        let traces = traces.chain(self.leader_state_file(disk, folder).map(|file| (1, file)));
+        let state_file = path::join(folder, quorum_state::FILE_NAME);
+        let leader = disk.look(&state_file).and_then(|bytes| {
+            let state = QuorumStateFile::parse(&state_file, &bytes).ok()?;
+            self.is_configured
+                .then_some((state.leader_id?, state.leader_epoch))
+        });
+        let was_leader = leader.is_some_and(|(id, _)| id == self.node);
+        self.followed_epoch = leader.filter(|_| !was_leader).map(|(_, epoch)| epoch);
+        // A leader appends a record at once.
+        let traces = traces.chain(was_leader.then_some((1, state_file)));
         let reached = traces.chain(epoch.map(|offset| (offset, file))).max();
         if let Some((offset, file)) = reached.filter(|(offset, _)| *offset > self.end) {
             let (name, end) = (path::file_name(&file), self.end);

@@ -117,13 +117,10 @@ impl Partition {
     /// Compaction explains a gap that a cleaner has passed, unless another replica was cleaned as far and still has those offsets.
     pub(super) fn has_unexplained_gap(&self, replica: &ReplicaFiles) -> bool {
         replica.compacted_gaps.iter().any(|gap| {
-            let mut cleaned = self
-                .on_disk
-                .iter()
-                .filter(|other| other.cleaned >= gap.end)
-                .peekable();
+            let mut cleaned = self.on_disk.iter().filter(|other| other.cleaned >= gap.end);
             let covers = |other: &Range<i64>| other.start <= gap.start && gap.end <= other.end;
-            cleaned.peek().is_none()
+            // The last record that a cleaner has read is the newest of its key, so no gap ends at the checkpoint.
+            cleaned.clone().all(|other| other.cleaned == gap.end)
                 || cleaned.any(|other| {
                     other.cleaned >= replica.cleaned
                         && other.log.holds(gap)

@@ -328,26 +328,30 @@ impl Partitions {
         folders.collect()
     }
 
-    /// The names of the partitions whose files are damaged, by node and kind of damage. The files of a running broker can
-    /// contradict each other without any damage, so they are left out.
+    /// The node and the path of a replica with a leader epoch that the metadata has not reached.
+    pub(crate) fn newer_than_metadata(&self) -> Option<(NodeId, String)> {
+        self.all.iter().find_map(|partition| {
+            let replica = partition.on_disk.iter().find(|replica| {
+                replica.folder == Folder::Present
+                    && replica.log.has_epoch_after(partition.record.leader_epoch)
+            })?;
+            Some((replica.node, path::join(&replica.dir, &partition.name())))
+        })
+    }
+
+    /// The names of the partitions whose files are damaged, by node and kind of damage.
     pub(crate) fn damaged_replicas(&self) -> BTreeMap<(NodeId, UnknownReason), Vec<String>> {
         let mut names: BTreeMap<_, Vec<String>> = BTreeMap::new();
         for partition in &self.all {
-            for files in partition
-                .on_disk
-                .iter()
-                .filter(|files| !files.log.is_growing)
-            {
-                if let Err(
-                    reason @ (UnknownReason::WrongLogStart
-                    | UnknownReason::Unread(UnreadFolder::WrongChecksum)),
-                ) = files.log.evidence()
-                {
-                    names
-                        .entry((files.node, reason))
-                        .or_default()
-                        .push(partition.name());
-                }
+            for files in &partition.on_disk {
+                let reason = match files.log.evidence() {
+                    // The files of a running broker can contradict each other without any damage.
+                    Err(reason @ UnknownReason::WrongLogStart) if !files.log.is_growing => reason,
+                    Err(reason @ UnknownReason::Unread(UnreadFolder::WrongChecksum)) => reason,
+                    _ => continue,
+                };
+                let damaged = names.entry((files.node, reason)).or_default();
+                damaged.push(partition.name());
             }
         }
         names

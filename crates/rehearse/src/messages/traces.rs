@@ -230,8 +230,18 @@ impl Directory<'_> {
             leader_epochs::parse,
         );
         let mut segments = self.segments(name);
-        if folder == Folder::Gone && segments == Err(UnknownReason::SegmentsNotGiven) {
-            segments = Ok(SegmentOffsets::default());
+        let has_other_segments = self
+            .copies
+            .segments
+            .get(&self.node.id())
+            .is_some_and(|all| !all.is_empty());
+        if segments == Err(UnknownReason::SegmentsNotGiven)
+            && (folder == Folder::Gone || folder == Folder::WithoutTopicId && has_other_segments)
+        {
+            let mut empty = SegmentOffsets::default();
+            // Even an empty partition has a segment, so a folder without one may have had records.
+            empty.torn_end = (folder != Folder::Gone).then_some(1);
+            segments = Ok(empty);
         }
         let (partition_name, server) = (partition.name(), self.node.server());
         let [high_watermark, mut start, cleaned] = [HIGH_WATERMARKS, LOG_STARTS, CLEANED]
@@ -246,7 +256,7 @@ impl Directory<'_> {
                 || cleaned.is_some()
                 || policy.is_some_and(|policy| policy.to_lowercase().contains("compact"))
             {
-                compacted_gaps = std::mem::take(&mut segments.gaps);
+                compacted_gaps = std::mem::replace(&mut segments.gaps, segments.truncated.clone());
             } else {
                 (skips_offsets, samples) = (
                     segments.skips_offsets,

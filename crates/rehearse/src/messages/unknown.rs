@@ -75,7 +75,7 @@ impl fmt::Display for UnknownReason {
         f.write_str(match self {
             Self::BrokerNotGiven => "the broker is not given",
             Self::FolderNotGiven => "the copy lacks the partition folder",
-            Self::SegmentsNotGiven => "the copy has no segments, so the log end is unknown without `kraftsim collect`",
+            Self::SegmentsNotGiven => "the copy has no segments: they are gone, or it was not made by `kraftsim collect`",
             Self::ShutdownMarkerNotGiven => "the copy does not show whether the broker stopped cleanly",
             Self::NoLeaderEpochs => "leader-epoch-checkpoint is missing, empty or damaged",
             Self::WrongLogStart => "log-start-offset-checkpoint contradicts the segments",

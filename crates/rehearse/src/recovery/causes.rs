@@ -24,6 +24,13 @@ pub(super) fn collect(
         Some(Finding::for_node(exit.cause, *id, &fact))
     });
     let mut found: Vec<Finding> = exits.chain(inputs.check.faults.clone()).collect();
+    found.extend(verdict.problems.iter().filter_map(|problem| {
+        let ProblemKind::MissingLogEnd(id, folder) = &problem.kind else {
+            return None;
+        };
+        let fact = format!("shows in {folder} that the newest metadata records are on no node: restore the last segments of __cluster_metadata-0 before any start");
+        Some(Finding::for_node(Cause::DamagedFile, *id, &fact))
+    }));
     found.extend(new_disks(inputs).filter(|_| verdict.status() >= Status::Unhealthy));
     found.extend(findings_of(verdict.timings).cloned());
     let file_findings = diagnose::before_start(plan, inventory);

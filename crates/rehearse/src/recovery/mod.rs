@@ -284,10 +284,13 @@ fn leaders(trial: &Trial) -> String {
     }
 }
 
-/// Whether a problem remains after any procedure: none restores the torn end of a log, and all restart the nodes.
+/// Whether a problem remains after any procedure: none restores the missing end of a log, and all restart the nodes.
 fn survives_recovery(kind: &ProblemKind) -> bool {
     match kind {
         ProblemKind::Fault(finding) => finding.cause == Cause::UnsafeRestart,
-        _ => matches!(kind, ProblemKind::AllLogsTorn(_)),
+        _ => matches!(
+            kind,
+            ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..)
+        ),
     }
 }

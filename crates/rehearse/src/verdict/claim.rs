@@ -44,7 +44,7 @@ impl Claim {
                 {
                     Doubt::UnsafeRestart
                 }
-                ProblemKind::AllLogsTorn(_) => Doubt::AllLogsTorn,
+                ProblemKind::AllLogsTorn(_) | ProblemKind::MissingLogEnd(..) => Doubt::AllLogsTorn,
                 ProblemKind::MajorityBehind(_) => Doubt::OtherElection,
                 ProblemKind::Fault(fault) if fault.cause == Cause::OtherVoters => {
                     Doubt::OtherElection

@@ -33,10 +33,16 @@ pub(super) fn input_problems(inputs: &Inputs, plan: &Plan) -> Vec<Problem> {
     let faults = deduplicate(check.faults.iter().chain(&inputs.next_restart.faults));
     let warnings = deduplicate(check.warnings.iter().chain(&inputs.next_restart.warnings));
     let ignored = ignored_properties(plan);
+    let later_records = inputs
+        .inventory
+        .later_records
+        .clone()
+        .filter(|_| !inputs.is_live);
     let kinds = damage
         .cloned()
         .map(ProblemKind::Damage)
         .chain(all_logs_torn(inputs, plan))
+        .chain(later_records.map(|(id, folder)| ProblemKind::MissingLogEnd(id, folder)))
         .chain(exits)
         .chain(faults.into_iter().map(ProblemKind::Fault))
         .chain(warnings.into_iter().map(ProblemKind::Irregularity))

@@ -158,7 +158,9 @@ impl<'a> Verdict<'a> {
             ProblemKind::NoController | ProblemKind::NotCompared => {
                 problem.step == Some(self.plan.steps.len())
             }
-            ProblemKind::MajorityBehind(_) | ProblemKind::AllLogsTorn(_) => true,
+            ProblemKind::MajorityBehind(_)
+            | ProblemKind::AllLogsTorn(_)
+            | ProblemKind::MissingLogEnd(..) => true,
             ProblemKind::Fault(finding) => {
                 matches!(
                     finding.cause,

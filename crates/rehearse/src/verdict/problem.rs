@@ -53,6 +53,8 @@ pub enum ProblemKind {
     /// Several nodes are given, and each log ends in an incomplete batch. One crash explains one such log, but here the copies may
     /// have been truncated, and no node shows what followed.
     AllLogsTorn(Vec<NodeId>),
+    /// This folder of this node shows that the cluster had later metadata records than any log has.
+    MissingLogEnd(NodeId, String),
     /// Given facts contradict each other, whatever the runs show.
     Fault(Finding),
     /// A finding that is harmful only if a run shows its effect.
@@ -138,6 +140,7 @@ impl ProblemKind {
             Self::NoController => ("no-controller", Status::Unhealthy, 0),
             Self::MajorityBehind(_) => ("majority-behind", Status::Unhealthy, 0),
             Self::AllLogsTorn(_) => ("all-logs-torn", Status::Unhealthy, 0),
+            Self::MissingLogEnd(..) => ("missing-log-end", Status::Unhealthy, 0),
             Self::NoMetadataVersion => ("no-metadata-version", Status::Unhealthy, 1),
             Self::RollStopped => ("roll-stopped", Status::Unhealthy, 2),
             Self::NodesDown(_) => ("nodes-down", Status::Unhealthy, 3),
@@ -330,6 +333,13 @@ fn all_torn(ids: &[NodeId]) -> String {
     )
 }
 
+fn missing_log_end(node: NodeId, folder: &str) -> String {
+    let name = disk::path::file_name(folder);
+    format!(
+        "a loss cannot be ruled out: {name} of node {node} shows newer metadata than any log has"
+    )
+}
+
 fn exits_early(node: NodeId, exit: &EarlyExit) -> String {
     let launcher = if exit.is_container {
         "container"
@@ -367,6 +377,7 @@ impl Problem {
             Kind::Damage(damage) => format!("DAMAGE in the files of node {}", damage.node),
             Kind::UnknownLogs(ids) => text::unknown_logs(ids),
             Kind::AllLogsTorn(ids) => all_torn(ids),
+            Kind::MissingLogEnd(node, folder) => missing_log_end(*node, folder),
             Kind::EntryPoint(id, exit) => exits_early(*id, exit),
             Kind::IgnoredProperty(property) => {
                 format!("Kafka ignores {} since {}", property.key, property.since)

@@ -68,7 +68,7 @@ fn records_that_no_segment_has_are_lost_unless_the_topic_is_compacted() {
         losses("truncate -s +999 data-*/orders-0/*10.log"),
         json!([])
     );
-    let cleaned = "for id in 1 2 3; do printf '0\\n1\\norders 0 10\\n' > data-$id/cleaner-offset-checkpoint; done";
+    let cleaned = "for id in 1 2 3; do printf '0\\n1\\norders 0 10\\n' > data-$id/cleaner-offset-checkpoint; truncate -s 0 data-$id/orders-0/*00.timeindex; done";
     assert_eq!(losses(&format!("{emptied}; {cleaned}")), json!([]));
 }
 

@@ -100,11 +100,14 @@ fn an_assumed_catch_up_or_a_copy_of_the_metadata_alone_is_no_log_end() {
 
 #[test]
 fn a_corrupt_batch_on_any_replica_is_unhealthy() {
-    for (nodes, position) in [("1", 30), ("2", 400), ("3", 700), ("?", 1200)] {
+    for (nodes, position) in [("1", 30), ("2", 400), ("3", 700), ("?", 1150)] {
         let incident = Incident::new("empty-partitions");
         incident.shell(&format!(r"for log in n{nodes}/data/orders-0/*.log; do printf '\245' | dd of=$log bs=1 seek={position} conv=notrunc; done"));
-        let document = incident.json("diagnose --on 4.3.1 --seeds 1");
-        assert_eq!(document["verdict"]["status"], "unhealthy", "{nodes}");
+        incident.shell("rm -f n?/data/.kafka_cleanshutdown");
+        for option in ["", " --live-copies"] {
+            let document = incident.json(&format!("diagnose --on 4.3.1 --seeds 1{option}"));
+            assert_eq!(document["verdict"]["status"], "unhealthy", "{nodes}");
+        }
     }
 }
 
@@ -153,7 +156,7 @@ fn a_log_with_a_missing_or_foreign_batch_is_never_kept() {
         r"printf '0\n2\n0 0\n7 40\n' > leader-epoch-checkpoint"
     ));
     for nodes in ["1", "2", "3", "?"] {
-        // The log has four batches of 311 bytes.
+        // The log has four batches, and the first three have 311 bytes.
         for start in (0..4).map(|batch| batch * 311) {
             let damage = format!(
                 "(head -c {start} $log; tail -c +{} $log) > new; mv new $log",

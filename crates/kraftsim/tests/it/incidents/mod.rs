@@ -4,6 +4,7 @@
 mod brokers;
 mod collect;
 mod collected_equals_whole;
+mod equal_damage;
 mod evidence;
 mod less_evidence;
 mod library;
