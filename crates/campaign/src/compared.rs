@@ -53,12 +53,21 @@ pub struct ComparedFailure {
     pub search: Attempts,
     #[serde(skip)]
     pub(crate) common_seeds: u64,
+    /// Whether its likely causes are only those of earlier violations in the same run.
+    #[serde(skip)]
+    pub(crate) inherits_causes: bool,
 }
 
 impl ComparedFailure {
     /// Whether the patched build may have a new bug, so that the comparison has no verdict.
     pub fn is_open(&self) -> bool {
-        self.result == Change::Undecided && self.seeds > 0 && self.violation.probably.is_empty()
+        let is_on_baseline = self.baseline_seeds + self.search.failed_on_other_build > 0;
+        // Resembling a known bug is not enough for a failure that repeats on one build only, or is not tied to its supposed cause.
+        let is_cause_doubtful =
+            self.search.failed > 1 || self.inherits_causes && self.follows.is_none();
+        self.result == Change::Undecided
+            && self.seeds > 0
+            && (self.violation.probably.is_empty() || is_cause_doubtful && !is_on_baseline)
     }
 
     /// The index of the build on which `example_seed` fails.

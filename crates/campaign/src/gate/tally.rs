@@ -27,14 +27,15 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
                 occurrences.entry(&violation.signature).or_default().push((
                     rank,
                     violation,
-                    &violations[0],
+                    &violations[..position],
                 ));
             }
         }
     }
     let failures = occurrences.into_iter().filter_map(|(signature, examples)| {
-        let &((.., example_seed), violation, first) =
+        let &((.., example_seed), violation, earlier) =
             examples.iter().min_by_key(|(rank, ..)| *rank)?;
+        let first = earlier.first().unwrap_or(violation);
         let ranks_on = |wanted| {
             examples
                 .iter()
@@ -49,6 +50,10 @@ pub(super) fn tally<'a>(results: impl Iterator<Item = &'a SeedResult>) -> Vec<Co
             common_seeds: ranks_on(PATCHED)
                 .filter(|(_, is_common, ..)| *is_common)
                 .count() as u64,
+            inherits_causes: violation
+                .probably
+                .iter()
+                .all(|cause| earlier.iter().any(|other| other.probably.contains(cause))),
             example_seed,
             violation: violation.clone(),
             follows: ranks_on(PATCHED)

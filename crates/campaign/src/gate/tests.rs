@@ -128,6 +128,24 @@ fn pending_seeds_survive_serialization_and_fail_only_after_comparison() {
 }
 
 #[test]
+fn a_likely_cause_excuses_an_undecided_failure_only_with_evidence() {
+    let mut violations = run("abc").violations;
+    for violation in &mut violations[1..] {
+        violation.probably = vec!["MISSING-EPOCHS".to_owned()];
+    }
+    let result = SeedResult {
+        violations,
+        baseline: Some(run("")),
+        ..SeedResult::default()
+    };
+    let [_, mut known, mut inherited] = tally([result].iter()).try_into().unwrap();
+    assert_eq!([known.is_open(), inherited.is_open()], [false, true]);
+    known.search.failed = 2;
+    inherited.search.failed_on_other_build = 1;
+    assert_eq!([known.is_open(), inherited.is_open()], [true, false]);
+}
+
+#[test]
 fn accepting_a_signature_keeps_other_violations() {
     let mut build_run = run("ab");
     assert!(build_run.accept(&Accepted::All).is_empty());
