@@ -3,7 +3,11 @@
 use kraftsim_tests::cli::{Answer, ask, run_line};
 use serde_json::Value;
 
-const PATH: &str = "../simulations/upgrades/restart.path";
+const SIMULATIONS: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../simulations");
+const PATH: &str = concat!(
+    env!("CARGO_MANIFEST_DIR"),
+    "/../simulations/upgrades/restart.path"
+);
 
 fn stdout_of_success(words: &str) -> String {
     let answer = run_line(words);
@@ -54,7 +58,7 @@ fn examples_run_by_name_with_their_files() {
         stdout_of_success(&format!("examples run {name}"))
             .lines()
             .last(),
-        stdout_of_success(&format!("run ../simulations/{name}.scenario"))
+        stdout_of_success(&format!("run {SIMULATIONS}/{name}.scenario"))
             .lines()
             .last()
     );
@@ -124,7 +128,9 @@ fn a_range_of_seeds_is_a_first_seed_and_a_count() {
 
 #[test]
 fn diagnose_reads_a_path_and_names_the_steps_that_it_ignores() {
-    let answer = run_line("diagnose --path ../simulations/upgrades/to-4.4.path --seeds 1..3");
+    let answer = run_line(&format!(
+        "diagnose --path {SIMULATIONS}/upgrades/to-4.4.path --seeds 1..3"
+    ));
     assert!(
         answer.err.contains("roll, upgrade-feature"),
         "{}",
