@@ -172,6 +172,12 @@ impl Invariants {
         self.reports.remarks.end(now, circumstance);
     }
 
+    /// Leaves the images before `offset` out of SNAP-3 and BOOT-2.
+    #[doc(hidden)]
+    pub fn check_images_from(&mut self, offset: i64) {
+        self.logs.first_checked_image = offset;
+    }
+
     /// Records that a check does not apply to part of the run.
     pub fn skip(&mut self, skip: Skip) {
         self.reports.remarks.skipped.insert(skip);

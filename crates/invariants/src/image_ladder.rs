@@ -94,7 +94,7 @@ impl<const K: u8> Checker for ImageLadder<K> {
 
 impl<const K: u8> ImageLadder<K> {
     fn compare(logs: &Logs, known: &KnownUpTo<'_>, compared: &mut Compared) -> Result<(), Breach> {
-        if !is_known(logs, known.offset) {
+        if !is_known(logs, known.offset) || K != TXN_1 && known.offset < logs.first_checked_image {
             return Ok(());
         }
         let replays = logs.replays();

@@ -35,6 +35,8 @@ pub struct Logs {
     committed_end: i64,
     imported_end: i64,
     replays: ImageReplays,
+    /// The offset from which SNAP-3 and BOOT-2 compare images.
+    pub(super) first_checked_image: i64,
     unknown_records: UnknownRecords,
 }
 

@@ -65,6 +65,8 @@ fn run_phases(
     let plan = runner.plan;
     let mut auditor = Auditor::new(inventory, plan);
     runner.replication = Replication::new(inventory.partitions.clone(), placement);
+    let observer = runner.cluster.run.observer_mut();
+    observer.check_images_from(inventory.first_checked_image);
     let mut past_releases = std::collections::BTreeSet::new();
     let log_end = |runner: &PlanRunner<'_>| {
         let logs = runner.logs();

@@ -57,6 +57,12 @@ impl Observer {
         self.notes.inspect(now, node, seen);
     }
 
+    /// Leaves the images before `offset` out of SNAP-3 and BOOT-2.
+    #[doc(hidden)]
+    pub fn check_images_from(&mut self, offset: i64) {
+        self.notes.invariants.check_images_from(offset);
+    }
+
     /// Records that a check does not apply to a part of the run.
     pub fn skip(&mut self, skip: Skip) {
         self.notes.invariants.skip(skip);

@@ -7,7 +7,7 @@ use releases::Release;
 
 use super::{Cause, Finding};
 use crate::inventory::replay_hazards::{
-    FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards,
+    FAILED_REPLAY, LOST_USERS, RETURNING_CONFIG, Replay, ReplayHazards, snapshot_differences,
 };
 use crate::inventory::{Inventory, Source};
 use crate::plan::{Plan, Step};
@@ -109,6 +109,20 @@ fn earlier_damage(log: &Source) -> Option<Finding> {
     Some(node_finding(log.node, headline, &fact))
 }
 
+/// Explains differing snapshots when retention has deleted the records that would show which one is right.
+fn likely_damage(log: &Source, reference: &Source) -> Option<Finding> {
+    let fact = format!(
+        "differs from node {} only in {}, probably because of an earlier restart ({RETURNING_CONFIG} or {LOST_USERS}): set each to its intended value now",
+        reference.node,
+        crate::entity_list(&snapshot_differences(log, reference)?)
+    );
+    Some(node_finding(
+        log.node,
+        "the snapshots of two nodes differ",
+        &fact,
+    ))
+}
+
 fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
     Finding::for_node(Cause::UnsafeRestart, node, fact)
         .with_key(Some(node), headline)
@@ -118,7 +132,10 @@ fn node_finding(node: NodeId, headline: &'static str, fact: &str) -> Finding {
 impl NextRestart {
     pub(crate) fn of(plans: &[Plan], inventory: &Inventory) -> Self {
         let mut found = NextRestart::default();
-        let Some(longest) = inventory.configured().max_by_key(|log| log.position()) else {
+        let Some(longest) = inventory
+            .configured()
+            .max_by_key(|log| (log.position(), log.is_controller))
+        else {
             return found;
         };
         for log in inventory.configured() {
@@ -134,6 +151,11 @@ impl NextRestart {
             }
         }
         if found.faults.is_empty() {
+            found.faults.extend(
+                inventory
+                    .configured()
+                    .filter_map(|log| likely_damage(log, longest)),
+            );
             found
                 .warnings
                 .extend(absent_nodes_warning(plans, inventory, longest));
@@ -155,7 +177,7 @@ impl NextRestart {
             self.faults.push(finding(
                 headline,
                 format!(
-                    "can get {configs} back from a deleted topic at a restart ({RETURNING_CONFIG}): \
+                    "can get {configs} back from a deleted topic at a restart, if it has not yet ({RETURNING_CONFIG}): \
                      first set each such key to its intended value with kafka-configs.sh --add-config"
                 ),
             ));

@@ -62,6 +62,8 @@ pub struct Inventory {
     obligations: Vec<Obligation>,
     /// A node and its folder that shows later records than any metadata log has.
     pub(crate) later_records: Option<(NodeId, String)>,
+    /// The offset from which the runs check images. Earlier ones can have errors of known bugs that the given log goes on to correct.
+    pub(crate) first_checked_image: i64,
     folders: Vec<Folder>,
     /// The folders of topics that disappear within a gap between two logs.
     pub(crate) doubtful_folders: BTreeSet<Entity>,
@@ -174,6 +176,8 @@ impl Inventory {
         };
         inventory.obligations = inventory.list_obligations(plan, &voters);
         if inventory.has_whole_log() {
+            let batches = inventory.histories[0].batches.values();
+            inventory.first_checked_image = replay_hazards::last_correction(batches).unwrap_or(0);
             inventory.later_records =
                 log_end::trace_of_later_records(&inventory.sources, &voters, &inventory.partitions);
         }

@@ -8,8 +8,10 @@ use image::parts::configs::TOPIC;
 use image::{Delta, Dialect, MetadataImage, Provenance};
 use raft_log::batch::Batch;
 use records::metadata::{MetadataRecord, RecordKind, VersionedRecord};
-use releases::Rules;
+use releases::{Rules, SupportedConfigs};
 
+use super::entity::Entity;
+use super::relation::{Prefix, Relation};
 use super::source::{Snapshot, Source};
 
 pub(crate) const RETURNING_CONFIG: &str = "CONFIG-OF-A-DELETED-TOPIC";
@@ -121,6 +123,41 @@ fn is_deletion(record: &VersionedRecord) -> bool {
 
 /// The default of `metadata.log.max.snapshot.interval.ms`.
 const SNAPSHOT_INTERVAL_MS: i64 = 3_600_000;
+
+/// The offset of the last batch that sets a config or a credential after a deletion, and so can correct the effect of these bugs.
+pub(super) fn last_correction<'a>(batches: impl Iterator<Item = &'a Batch>) -> Option<i64> {
+    let is_update = |record: &VersionedRecord| {
+        matches!(
+            record.record,
+            MetadataRecord::Config(_) | MetadataRecord::UserScramCredential(_)
+        )
+    };
+    batches
+        .skip_while(|batch| !relevant_records(batch).iter().any(is_deletion))
+        .filter(|batch| relevant_records(batch).iter().any(is_update))
+        .last()
+        .map(Batch::base_offset)
+}
+
+/// The SCRAM users and topic configs in which the snapshots of two logs differ. `None` if a batch or any other entity differs too.
+pub(crate) fn snapshot_differences(log: &Source, other: &Source) -> Option<BTreeSet<Entity>> {
+    let relation = Relation::of(log, other);
+    let (Prefix::Forked(entities) | Prefix::Unknown(entities)) = &relation.prefix else {
+        return None;
+    };
+    let start = log.start().max(other.start());
+    let have_same_batches = start < log.end.min(other.end) && relation.fork < Some(start);
+    let is_affected = |entity: &Entity| match entity {
+        Entity::Config {
+            resource_type: TOPIC,
+            key,
+            ..
+        } => SupportedConfigs::in_every_release(TOPIC, key),
+        _ => matches!(entity, Entity::ScramUser { .. }),
+    };
+    (have_same_batches && !entities.is_empty() && entities.iter().all(is_affected))
+        .then(|| entities.clone())
+}
 
 /// A snapshot, and the batches after it.
 pub(crate) struct Replay<'a> {

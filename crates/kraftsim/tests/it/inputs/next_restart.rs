@@ -127,16 +127,47 @@ fn a_config_in_the_snapshots_and_a_broker_that_is_not_given_are_named() {
 #[test]
 fn damage_in_a_snapshot_has_its_cause() {
     let restart = format!("{RESTART}\nexpect violation SNAP-3");
-    let users = [
-        "set-credential alice SCRAM-SHA-256",
-        "set-credential bob SCRAM-SHA-256",
-        "delete-credential bob SCRAM-SHA-256",
-    ];
-    for history in [[CONFIGURED, DELETE, PLAIN], users] {
+    for (history, _) in REPAIRS {
         let case = cluster("4.4.0", 1_000_000, &[&history[..], &[&restart]].concat());
         let command =
             "kraftsim diagnose --on 4.4.0 --seeds 1 -c kept/before/node-1/server.properties";
         case.expect(command, 1, &["already"]);
         assert!(!is_warned(&cluster("4.4.0", 1, &history), "4.4.0"));
+    }
+}
+
+/// Each history that triggers a bug, with the request that `diagnose` recommends for it.
+const REPAIRS: [([&str; 3], &str); 2] = [
+    (
+        [CONFIGURED, DELETE, PLAIN],
+        "set-topic-config orders retention.ms 604800000",
+    ),
+    (
+        [
+            "set-credential alice SCRAM-SHA-256",
+            "set-credential bob SCRAM-SHA-256",
+            "delete-credential bob SCRAM-SHA-256",
+        ],
+        "set-credential alice SCRAM-SHA-256",
+    ),
+];
+
+#[test]
+fn a_damaged_broker_passes_after_the_recommended_request() {
+    let retention = "set 11 metadata.log.segment.ms 10000\nset 11 metadata.max.retention.bytes 1";
+    let restart = "set 11 metadata.log.max.snapshot.interval.ms 60000\nrestart 11\nrun 200s\nexpect violation SNAP-3\nexpect violation BRK-1";
+    for (history, repair) in REPAIRS {
+        for settings in ["create-topic first", retention] {
+            for (last, status) in [("create-topic last", 1), (repair, 0)] {
+                let requests = [&[RESTART, settings], &history[..], &[restart, last]].concat();
+                let case = cluster("4.4.0", 1_000_000, &requests);
+                assert_eq!(is_warned(&case, "4.4.0"), status == 1, "{requests:?}");
+                case.expect(
+                    &format!("kraftsim diagnose --on 4.4.0 {NODES}"),
+                    status,
+                    &[],
+                );
+            }
+        }
     }
 }
