@@ -95,20 +95,16 @@ impl Subject {
             clock_ms,
         );
         // Indexes are not loaded, but one without its segment can be the only trace of that segment.
+        metadata_indexes.retain(|stem| !loaded.disk.has_entry(&format!("{stem}.log")));
+        let mut add_empty_file = |path: String| loaded.disk.put(&path, bytes::Bytes::new());
         for stem in metadata_indexes {
-            if !loaded.disk.has_entry(&format!("{stem}.log")) {
-                loaded
-                    .disk
-                    .put(&format!("{stem}.index"), bytes::Bytes::new());
-            }
+            add_empty_file(format!("{stem}.index"));
         }
         let summaries = seen.summaries(directories);
         // A procedure can move only what is on the simulated disk.
         for (folder, offsets) in &summaries.known {
             for name in &offsets.misnamed {
-                loaded
-                    .disk
-                    .put(&disk::path::join(folder, name), bytes::Bytes::new());
+                add_empty_file(disk::path::join(folder, name));
             }
         }
         let mut not_checked = [
