@@ -108,18 +108,20 @@ impl Listing {
     }
 }
 
-/// A damaged file can hold blocks of a segment, so the text ends at its first zero byte, which still shows the damage.
+/// A damaged file can hold blocks of a segment, so the text ends after its first run of zero bytes, which still shows the damage.
 fn text(content: &[u8]) -> String {
-    let text = String::from_utf8_lossy(content);
-    text.split_inclusive('\0')
-        .next()
-        .unwrap_or_default()
-        .to_owned()
+    let mut runs = content.chunk_by(|byte, next| *byte != 0 || *next == 0);
+    String::from_utf8_lossy(runs.next().unwrap_or_default()).into_owned()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn text_keeps_zero_bytes_but_nothing_after_them() {
+        assert_eq!(text(b"0\n\0\0\0secret\0"), "0\n\0\0\0");
+    }
 
     /// Writes a segment of `size` bytes, whose batches have 100 bytes and one record.
     fn write_segment(folder_path: &Path, base: i64, size: usize) {
