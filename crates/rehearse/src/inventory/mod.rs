@@ -155,6 +155,7 @@ impl Inventory {
             expected.extend(contents.expected(history.forked_at, plan.clock_ms));
         }
         partitions.unlisted = folders::unlisted(&folders, &partitions);
+        partitions.lacks_metadata = voters.iter().any(|id| plan.node(*id).is_none());
         partitions.not_given = registered_brokers(&expected);
         for node in &plan.nodes {
             partitions.not_given.remove(&node.id());

@@ -60,7 +60,7 @@ pub(crate) struct Partitions {
     stopped: BTreeSet<NodeId>,
     /// The folders of partitions that the metadata neither has nor has deleted.
     pub(crate) unlisted: Vec<(NodeId, String)>,
-    /// Whether no given log has content, and a voter that may know of partitions is not given.
+    /// Whether a voter is missing from the input. Its log may have partitions or leaders that the other logs lack.
     pub(crate) lacks_metadata: bool,
     is_live: bool,
 }

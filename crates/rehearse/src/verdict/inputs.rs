@@ -119,7 +119,7 @@ impl Inputs {
         if inventory.is_new_cluster() {
             let given = || plans[0].nodes.iter();
             let mut voters = given().flat_map(|node| NodeFacts::of_planned(node).voter_ids());
-            Arc::make_mut(&mut inventory.partitions).lacks_metadata =
+            Arc::make_mut(&mut inventory.partitions).lacks_metadata |=
                 voters.any(|id| given().all(|node| node.id() != id));
         }
         for plan in &mut plans {

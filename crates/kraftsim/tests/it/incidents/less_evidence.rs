@@ -21,14 +21,16 @@ use super::{Incident, list, root};
 
 const SEEDS: u64 = 2;
 /// These have violated the property. The other recordings are left to the long tests.
-const REGRESSIONS: [&str; 7] = [
+const REGRESSIONS: [&str; 9] = [
     "disk-lost-while-node-down",
     "empty-partitions",
     "seed-1004",
     "seed-1006",
     "seed-1023",
     "seed-1041",
+    "seed-1045",
     "seed-1135",
+    "seed-180",
 ];
 /// Further incidents without a `result.json`, all of Kafka 4.3.1.
 const NAMED: [&str; 4] = [
