@@ -2,8 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use determinism::Time;
 use engine::judge::{Accepted, Judgement};
-use invariants::{Violation, can_follow, signature};
+use invariants::inspection::PERIOD;
+use invariants::{Symptom, Violation, can_follow, signature};
 use releases::Release;
 
 use crate::result::{BuildRun, SeedResult, ViolationRecord, owned};
@@ -66,13 +68,21 @@ impl BuildRun {
     }
 }
 
+/// The earliest time at which a violation can have begun. DUR-3 is checked periodically, so its effects can be detected before it.
+fn earliest_onset(violation: &Violation) -> Time {
+    match violation.breach.symptom() {
+        Symptom::VotersNotStored | Symptom::EpochsIncomplete => violation.at - PERIOD,
+        _ => violation.at,
+    }
+}
+
 /// The first violation with each signature, in time order. Violations with the same exit reason count as one.
 pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
     let mut all: Vec<&Violation> = judgement
         .violations()
         .map(|judged| &judged.violation)
         .collect();
-    all.sort_by_key(|violation| (violation.at, violation.node.is_none()));
+    all.sort_by_key(|violation| (earliest_onset(violation), violation.node.is_none()));
     let mut kept: Vec<&Violation> = Vec::new();
     for violation in all {
         let exit = violation.breach.exit_reason();
@@ -85,4 +95,21 @@ pub(crate) fn distinct(judgement: &Judgement) -> Vec<&Violation> {
         }
     }
     kept
+}
+
+#[test]
+fn a_periodic_violation_precedes_the_violations_of_its_period() {
+    use invariants::{Breach, Invariants, StrictProperty};
+
+    for (millis, first) in [(4_500, "DUR-3"), (3_500, "LIVE-1")] {
+        let mut run = Invariants::strict();
+        run.judge(Time::from_millis(millis), "LIVE-1", String::new());
+        let (offset, epoch, property) = (0, 1, StrictProperty::MemoryMatchesLog);
+        let breach = Breach::EpochsIncomplete { offset, epoch };
+        let node = records::NodeId(1);
+        run.report(Time::from_secs(5), node, property, breach);
+        let policy = engine::judge::Policy::of_random_runs(Accepted::Usual);
+        let judgement = Judgement::of(run.violations(), run.remarks(), policy);
+        assert_eq!(distinct(&judgement)[0].id, first);
+    }
 }
