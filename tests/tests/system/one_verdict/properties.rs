@@ -74,7 +74,7 @@ fn agreed_with_explore(exploration: Exploration, seed: u64) -> Judgement {
 #[test]
 fn every_mutant_fails_alike_everywhere() {
     let searches = read_searches(RESULTS).unwrap();
-    for mutant in searched() {
+    for mutant in searched().into_iter().step_by(tier::sample_or_whole(8, 1)) {
         let search = &searches[mutant.name()];
         let hits = search.median.iter().chain(search.alone.values());
         let hit = hits.min_by_key(|hit| hit.millis / hit.seeds()).unwrap();
